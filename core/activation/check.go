@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -18,12 +19,10 @@ import (
 // tryForAgents returns why a check cannot be put to work on agents, as far as that shows
 // here. It blocks while another plugin is loaded.
 func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activation) error {
-	select {
-	case <-r.turn:
-		defer func() { r.turn <- struct{}{} }()
-	case <-ctx.Done():
+	if !chans.Await(ctx, r.turn) {
 		return context.Cause(ctx)
 	}
+	defer func() { r.turn <- struct{}{} }()
 	check, err := r.open(ctx, view, a)
 	if err != nil {
 		return err

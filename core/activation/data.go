@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -54,9 +55,7 @@ func (r *Room) ruleData(ctx context.Context, rule *guest, view *state.View) (*ab
 		return rule.data.Read(view, m.Name, m.Inputs), nil
 	}
 	if t.lock == nil {
-		select {
-		case r.transaction <- struct{}{}:
-		case <-ctx.Done():
+		if !chans.Send(ctx, r.transaction, struct{}{}) {
 			return nil, core.Errorf(core.Unavailable, "wait for the state of admission rule %s: %w", m.Name, ctx.Err())
 		}
 		t.lock, t.view, t.data = r.transaction, r.config.View(), map[string]*abi.Data{}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
@@ -42,12 +43,10 @@ func keyOf(a *core.Activation) string {
 // ready sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
 // proposed must also pass the trial jobs.
 func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, proposed bool) error {
-	select {
-	case <-r.turn:
-		defer func() { r.turn <- struct{}{} }()
-	case <-ctx.Done():
+	if !chans.Await(ctx, r.turn) {
 		return context.Cause(ctx)
 	}
+	defer func() { r.turn <- struct{}{} }()
 	g := r.takeSpare(keyOf(a))
 	if g == nil {
 		loaded, err := r.load(ctx, view, a)

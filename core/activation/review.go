@@ -130,8 +130,7 @@ func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 		}
 	}
 	if rerouted {
-		list := strings.Join(partitions, ",")
-		merged.Partition = &list
+		merged.Partition = new(strings.Join(partitions, ","))
 	}
 	return &merged, nil
 }

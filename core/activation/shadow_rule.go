@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
@@ -32,22 +33,15 @@ func (r *Room) offerToShadow(shadow *core.Activation, c *candidate) {
 	if c.update != nil {
 		copied.update = new(*c.update)
 	}
-	select {
-	case r.shadowed <- copied:
-	default:
+	if !chans.Offer(r.shadowed, copied) {
 		r.NoteShadow(core.PluginAdmission, shadow, core.ShadowFinding{Outcome: "skipped"})
 	}
 }
 
 // runShadowRule has the shadow rule review the queued jobs until ctx is done.
 func (r *Room) runShadowRule(ctx context.Context) {
-	for {
-		select {
-		case c := <-r.shadowed:
-			r.askShadow(ctx, c)
-		case <-ctx.Done():
-			return
-		}
+	for c := range chans.Values(ctx, r.shadowed) {
+		r.askShadow(ctx, c)
 	}
 }
 

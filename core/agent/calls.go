@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/checkup"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -72,15 +73,10 @@ func (c *conversation) answerCall(ctx context.Context, call core.CommandCall) {
 		a.logger.Info("running a command for the leader", "command", call.Command, "plugin", call.Slot)
 		call.OnNode, call.Nodes = true, a.cfg.NodeName
 		run := a.commands.start(ctx, program.Command(a.cfg.Commands[at]), &call)
-		select {
-		case <-run.done:
-			outcome = run.outcome
-		case <-ctx.Done():
+		if !chans.Await(ctx, run.done) {
 			return
 		}
+		outcome = run.outcome
 	}
-	select {
-	case c.outcomes <- wire.FromCommandOutcome(&outcome):
-	case <-ctx.Done():
-	}
+	chans.Send(ctx, c.outcomes, wire.FromCommandOutcome(&outcome))
 }

@@ -57,15 +57,9 @@ func memTotalMiB(meminfo []byte) (uint64, error) {
 
 // loadAverage returns the one-minute load, 0 if the system does not tell.
 func loadAverage() float64 {
-	text, err := os.ReadFile("/proc/loadavg")
-	if err != nil {
-		return 0
-	}
+	text, _ := os.ReadFile("/proc/loadavg")
 	first, _, _ := strings.Cut(string(text), " ")
-	load, err := strconv.ParseFloat(first, 64)
-	if err != nil {
-		return 0
-	}
+	load, _ := strconv.ParseFloat(first, 64) // 0 without the file
 	return load
 }
 

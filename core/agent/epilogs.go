@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,10 +21,8 @@ type epilogNews struct {
 func (n *epilogNews) begin(attempt spool.Attempt, result *wire.ShimNews) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.running == nil {
-		n.running = map[spool.Attempt]*wire.ShimNews{}
-	}
-	n.running[attempt], n.exits = result, append(n.exits, result)
+	lazymap.Set(&n.running, attempt, result)
+	n.exits = append(n.exits, result)
 }
 
 func (n *epilogNews) end(attempt spool.Attempt) {

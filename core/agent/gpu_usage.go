@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/smi"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/program"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const defaultGPUUsageInterval = 10 * time.Second
@@ -42,10 +43,8 @@ func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
 func (a *Agent) keepGPUsMeasured(ctx context.Context) {
 	a.gpuMeter.sampledAt = time.Now()
 	for failing := false; a.measuresGPUsOrEnergy(); {
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, cmp.Or(a.cfg.GPUUsageInterval, defaultGPUUsageInterval)) {
 			return
-		case <-time.After(cmp.Or(a.cfg.GPUUsageInterval, defaultGPUUsageInterval)):
 		}
 		err := a.measureGPUs(ctx)
 		if err != nil && !failing && ctx.Err() == nil {

@@ -6,6 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -77,11 +79,9 @@ func (j *job) querySteps(ctx context.Context, query *wire.StepQuery) (*wire.Step
 	answered, own := make(chan *wire.StepAnswer, 1), proto.CloneOf(query)
 	j.mu.Lock()
 	c, managed := j.shim, j.steps.managed
-	if j.steps.queries == nil {
-		j.steps.queries = map[uint64]chan *wire.StepAnswer{}
-	}
 	j.steps.lastQuery++
-	own.Request, j.steps.queries[j.steps.lastQuery] = j.steps.lastQuery, answered
+	own.Request = j.steps.lastQuery
+	lazymap.Set(&j.steps.queries, own.Request, answered)
 	j.mu.Unlock()
 	defer func() {
 		j.mu.Lock()
@@ -127,10 +127,7 @@ func (a *Agent) stepNews(j *job) func(*wire.ShimNews) {
 		if answer := news.GetStepAnswer(); answer != nil {
 			j.mu.Lock()
 			defer j.mu.Unlock()
-			select {
-			case j.steps.queries[answer.GetRequest()] <- answer:
-			default: // the query has timed out
-			}
+			chans.Offer(j.steps.queries[answer.GetRequest()], answer) // dropped if the query has timed out
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (a *Agent) launch(launch *wire.Launch) {
 	go func() {
 		defer a.registry.over(j)
 		if invalid != nil {
-			a.finish(attempt, launchFailure(invalid))
+			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
 		order := a.orderOf(launch, attempt, here)
@@ -260,8 +260,4 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	report.GPU, report.Counters.Joules = a.finalGPUUsage(attempt)
 	a.outbox.add(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())
-}
-
-func launchFailure(err error) core.JobReport {
-	return core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: err.Error()}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // maxReports bounds one JobReports message.
@@ -79,8 +80,8 @@ func (o *outbox) resend(before time.Time) {
 	}
 }
 
-// acknowledge drops a report and tells whether there was one.
-func (o *outbox) acknowledge(key spool.Attempt) bool {
+// acknowledge drops a report.
+func (o *outbox) acknowledge(key spool.Attempt) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	_, known := o.pending[key]
@@ -88,7 +89,6 @@ func (o *outbox) acknowledge(key spool.Attempt) bool {
 	if known && len(o.pending) == 0 {
 		raise(o.drained)
 	}
-	return known
 }
 
 // keys returns the attempts whose end is not acknowledged.
@@ -116,8 +116,5 @@ func (o *outbox) empty() bool {
 
 // raise leaves a token in a channel of capacity one.
 func raise(signal chan struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
-	}
+	chans.Notify(signal)
 }

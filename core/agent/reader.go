@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -99,12 +100,7 @@ func (r *readers) release(number uint64, done *reader) {
 }
 
 func (r *readers) send(ctx context.Context, chunk *wire.OutputChunk) bool {
-	select {
-	case r.chunks <- chunk:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return chans.Send(ctx, r.chunks, chunk)
 }
 
 // serve sends the file from the request's offset on and returns where it stopped.
@@ -200,10 +196,8 @@ func (r *readers) await(ctx context.Context, key spool.Attempt) error {
 	r.mu.Lock()
 	rounds := 1 + len(r.serving)/readersPerPoll
 	r.mu.Unlock()
-	timer := time.NewTimer(time.Duration(rounds) * r.agent.pace.outputPoll)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(time.Duration(rounds) * r.agent.pace.outputPoll):
 	case <-j.done:
 	case <-ctx.Done():
 		return ctx.Err()

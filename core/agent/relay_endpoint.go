@@ -15,6 +15,8 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -136,20 +138,14 @@ type linkStore struct {
 func (s *linkStore) changed(attempt spool.Attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.dirty == nil {
-		s.dirty = map[spool.Attempt]bool{}
-	}
-	s.dirty[attempt] = true
+	lazymap.Set(&s.dirty, attempt, true)
 	raise(s.wake)
 }
 
 // run writes changed jobs until ctx is done. current returns nil for a job that is to be removed.
 func (s *linkStore) run(ctx context.Context, current func(spool.Attempt) *wire.StepJob) {
 	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-s.wake:
-		}
+		chans.Await(ctx, s.wake)
 		s.mu.Lock()
 		dirty := s.dirty
 		s.dirty = nil

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -52,9 +53,7 @@ func (r *relay) admit(ctx context.Context, job *wire.RunningJob, key []byte) (se
 		if serve != nil {
 			return serve
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !chans.Await(ctx, changed) {
 			return nil
 		}
 	}

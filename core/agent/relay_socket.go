@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/agent/step"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -76,10 +77,7 @@ type pendingHellos struct {
 func (s *pendingHellos) add(uid uint32, n int) (count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.count == nil {
-		s.count = map[uint32]int{}
-	}
-	s.count[uid] += n
+	lazymap.Set(&s.count, uid, s.count[uid]+n)
 	return s.count[uid]
 }
 

@@ -13,6 +13,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -49,14 +51,11 @@ func newStepOutbox(dir *spool.Spool, logger hclog.Logger) *stepOutbox {
 
 // run polls the spool until ctx is done.
 func (o *stepOutbox) run(ctx context.Context, running func(spool.Attempt) bool) {
-	ticker := time.NewTicker(stepPollInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(stepPollInterval)
 	for {
 		o.poll(running)
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return
-		case <-ticker.C:
 		}
 	}
 }
@@ -83,10 +82,7 @@ func (o *stepOutbox) poll(running func(spool.Attempt) bool) {
 }
 
 func (o *stepOutbox) file(attempt spool.Attempt) *stepFile {
-	if o.files[attempt] == nil {
-		o.files[attempt] = &stepFile{}
-	}
-	return o.files[attempt]
+	return lazymap.Get(&o.files, attempt, func() *stepFile { return &stepFile{} })
 }
 
 func (o *stepOutbox) finished(attempt spool.Attempt, file *stepFile) bool {

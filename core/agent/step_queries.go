@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -18,10 +19,7 @@ const stepQueryTimeout = 2 * time.Second
 func (c *conversation) answer(ctx context.Context, query *wire.StepQuery) {
 	answer := c.agent.answerSteps(ctx, query)
 	wire.RepairText(answer)
-	select {
-	case c.answers <- answer:
-	case <-ctx.Done():
-	}
+	chans.Send(ctx, c.answers, answer)
 }
 
 func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.StepAnswer {

@@ -77,8 +77,7 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 	measured.BootID, measured.Version, measured.Labels = a.boot, a.cfg.Version, a.cfg.Labels
 	v.mu.Lock()
 	if v.offset != nil {
-		ms := v.offset.Milliseconds()
-		measured.ClockOffset = &ms
+		measured.ClockOffset = new(v.offset.Milliseconds())
 	}
 	v.mu.Unlock()
 	v.last, v.lastAt = measured, time.Now()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -231,10 +232,7 @@ func (t *trail) add(event core.AuditEvent) {
 	event.At, event.Times = time.Now().UTC(), 1
 	t.waiting = append(t.waiting, event)
 	if !event.Denied {
-		select {
-		case t.ready <- struct{}{}:
-		default:
-		}
+		chans.Notify(t.ready)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -133,9 +134,6 @@ func (s *Server) awaitBudget(ctx context.Context) {
 		if cursor := view.EventCursor(bank); cursor == nil || cursor.Next >= next {
 			return
 		}
-		select {
-		case <-view.Changed():
-		case <-ctx.Done():
-		}
+		chans.Await(ctx, view.Changed())
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -99,10 +102,7 @@ func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop fun
 			check()
 		}
 	})
-	if w.timers == nil {
-		w.timers = map[*time.Timer]struct{}{}
-	}
-	w.timers[timer] = struct{}{}
+	lazymap.Set(&w.timers, timer, struct{}{})
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -124,17 +124,12 @@ func (w *revocationWatch) notify() {
 
 // watchRevocations polls the state, which changes far more often than the list, until ctx is done.
 func (s *Server) watchRevocations(ctx context.Context) error {
-	ticker := time.NewTicker(time.Second / 2)
-	defer ticker.Stop()
-	for seen := s.config.View().RevocationsEdition(); ; {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+	ticks := time.Tick(time.Second / 2)
+	for seen := s.config.View().RevocationsEdition(); chans.Await(ctx, ticks); {
 		if edition := s.config.View().RevocationsEdition(); edition != seen {
 			seen = edition
 			s.revocations.notify()
 		}
 	}
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -53,12 +54,10 @@ func (s *Server) authorizeFeed(id identity, name string) error {
 
 // acquire takes a token of a semaphore, or returns an Unavailable error when ctx ends.
 func acquire(ctx context.Context, semaphore chan struct{}, waitsFor string) (release func(), err error) {
-	select {
-	case semaphore <- struct{}{}:
-		return func() { <-semaphore }, nil
-	case <-ctx.Done():
+	if !chans.Send(ctx, semaphore, struct{}{}) {
 		return nil, core.Refuse(core.Unavailable, "wait_interrupted", waitsFor, ctx.Err())
 	}
+	return func() { <-semaphore }, nil
 }
 
 // PutFeed receives a whole feed, and then stores it or forwards it to the leader.

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -39,9 +40,7 @@ func (s clusterService) events(ctx context.Context, q *wire.EventsRequest, strea
 		case <-ctx.Done():
 			return nil
 		}
-		select {
-		case <-time.After(eventsEvery):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, eventsEvery) {
 			return nil
 		}
 		next, now := s.server.config.View(), s.server.config.Leader()

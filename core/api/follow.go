@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -175,12 +176,10 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 		}
 		readers.Go(func() error {
 			err := s.server.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
-				select {
-				case chunks <- &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}:
-					return nil
-				case <-ctx.Done():
+				if !chans.Send(ctx, chunks, &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}) {
 					return context.Cause(ctx)
 				}
+				return nil
 			})
 			if wire.IsNotStored(err) {
 				notStored[i], err = err, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // whileLeading returns a context that also ends when the controller at an address is no
@@ -19,9 +20,7 @@ func (s *Server) whileLeading(ctx context.Context) (context.Context, context.Can
 	passedTo := s.config.Leader()
 	go func() {
 		for leader := passedTo; leader.Name == passedTo.Name; leader = s.config.Leader() {
-			select {
-			case <-leader.Changed:
-			case <-ctx.Done():
+			if !chans.Await(ctx, leader.Changed) {
 				return
 			}
 		}

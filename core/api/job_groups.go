@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -75,8 +76,7 @@ const groupsInterval = time.Minute
 
 // WatchGroups keeps the groups of pending jobs current, as far as their partitions name any. It is a leader-only task.
 func (s *Server) WatchGroups(ctx context.Context) error {
-	tick := time.NewTicker(groupsInterval)
-	defer tick.Stop()
+	tick := time.Tick(groupsInterval)
 	var checked *cluster.Rules
 	for {
 		view := s.config.View()
@@ -89,7 +89,7 @@ func (s *Server) WatchGroups(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
+		case <-tick:
 			checked = nil
 		case <-view.Changed():
 		}
@@ -111,11 +111,7 @@ func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
 	present, stale := map[membership]string{}, map[string][]core.JobRef{}
 	for job := range view.Pending() {
 		owner := membership{job.Spec.UID, job.Spec.GID, job.Spec.On().Groups}
-		groups, known := present[owner]
-		if !known {
-			groups = s.groupsOf(view, job.Spec)
-			present[owner] = groups
-		}
+		groups := lazymap.Get(&present, owner, func() string { return s.groupsOf(view, job.Spec) })
 		if groups != job.Spec.On().Groups && slices.ContainsFunc(job.Spec.Partitions(), namesGroups) {
 			stale[groups] = append(stale[groups], core.JobRef{ID: job.ID})
 		}

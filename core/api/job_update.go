@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -83,12 +84,10 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 }
 
 func (s *Server) lockUpdates(ctx context.Context) error {
-	select {
-	case s.updates <- struct{}{}:
-		return nil
-	case <-ctx.Done():
+	if !chans.Send(ctx, s.updates, struct{}{}) {
 		return core.Refuse(core.Unavailable, "updates_busy", ctx.Err())
 	}
+	return nil
 }
 
 // proposeUpdates applies batches, and adds their results and notes to done.

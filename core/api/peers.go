@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -45,10 +46,7 @@ func (p *peerClients) conn(address string, credentials *pki.Credentials) (rpc.Li
 	if err != nil {
 		return nil, err
 	}
-	if p.conns == nil {
-		p.conns = make(map[string]rpc.Link)
-	}
-	p.conns[address] = conn
+	lazymap.Set(&p.conns, address, conn)
 	return conn, nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -23,12 +24,10 @@ import (
 // passes it on: it need not know by then who leads at the end.
 func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream[wire.InstallPluginRequest]) (*connect.Response[wire.InstallPluginResponse], error) {
 	id := callerOf(ctx)
-	select {
-	case s.server.installs <- struct{}{}:
-		defer func() { <-s.server.installs }()
-	default:
+	if !chans.Offer(s.server.installs, struct{}{}) {
 		return nil, rpc.Unread(core.Refuse(core.Exhausted, "controller_installations_too_many", cap(s.server.installs), s.server.config.Name))
 	}
+	defer func() { <-s.server.installs }()
 	header, module, err := receiveModule(stream)
 	if err != nil {
 		return nil, err

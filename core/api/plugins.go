@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -84,12 +85,7 @@ func slotKnows(slot *core.PluginSlot, plugin string) bool {
 	if slot.Active != nil && slot.Active.Name == plugin {
 		return true
 	}
-	for _, before := range slot.Before {
-		if before.Name == plugin {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(slot.Before, func(before core.Activation) bool { return before.Name == plugin })
 }
 
 const (

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -217,9 +218,7 @@ func (l *keyLocks) lock(ctx context.Context, key string) (unlock func(), _ error
 				close(own)
 			}, nil
 		}
-		select {
-		case <-other.(chan struct{}):
-		case <-ctx.Done():
+		if !chans.Await(ctx, other.(chan struct{})) {
 			return nil, core.Refuse(core.Unknown, "earlier_attempt_running", ctx.Err())
 		}
 	}

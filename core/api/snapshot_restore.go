@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -33,12 +34,10 @@ func takeSnapshot[C, A any](
 	do func(context.Context, core.RestoreState, UnpackedSnapshot) (*A, error),
 ) (*connect.Response[A], error) {
 	id := callerOf(ctx)
-	select {
-	case s.restores <- struct{}{}:
-		defer func() { <-s.restores }()
-	default:
+	if !chans.Offer(s.restores, struct{}{}) {
 		return nil, rpc.Unread(core.Refuse(core.Exhausted, "restore_in_progress", s.config.Name))
 	}
+	defer func() { <-s.restores }()
 	header, snapshot, err := upload.Receive(stream)
 	if err != nil {
 		return nil, err

@@ -115,8 +115,7 @@ func (s stepService) finishedSteps(
 		return nil, nil, err
 	}
 	if more {
-		last := steps[len(steps)-1].StepKey
-		next = &last
+		next = new(steps[len(steps)-1].StepKey)
 	}
 	for batch := range view.StepsSince(0) {
 		for i := range batch.Steps {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
@@ -269,10 +271,7 @@ func assignMap(field *map[string]string, value cty.Value) error {
 		if !is(element, cty.String) {
 			return mismatch(element, want)
 		}
-		if entries == nil {
-			entries = map[string]string{}
-		}
-		entries[name] = element.AsString()
+		lazymap.Set(&entries, name, element.AsString())
 	}
 	*field = entries
 	return nil

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
@@ -57,18 +59,13 @@ func (f *forgetter) settledIndex() uint64 {
 const forgetEvery = time.Minute
 
 func (f *forgetter) run(ctx context.Context) error {
-	ticker := time.NewTicker(min(forgetEvery, max(f.retention/4, time.Second)))
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+	ticks := time.Tick(min(forgetEvery, max(f.retention/4, time.Second)))
+	for chans.Await(ctx, ticks) {
 		if err := f.once(ctx); err != nil && ctx.Err() == nil {
 			f.log.Warn("purging finished jobs failed, retrying", "error", err)
 		}
 	}
+	return nil
 }
 
 func (f *forgetter) once(ctx context.Context) error {

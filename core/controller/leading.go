@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/supervisor"
 )
@@ -52,16 +54,12 @@ func (c *Controller) leads(ctx context.Context) <-chan bool {
 		for {
 			now, changed := c.member.Leadership()
 			if now.Leading != last {
-				select {
-				case changes <- now.Leading:
-					last = now.Leading
-				case <-ctx.Done():
+				if !chans.Send(ctx, changes, now.Leading) {
 					return
 				}
+				last = now.Leading
 			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
+			if !chans.Await(ctx, changed) {
 				return
 			}
 		}

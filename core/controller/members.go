@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
@@ -97,9 +99,7 @@ func (c *Controller) awaitSuccessor(ctx context.Context) (name string, err error
 		if leadership.LeaderID != "" && !leadership.Leading {
 			return leadership.LeaderName, nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !chans.Await(ctx, changed) {
 			return "", ctx.Err()
 		}
 	}
@@ -126,17 +126,12 @@ func (c *Controller) leaveWhenRemoved(ctx context.Context, stop func()) error {
 // awaitRemoval returns true once this replica is no longer a member, false if ctx is
 // done first.
 func (c *Controller) awaitRemoval(ctx context.Context) bool {
-	select {
-	case <-c.member.Removed():
-	case <-ctx.Done():
+	if !chans.Await(ctx, c.member.Removed()) {
 		return false
 	}
-	ticker := time.NewTicker(readinessEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(readinessEvery)
 	for !c.isRemoved() { // as its state has it, which trails the news
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return false
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core/pki"
@@ -61,20 +63,15 @@ const judgeEvery = time.Second
 // run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
 // is done. It ignores expiry: all certificates may expire on one day, and the cluster would stop.
 func (p *peers) run(ctx context.Context) error {
-	ticker := time.NewTicker(judgeEvery)
-	defer ticker.Stop()
-	for judged := p.credentials.Trust(); ; {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return nil
-		}
+	ticks := time.Tick(judgeEvery)
+	for judged := p.credentials.Trust(); chans.Await(ctx, ticks); {
 		if trust := p.credentials.Trust(); trust != judged {
 			judged = trust
 			p.judge(trust)
 		}
 		p.closeRevoked()
 	}
+	return nil
 }
 
 // established returns the connections whose handshake is complete. The state of any other would block.

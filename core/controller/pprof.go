@@ -7,6 +7,8 @@ import (
 	"runtime/pprof"
 	"strconv"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 const maxProfileSeconds = 600
@@ -40,8 +42,5 @@ func serveCPUProfile(w http.ResponseWriter, r *http.Request, duration time.Durat
 		return
 	}
 	defer pprof.StopCPUProfile()
-	select {
-	case <-time.After(duration):
-	case <-r.Context().Done():
-	}
+	chans.Await(r.Context(), time.After(duration))
 }

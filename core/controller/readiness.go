@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/supervisor"
@@ -61,14 +63,11 @@ const readinessEvery = 20 * time.Millisecond
 
 // followReadiness carries the member's word to the probe.
 func (c *Controller) followReadiness(ctx context.Context) error {
-	ticker := time.NewTicker(readinessEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(readinessEvery)
 	for {
 		word, _ := c.member.Ready()
 		c.checks.raft.Set(probe.Word(word))
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return nil
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
@@ -52,10 +54,7 @@ func (s *seeder) run(ctx context.Context) error {
 		if said := s.trouble.Swap(&text); said == nil || *said != text {
 			s.log.Error("cannot install the configured plugins, retrying", "error", err)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(seedRetry):
-		}
+		chans.Await(ctx, time.After(seedRetry))
 	}
 	s.trouble.Store(nil)
 	return nil
@@ -64,9 +63,7 @@ func (s *seeder) run(ctx context.Context) error {
 // awaitSeeded calls release when the cluster has its seeds. It runs on every controller, until ctx is done.
 func (s *seeder) awaitSeeded(ctx context.Context) error {
 	for view := s.view(); !view.PluginsSeeded(); view = s.view() {
-		select {
-		case <-view.Changed():
-		case <-ctx.Done():
+		if !chans.Await(ctx, view.Changed()) {
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -96,10 +97,7 @@ func (c *clients) run(ctx context.Context) {
 		c.findJobs(view)
 		c.endJobs(ctx, c.abandoned(view))
 		if len(c.absent) == 0 {
-			select {
-			case <-ctx.Done():
-			case <-view.Changed():
-			}
+			chans.Await(ctx, view.Changed())
 		}
 	}
 }

@@ -12,7 +12,6 @@ package dispatch
 
 import (
 	"context"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -80,8 +79,7 @@ type Dispatch struct {
 
 	relayed struct{ messages, bytes atomic.Uint64 } // of steps
 
-	mu     sync.Mutex
-	tenure *tenure // guarded by mu; nil unless Run is running
+	tenure atomic.Pointer[tenure] // nil unless Run is running
 }
 
 // New returns a Dispatch that serves nobody until Run is called. view returns the newest
@@ -98,18 +96,10 @@ func New(config Config, view func() *state.View, proposer Proposer, heart Heart,
 // returns nil when ctx is done, and a Conflict error if another Run is active.
 func (d *Dispatch) Run(ctx context.Context) error {
 	t := newTenure(d, ctx.Done())
-	d.mu.Lock()
-	if d.tenure != nil {
-		d.mu.Unlock()
+	if !d.tenure.CompareAndSwap(nil, t) {
 		return core.Errorf(core.Conflict, "dispatch is already running")
 	}
-	d.tenure = t
-	d.mu.Unlock()
-	defer func() {
-		d.mu.Lock()
-		d.tenure = nil
-		d.mu.Unlock()
-	}()
+	defer d.tenure.Store(nil)
 	var group errgroup.Group
 	group.Go(func() error { newRouter(t).run(ctx); return nil })
 	group.Go(func() error { t.reports.run(ctx); return nil })
@@ -169,11 +159,7 @@ func (d *Dispatch) LeadingSince() time.Time {
 	return time.Time{}
 }
 
-func (d *Dispatch) current() *tenure {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.tenure
-}
+func (d *Dispatch) current() *tenure { return d.tenure.Load() }
 
 func errNotLeading() error {
 	return core.Errorf(core.NotLeader, "this controller is not the leader: agents must connect to the leader")

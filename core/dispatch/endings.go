@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -76,10 +77,7 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 	if delete(e.held, job.ID); len(held.awaited) == 0 {
 		return false
 	}
-	if e.held == nil {
-		e.held = map[core.JobID]*heldReport{}
-	}
-	e.held[job.ID] = held
+	lazymap.Set(&e.held, job.ID, held)
 	s.fileExit(view, report)
 	s.tenure.releaseIfSlow(attempt{job.ID, job.Attempt}, s.node)
 	return true

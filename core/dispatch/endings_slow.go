@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -30,11 +31,8 @@ func (t *tenure) watchEnd(view *state.View, job *core.Job) {
 	if slow := e.slow[job.ID]; slow != nil && slow.attempt == job.Attempt {
 		return
 	}
-	if e.slow == nil {
-		e.slow = map[core.JobID]*slowEnd{}
-	}
 	slow := &slowEnd{attempt: job.Attempt, filed: map[string]bool{}}
-	e.slow[job.ID] = slow
+	lazymap.Set(&e.slow, job.ID, slow)
 	time.AfterFunc(releaseAfter, func() { t.askOtherNodes(job.ID, slow) })
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,10 +48,8 @@ func (t *tenure) notifyHolder(job *core.Job, message string) error {
 func (c *clients) notify(job *core.Job, message string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	select {
-	case c.notices[job.ID] <- message:
-		return nil
-	default:
+	if !chans.Offer(c.notices[job.ID], message) {
 		return core.Refuse(core.Unavailable, "job_client_unreachable", job.DisplayID())
 	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -34,14 +35,7 @@ func (o *outbox) begin(message *wire.ControllerMessage, begun *atomic.Bool) {
 	o.waiting = append(o.waiting, message)
 	begun.Store(true)
 	o.mu.Unlock()
-	o.wake()
-}
-
-func (o *outbox) wake() {
-	select {
-	case o.ready <- struct{}{}:
-	default:
-	}
+	chans.Notify(o.ready)
 }
 
 // push adds a message and reports whether there was room.
@@ -52,7 +46,7 @@ func (o *outbox) push(message *wire.ControllerMessage) bool {
 		o.waiting = append(o.waiting, message)
 	}
 	o.mu.Unlock()
-	o.wake()
+	chans.Notify(o.ready)
 	return !full
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -124,8 +125,6 @@ type reader struct {
 	lost    error // set before chunks closes; nil: cut
 }
 
-func newOutputs() *outputs { return &outputs{readers: make(map[uint64]*reader)} }
-
 // open starts a request.
 func (o *outputs) open() (*reader, error) {
 	o.mu.Lock()
@@ -135,7 +134,7 @@ func (o *outputs) open() (*reader, error) {
 	}
 	o.last++
 	r := &reader{request: o.last, chunks: make(chan *wire.OutputChunk, bufferedChunks)}
-	o.readers[r.request] = r
+	lazymap.Set(&o.readers, r.request, r)
 	return r, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -73,15 +74,8 @@ func (r *reports) add(report filed) bool {
 		r.waiting = append(r.waiting, report)
 	}
 	r.mu.Unlock()
-	r.wake()
+	chans.Notify(r.ready)
 	return !full
-}
-
-func (r *reports) wake() {
-	select {
-	case r.ready <- struct{}{}:
-	default:
-	}
 }
 
 // take returns the oldest reports that make one command, at most a batch of them.
@@ -103,7 +97,7 @@ func (r *reports) take() []filed {
 	if len(r.waiting) == 0 {
 		r.waiting = nil // frees what the batches were cut from
 	} else {
-		r.wake()
+		chans.Notify(r.ready)
 	}
 	return batch
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -69,7 +70,7 @@ func newSession(t *tenure, address string, stream Stream) *session {
 		address: address,
 		ledger:  ledger{jobs: make(map[core.JobID]told)},
 		outbox:  newOutbox(),
-		outputs: newOutputs(),
+		outputs: &outputs{},
 		done:    make(chan struct{}),
 
 		reconciled: make(chan struct{}),
@@ -86,12 +87,7 @@ func (s *session) end(cause error) {
 }
 
 func (s *session) over() bool {
-	select {
-	case <-s.done:
-		return true
-	default:
-		return false
-	}
+	return chans.Closed(s.done)
 }
 
 // silence returns how long the agent has said nothing.

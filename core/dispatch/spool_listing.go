@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -28,10 +29,7 @@ type spoolListing struct {
 func (l *spoolListing) list(a attempt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.open == nil {
-		l.open = map[attempt]bool{}
-	}
-	l.open[a] = true
+	lazymap.Set(&l.open, a, true)
 }
 
 func (l *spoolListing) awaitReports() {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -48,11 +49,8 @@ func (q *stepQueries) open(query stepQuery) (request uint64, ok bool) {
 	if len(q.waiting) >= maxStepQueries {
 		return 0, false
 	}
-	if q.waiting == nil {
-		q.waiting = map[uint64]stepQuery{}
-	}
 	q.last++
-	q.waiting[q.last] = query
+	lazymap.Set(&q.waiting, q.last, query)
 	return q.last, true
 }
 

@@ -1,11 +1,13 @@
 package dispatch
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"net"
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -30,18 +32,13 @@ func (n *stepNodes) announce(node core.RegisterNode, support *wire.StepSupport) 
 	peer := &wire.StepPeer{Node: node.Name}
 	host, port, err := net.SplitHostPort(support.GetAddress())
 	if err == nil && len(support.GetAddress()) <= maxLinkAddress && len(support.GetKey()) == ed25519.PublicKeySize {
-		if host == "" {
-			host = node.Address
-		}
+		host = cmp.Or(host, node.Address)
 		peer.Address, peer.Key = net.JoinHostPort(host, port), support.GetKey()
 		peer.Forwards = support.GetForwards()
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.known == nil {
-		n.known = map[string]stepNode{}
-	}
-	n.known[node.Name] = stepNode{managed: support.GetManagedSteps(), components: support.GetComponents(), peer: peer}
+	lazymap.Set(&n.known, node.Name, stepNode{managed: support.GetManagedSteps(), components: support.GetComponents(), peer: peer})
 }
 
 func (n *stepNodes) find(name string) (node stepNode, known bool) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -43,10 +44,7 @@ func (u *users) facts(uid uint32) *userFacts {
 	if u.byUID == nil || len(u.byUID) > maxUsers {
 		u.byUID = map[uint32]*userFacts{}
 	}
-	if u.byUID[uid] == nil {
-		u.byUID[uid] = &userFacts{}
-	}
-	return u.byUID[uid]
+	return lazymap.Get(&u.byUID, uid, func() *userFacts { return &userFacts{} })
 }
 
 // classify learns from a node's report on a job, and turns an unknown user into a node fault where

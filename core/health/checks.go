@@ -5,7 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -27,10 +30,7 @@ func (m *Monitor) notice(view *state.View, node *core.Node, reports []core.Check
 			continue
 		}
 		if j, changes := judgeWord(node, slot.Active.Routine.WithDefaults(), r); changes && !m.waitsForLimit(node, j) {
-			select {
-			case m.news <- struct{}{}:
-			default:
-			}
+			chans.Notify(m.news)
 			return
 		}
 	}
@@ -220,10 +220,7 @@ func (m *Monitor) wanted(view *state.View, active *core.Activation) []string {
 	var names []string
 	for _, c := range due[:min(room, len(due))] {
 		b := m.beats[c.name]
-		if b.claimed == nil {
-			b.claimed = map[string]wish{}
-		}
-		b.claimed[active.Name] = wish{active.Index, now}
+		lazymap.Set(&b.claimed, active.Name, wish{active.Index, now})
 		names = append(names, c.name)
 	}
 	return names

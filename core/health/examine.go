@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // examineEvery is how often it is looked whether a check on the leader is due.
@@ -14,14 +15,8 @@ const examineEvery = time.Second
 // RunChecks asks the checks that are active on the leader about every node, each at its
 // interval, until ctx is done, and then returns nil. It is a task of the leader, beside Run.
 func (m *Monitor) RunChecks(ctx context.Context) error {
-	ticker := time.NewTicker(examineEvery)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+	ticks := time.Tick(examineEvery)
+	for chans.Await(ctx, ticks) {
 		view := m.view()
 		for _, slot := range view.PluginSlots(core.PluginCheck) {
 			if slot.Active != nil && slot.Active.Routine.On == core.CheckOnLeader {
@@ -32,6 +27,7 @@ func (m *Monitor) RunChecks(ctx context.Context) error {
 			}
 		}
 	}
+	return nil
 }
 
 // examine asks one check about one node if that is due.

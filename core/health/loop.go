@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -53,9 +54,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 
 // gatherNews does what checks say as soon as they have said it.
 func (m *Monitor) gatherNews(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(gather):
+	if retry.Sleep(ctx, gather) {
 		m.followChecks(ctx)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -43,10 +44,8 @@ func (h *History) Run(ctx context.Context, view func() *state.View) error {
 		if err := f.catchUp(ctx, now); err != nil {
 			return nil // ctx is done: the next Run begins from what is on disk
 		}
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, now.Changed()) {
 			return nil
-		case <-now.Changed():
 		}
 		if !retry.Sleep(ctx, time.Until(f.committed.Add(commitInterval))) {
 			return nil

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -64,10 +65,7 @@ func (h *History) tear(after uint64) error {
 	}
 	h.hole.open, h.hole.after = true, after
 	h.hole.torn++
-	select {
-	case h.hole.found <- struct{}{}:
-	default:
-	}
+	chans.Notify(h.hole.found)
 	return nil
 }
 

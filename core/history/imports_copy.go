@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -77,15 +78,9 @@ func (h *History) Batch(id []byte) (*wire.ImportBatch, error) {
 
 // CopyImports copies the imported jobs that this history lacks from the others that are a Peer, until ctx is done.
 func (h *History) CopyImports(ctx context.Context, others func() []Other) error {
-	ticker := time.NewTicker(mendEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(mendEvery)
 	cursors := map[string][]byte{} // by address
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
+	for chans.Await(ctx, ticks) {
 		for _, other := range others() {
 			peer, ok := other.(Peer)
 			if !ok {
@@ -98,6 +93,7 @@ func (h *History) CopyImports(ctx context.Context, others func() []Other) error 
 			}
 		}
 	}
+	return nil
 }
 
 // copyFrom copies the batches after a cursor while they are wanted, and returns the new cursor.

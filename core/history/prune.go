@@ -7,6 +7,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // Retention bounds what the history keeps. The oldest ends go first.
@@ -35,8 +37,7 @@ const (
 
 // Prune drops what is beyond the bounds, now and then, until ctx is done.
 func (h *History) Prune(ctx context.Context, keep Retention) error {
-	ticker := time.NewTicker(pruneEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(pruneEvery)
 	if keep.Now == nil {
 		keep.Now = time.Now
 	}
@@ -48,10 +49,8 @@ func (h *History) Prune(ctx context.Context, keep Retention) error {
 		if dropped > 0 {
 			h.logger.Info("job history pruned", "records", dropped)
 		}
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return nil
-		case <-ticker.C:
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 const (
@@ -67,10 +68,7 @@ func (r *Report) Add(job *core.Job) {
 		sums map[string]*Sum
 		name string
 	}{{r.users, job.Spec.User}, {r.accounts, job.Spec.Account}, {r.partitions, job.Spec.Partition}} {
-		if by.sums[by.name] == nil {
-			by.sums[by.name] = &Sum{Name: by.name}
-		}
-		by.sums[by.name].add(s)
+		lazymap.Get(&by.sums, by.name, func() *Sum { return &Sum{Name: by.name} }).add(s)
 	}
 	if s.Jobs > 0 && s.Wait > 0 {
 		r.Waits = append(r.Waits, job)

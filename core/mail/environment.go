@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/internal/program"
 )
@@ -18,7 +19,7 @@ func (o *Office) environment(ctx context.Context, l letter) []string {
 	variables := jobenv.Variables{"PATH=" + systemPath, "LANG=C.UTF-8"}
 	if o.config.Commands != "" {
 		daemon := program.Daemon{Commands: o.config.Commands, Socket: o.config.Socket}
-		variables = jobenv.Merge([]string{"PATH=" + daemon.Commands + ":" + systemPath, "LANG=C.UTF-8"}, daemon.Variables(nil))
+		variables = jobenv.Merge([]string{"PATH=" + daemon.Commands + ":" + systemPath, "LANG=C.UTF-8"}, environ.List(daemon.Env(nil)))
 	}
 	if job := l.job; job != nil {
 		variables.Set("CLUSTER_NAME", o.view().Rules().Spec().Slurm.ClusterName) // if it is set, jobs have it too

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -77,12 +78,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 	ticker := time.NewTicker(o.every)
 	defer ticker.Stop()
 	seen, last := o.view(), time.Now()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
+	for chans.Await(ctx, ticker.C) {
 		view, now := o.view(), time.Now()
 		dropped := 0
 		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
@@ -91,9 +87,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 				o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
 				continue
 			}
-			select {
-			case letters <- l:
-			default:
+			if !chans.Offer(letters, l) {
 				dropped++
 			}
 		}
@@ -105,14 +99,9 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 }
 
 func (o *Office) carry(ctx context.Context, letters <-chan letter) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case l := <-letters:
-			if err := o.send(ctx, l); err != nil && ctx.Err() == nil {
-				o.log.Warn("mail not sent", "program", o.config.Program, "error", err)
-			}
+	for l := range chans.Values(ctx, letters) {
+		if err := o.send(ctx, l); err != nil && ctx.Err() == nil {
+			o.log.Warn("mail not sent", "program", o.config.Program, "error", err)
 		}
 	}
 }

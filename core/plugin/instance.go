@@ -28,7 +28,7 @@ type instance struct {
 // start makes an instance and runs its initialisation. The instance is returned with an
 // error too, for its memory to be freed.
 func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, error) {
-	i := &instance{memory: newMemory(p.limits.Memory)}
+	i := &instance{memory: &memory{limit: uint64(p.limits.Memory)}}
 	files, err := i.grants.open(p, out.tank)
 	if err != nil {
 		return i, &Fault{FaultConfig, err}

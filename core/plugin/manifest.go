@@ -9,6 +9,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -124,14 +125,4 @@ func checkGrants(m abi.Manifest) error {
 }
 
 // shorten keeps a guest's text fit for one line of an error.
-func shorten(s string) string {
-	const most = 200
-	if len(s) <= most {
-		return s
-	}
-	cut := most
-	for cut > 0 && !utf8.RuneStart(s[cut]) {
-		cut--
-	}
-	return s[:cut] + "…"
-}
+func shorten(s string) string { return format.Shorten(s, 200) }

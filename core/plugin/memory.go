@@ -22,8 +22,6 @@ type memory struct {
 	once   sync.Once
 }
 
-func newMemory(limit int64) *memory { return &memory{limit: uint64(limit)} }
-
 // Allocate implements experimental.MemoryAllocator. wazero takes no error here: an
 // instance without memory fails at its first Reallocate.
 func (m *memory) Allocate(_, most uint64) experimental.LinearMemory {

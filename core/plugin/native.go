@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
@@ -54,9 +55,7 @@ func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []
 	defer cancel()
 	input := make([]byte, picture.Size())
 	picture.Encode(input)
-	select {
-	case n.running <- struct{}{}:
-	case <-ctx.Done():
+	if !chans.Send(ctx, n.running, struct{}{}) {
 		return nil, context.Cause(ctx)
 	}
 	var output []byte

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/plancheck"
 )
@@ -288,9 +289,7 @@ func (p *Plugin) Close(ctx context.Context) error {
 }
 
 func (p *Plugin) acquire(ctx context.Context) error {
-	select {
-	case <-p.turn:
-	case <-ctx.Done():
+	if !chans.Await(ctx, p.turn) {
 		return context.Cause(ctx)
 	}
 	if p.closed {

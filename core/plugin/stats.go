@@ -4,6 +4,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 // Stats is what a plugin has done since it was loaded.
@@ -41,10 +43,7 @@ func (l *ledger) change(f func(*Stats)) {
 
 func (l *ledger) strike(kind FaultKind, cause error) {
 	l.change(func(s *Stats) {
-		if s.Strikes == nil {
-			s.Strikes = map[FaultKind]uint64{}
-		}
-		s.Strikes[kind]++
+		lazymap.Set(&s.Strikes, kind, s.Strikes[kind]+1)
 		s.LastStrike = &StrikeRecord{Kind: kind, Cause: cause.Error(), Time: time.Now()}
 	})
 }

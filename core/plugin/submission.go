@@ -4,10 +4,10 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/core/internal/usergroups"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -17,7 +17,7 @@ import (
 func Submission(s *core.Submission) abi.Submission {
 	spec, terms := &s.Spec, s.Spec.On()
 	shown := submissionFields(spec, terms)
-	shown.Dependency, shown.Signal = formatDependencies(terms), uint32(terms.Signal)
+	shown.Dependency, shown.Signal = format.Dependencies(terms), uint32(terms.Signal)
 	shown.EffectiveGres = string(spec.PerNode(max(spec.Nodes, 1)).Gres)
 	shown.Script, shown.Argv = string(s.Payload.Script), s.Payload.Argv
 	if spec.Array != nil {
@@ -71,17 +71,6 @@ func groupNames(uid, gid uint32) []string {
 		}
 	}
 	return groups
-}
-
-func formatDependencies(terms *core.Terms) string {
-	items := make([]string, len(terms.Dependencies))
-	for i, d := range terms.Dependencies {
-		items[i] = d.String()
-	}
-	if terms.AnyOf {
-		return strings.Join(items, "?")
-	}
-	return strings.Join(items, ",")
 }
 
 func seconds(d time.Duration) uint64 { return uint64(d / time.Second) }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // Word is an answer: OK, or the one reason why not.
@@ -114,10 +116,7 @@ func (p *Probe) Ready() Word { return p.answers.Load().ready.word }
 func (p *Probe) update() {
 	before, after := p.answers.Load(), answersFor(slices.Clone(p.checks))
 	p.answers.Store(after)
-	select {
-	case p.news <- struct{}{}:
-	default:
-	}
+	chans.Notify(p.news)
 	if before.live.word != after.live.word {
 		p.changed(Livez, before.live.word, after.live.word)
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/plugin/meter"
@@ -99,10 +100,7 @@ func (r *Recorder) deliver(takers []*Listener, call *wire.RecordedCycle, data *a
 		}
 		l.waiting = append(l.waiting, own)
 		l.bytes += len(call.GetPicture()) + len(call.GetPlan()) + proto.Size(own.GetData())
-		select {
-		case l.wake <- struct{}{}:
-		default:
-		}
+		chans.Notify(l.wake)
 	}
 }
 
@@ -220,9 +218,7 @@ func (l *Listener) Next(ctx context.Context) (*wire.RecordedCycle, error) {
 		if call := l.take(); call != nil {
 			return call, nil
 		}
-		select {
-		case <-l.wake:
-		case <-ctx.Done():
+		if !chans.Await(ctx, l.wake) {
 			return nil, context.Cause(ctx)
 		}
 	}

@@ -63,14 +63,18 @@ func Build(ctx context.Context, dir, to string, output io.Writer) (Built, error)
 // Test runs the tests of the Go or Rust code in a directory, with more in their environment, and what they say going to
 // output. An error is Invalid if one fails, and Unavailable if there is no toolchain.
 func Test(ctx context.Context, dir string, environment []string, output io.Writer) error {
+	var err error
+	tool, args := "cargo", []string{"test", "--quiet"}
 	if isRust(dir) {
-		return testRust(ctx, dir, environment, output)
+		_, err = rustVersion(ctx, dir)
+	} else {
+		args = []string{"test", "-count=1", "."}
+		tool, err = findGo()
 	}
-	tool, err := findGo()
 	if err != nil {
 		return err
 	}
-	test := exec.CommandContext(ctx, tool, "test", "-count=1", ".")
+	test := exec.CommandContext(ctx, tool, args...)
 	test.Dir, test.Stdout, test.Stderr = dir, output, output
 	test.Env = append(os.Environ(), environment...)
 	if err := test.Run(); err != nil {

@@ -133,7 +133,6 @@ func takeEmpty(dir string) error {
 		if err := os.MkdirAll(dir, 0o777); err != nil {
 			return core.Errorf(core.Invalid, "create the module's directory: %w", err)
 		}
-		return nil
 	case err != nil:
 		return core.Errorf(core.Invalid, "read the module's directory: %w", err)
 	case len(entries) > 0:

@@ -142,16 +142,3 @@ func rustVersion(ctx context.Context, dir string) (string, error) {
 	}
 	return version, nil
 }
-
-func testRust(ctx context.Context, dir string, environment []string, output io.Writer) error {
-	if _, err := rustVersion(ctx, dir); err != nil {
-		return err
-	}
-	test := exec.CommandContext(ctx, "cargo", "test", "--quiet")
-	test.Dir, test.Stdout, test.Stderr = dir, output, output
-	test.Env = append(os.Environ(), environment...)
-	if err := test.Run(); err != nil {
-		return core.Errorf(core.Invalid, "the tests in %s fail: %w", dir, err)
-	}
-	return nil
-}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -29,10 +30,7 @@ func (s *Scheduler) withSubstitute(view *state.View, assignments []assignment) [
 		if job.HetLeader() != job.ID || slices.ContainsFunc(assignments, func(a assignment) bool { return a.fits(view, job) }) {
 			continue
 		}
-		if leaders == nil {
-			leaders = map[core.JobID]bool{}
-		}
-		leaders[job.ID] = true
+		lazymap.Set(&leaders, job.ID, true)
 	}
 	if leaders == nil {
 		return assignments

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
@@ -163,10 +164,7 @@ func (s *Scheduler) clusterTime(view *state.View, now time.Time) time.Time {
 }
 
 func (s *Scheduler) pipelineOf(policy Policy) *pipeline {
-	if s.pipelines[policy] == nil {
-		s.pipelines[policy] = &pipeline{}
-	}
-	return s.pipelines[policy]
+	return lazymap.Get(&s.pipelines, policy, func() *pipeline { return &pipeline{} })
 }
 
 // reservations are the backfill reservations of the last plans.

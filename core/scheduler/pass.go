@@ -77,7 +77,7 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	var err error
 	if !out.Unchanged && p.hasWork() {
 		plan, err = s.decide(ctx, p, r, &out)
-		if err == nil && p.revertReservations() {
+		if err == nil && p.validator.RevertReservations() {
 			if err := s.prepare(ctx, p, r, false); err != nil {
 				return Outcome{}, err
 			}

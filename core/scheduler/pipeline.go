@@ -73,9 +73,6 @@ func (p *pipeline) reservations() (starts []core.ExpectedStart) {
 
 func (p *pipeline) loadReservations(starts []core.ExpectedStart) { p.queue.Backfill.Load(starts) }
 
-// revertReservations reports whether the last plan must be made again; see validate.Validator.RevertReservations.
-func (p *pipeline) revertReservations() bool { return p.validator.RevertReservations() }
-
 func (p *pipeline) licenseWaits() []eligible.LicenseWait { return p.queue.Claimants() }
 
 // claimsOf returns those of the reservations whose jobs are still eligible, or lack only licenses.

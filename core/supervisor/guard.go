@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -193,9 +194,7 @@ func judge(status syscall.WaitStatus, headline string) (code int, crash string) 
 	}
 	switch s := status.Signal(); s {
 	case syscall.SIGABRT, syscall.SIGBUS, syscall.SIGSEGV:
-		if headline == "" {
-			headline = "killed by signal: " + s.String()
-		}
+		headline = cmp.Or(headline, "killed by signal: "+s.String())
 		return 128 + int(s), headline
 	default:
 		return 128 + int(s), ""

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // managerEvery is how often the words for the service manager are looked at.
@@ -18,8 +20,7 @@ const managerEvery = 100 * time.Millisecond
 //
 // The process may be a guarded child: its unit needs NotifyAccess=all.
 func TellManager(ctx context.Context, live, ready func() string) error {
-	ticker := time.NewTicker(managerEvery)
-	defer ticker.Stop()
+	ticks := time.Tick(managerEvery)
 	patience := watchdogPatience()
 	var said string
 	var fed time.Time
@@ -39,10 +40,8 @@ func TellManager(ctx context.Context, live, ready func() string) error {
 			fed = time.Now()
 			tell(daemon.SdNotifyWatchdog)
 		}
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return nil
-		case <-ticker.C:
 		}
 	}
 }

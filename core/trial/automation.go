@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -54,7 +55,7 @@ func (s *eventStream) question(step streamStep) question {
 		request.Data = before.Clone()
 		answer, fault, err := s.plugin.React(ctx, request)
 		if err != nil || fault != nil {
-			return nil, "", orFault(err, fault)
+			return nil, "", cmp.Or(err, fault)
 		}
 		if first {
 			s.advance(step.name, request.Data, answer.Actions)
@@ -121,14 +122,10 @@ func timerText(now, wakeAt int64) string {
 }
 
 // react answers a request of an automation's tests.
-func (s *Subject) react(ctx context.Context, encoded []byte, data *abi.Data) ([]byte, error) {
-	request := abi.AutomationRequest{Data: data}
-	if err := json.Unmarshal(encoded, &request); err != nil {
-		return nil, err
-	}
+func (s *Subject) react(ctx context.Context, request abi.AutomationRequest) ([]byte, error) {
 	answer, fault, err := s.trial.plugin.React(ctx, synthetic.Declared(request, s.trial.report.Manifest.Inputs))
 	if err != nil || fault != nil {
-		return nil, orFault(err, fault)
+		return nil, cmp.Or(err, fault)
 	}
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)

@@ -2,6 +2,7 @@ package trial
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http/httptest"
@@ -200,7 +201,7 @@ func mirrorsEveryField(t *testing.T, module []byte) {
 	defer p.Close(t.Context())
 	data := new(abi.Data).PutFeed("actions", feed, 1)
 	got, fault, err := p.React(t.Context(), &abi.AutomationRequest{Now: 5, Data: data})
-	must(t, orFault(err, fault))
+	must(t, cmp.Or(err, fault))
 	if !reflect.DeepEqual(got.Actions, want) || got.WakeAt != 9 || string(data.Get("request")) != `{"now":5}` {
 		t.Errorf("got %+v and the state %q, want %+v", got, data.Changes(), want)
 	}

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -37,7 +38,7 @@ func (t *trial) healthCheck(name string, request *abi.CheckRequest) question {
 		request.Data = t.data.Clone()
 		found, err := t.plugin.Check(ctx, request)
 		if err != nil || found.Fault != nil {
-			return nil, "", orFault(err, found.Fault)
+			return nil, "", cmp.Or(err, found.Fault)
 		}
 		words := "fit"
 		if found.Standing == plugin.StandingUnfit {
@@ -91,7 +92,7 @@ func (t *trial) admission(name string, request *abi.AdmissionRequest) question {
 		request.Data = t.data.Clone()
 		ruling, err := t.plugin.Admit(ctx, request)
 		if err != nil || ruling.Fault != nil {
-			return nil, "", orFault(err, ruling.Fault)
+			return nil, "", cmp.Or(err, ruling.Fault)
 		}
 		words := "accepted"
 		switch {
@@ -109,11 +110,4 @@ func (t *trial) admission(name string, request *abi.AdmissionRequest) question {
 		}
 		return []byte(words), words, nil
 	}}
-}
-
-func orFault(err, fault error) error {
-	if err != nil {
-		return err
-	}
-	return fault
 }

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -66,7 +67,7 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 		request.Data = t.data.Clone()
 		answer, fault, err := t.plugin.Gate(ctx, &request)
 		if err != nil || fault != nil {
-			return nil, "", orFault(err, fault)
+			return nil, "", cmp.Or(err, fault)
 		}
 		deferred, excluded := map[uint64]bool{}, map[uint64]bool{}
 		for _, d := range answer.Deferred {
@@ -91,14 +92,10 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 	}}
 }
 
-func (s *Subject) gate(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
-	about := abi.GateRequest{Data: data}
-	if err := json.Unmarshal(request, &about); err != nil {
-		return nil, err
-	}
+func (s *Subject) gate(ctx context.Context, about abi.GateRequest) ([]byte, error) {
 	answer, fault, err := s.trial.plugin.Gate(ctx, &about)
 	if err != nil || fault != nil {
-		return nil, orFault(err, fault)
+		return nil, cmp.Or(err, fault)
 	}
 	return json.Marshal(answer)
 }

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -49,7 +50,7 @@ func (r *replayer) repeatAutomation(ctx context.Context, call *wire.RecordedCycl
 	began := time.Now()
 	now, fault, err := r.plugin.React(ctx, request)
 	if err != nil || ctx.Err() != nil {
-		return orFault(err, context.Cause(ctx))
+		return cmp.Or(err, context.Cause(ctx))
 	}
 	r.then, r.now = append(r.then, time.Duration(call.GetTookNanoseconds())), append(r.now, time.Since(began))
 	r.state = request.Data.State()

@@ -1,6 +1,7 @@
 package trial
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -66,13 +67,13 @@ func (s *Subject) answer(ctx context.Context, q testRequest, data *abi.Data) ([]
 	}
 	switch s.trial.report.Manifest.Kind {
 	case abi.KindAutomation:
-		return s.react(ctx, q.Request, data)
+		return decoded(ctx, q.Request, abi.AutomationRequest{Data: data}, s.react)
 	case abi.KindGate:
-		return s.gate(ctx, q.Request, data)
+		return decoded(ctx, q.Request, abi.GateRequest{Data: data}, s.gate)
 	case abi.KindCheck:
-		return s.judge(ctx, q.Request, data)
+		return decoded(ctx, q.Request, abi.CheckRequest{Data: data}, s.judge)
 	case abi.KindAdmission:
-		return s.admit(ctx, q.Request, data)
+		return decoded(ctx, q.Request, abi.AdmissionRequest{Data: data}, s.admit)
 	}
 	return s.propose(ctx, q.Request, data)
 }
@@ -93,14 +94,10 @@ func (s *Subject) propose(ctx context.Context, request []byte, data *abi.Data) (
 	return answer, nil
 }
 
-func (s *Subject) judge(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
-	about := abi.CheckRequest{Data: data}
-	if err := json.Unmarshal(request, &about); err != nil {
-		return nil, err
-	}
+func (s *Subject) judge(ctx context.Context, about abi.CheckRequest) ([]byte, error) {
 	found, err := s.trial.plugin.Check(ctx, &about)
 	if err != nil || found.Fault != nil {
-		return nil, orFault(err, found.Fault)
+		return nil, cmp.Or(err, found.Fault)
 	}
 	answer := abi.CheckAnswer{Verdict: abi.VerdictFit, Reason: found.Reason}
 	if found.Values != nil {
@@ -117,14 +114,10 @@ func (s *Subject) judge(ctx context.Context, request []byte, data *abi.Data) ([]
 	return json.Marshal(answer)
 }
 
-func (s *Subject) admit(ctx context.Context, request []byte, data *abi.Data) ([]byte, error) {
-	about := abi.AdmissionRequest{Data: data}
-	if err := json.Unmarshal(request, &about); err != nil {
-		return nil, err
-	}
+func (s *Subject) admit(ctx context.Context, about abi.AdmissionRequest) ([]byte, error) {
 	ruling, err := s.trial.plugin.Admit(ctx, &about)
 	if err != nil || ruling.Fault != nil {
-		return nil, orFault(err, ruling.Fault)
+		return nil, cmp.Or(err, ruling.Fault)
 	}
 	answer := abi.AdmissionAnswer{Verdict: abi.VerdictAccept, Message: ruling.Message, Set: ruling.Set}
 	switch {
@@ -134,4 +127,12 @@ func (s *Subject) admit(ctx context.Context, request []byte, data *abi.Data) ([]
 		answer.Verdict = abi.VerdictAmend
 	}
 	return json.Marshal(answer)
+}
+
+// decoded completes a request from its JSON, and answers it.
+func decoded[R any](ctx context.Context, text []byte, request R, answer func(context.Context, R) ([]byte, error)) ([]byte, error) {
+	if err := json.Unmarshal(text, &request); err != nil {
+		return nil, err
+	}
+	return answer(ctx, request)
 }

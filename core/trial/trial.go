@@ -176,10 +176,8 @@ func (t *trial) try(ctx context.Context, q question) {
 			break
 		}
 	}
-	slices.Sort(took)
-	if call.Rounds = len(took); call.Rounds > 0 {
-		call.Median, call.Slowest = took[(len(took)-1)/2], took[len(took)-1]
-	}
+	call.Rounds = len(took)
+	call.Median, call.Slowest = spread(took)
 	t.report.Calls = append(t.report.Calls, call)
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 

@@ -20,8 +20,6 @@ type host struct {
 	memoryNodes []int // none: memory policies are unavailable
 }
 
-func thisHost() host { return host{cpus: allowedCPUs(), memoryNodes: allowedMemoryNodes()} }
-
 // allowedCPUs asks for every CPU and reads back what the kernel granted.
 func allowedCPUs() (ids []int) {
 	runtime.LockOSThread()

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -40,7 +40,7 @@ type planner struct {
 // Plan returns the binding of each of a step's local tasks, in the order of ranks. nodeEnvironment is the job's
 // environment on this node. The caller must run in the job's cgroup. A nil share stands for all that the job has.
 func Plan(nodeEnvironment []string, share *wire.StepShare, options *wire.TaskBinding, ranks []uint32) ([]Task, error) {
-	return plan(thisHost(), nodeEnvironment, share, options, ranks)
+	return plan(host{cpus: allowedCPUs(), memoryNodes: allowedMemoryNodes()}, nodeEnvironment, share, options, ranks)
 }
 
 func plan(h host, environment []string, share *wire.StepShare, options *wire.TaskBinding, ranks []uint32) ([]Task, error) {

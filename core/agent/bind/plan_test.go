@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 

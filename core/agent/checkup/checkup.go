@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -96,7 +97,7 @@ func (c *Checkup) Use(orders []Order) {
 		}
 	}
 	c.mu.Unlock()
-	raise(c.wake)
+	chans.Notify(c.wake)
 }
 
 // order returns what is wanted of a check, or nil. The caller holds mu.
@@ -161,9 +162,7 @@ func (c *Checkup) Run(ctx context.Context) {
 		if told {
 			c.store.prune(orders)
 		}
-		select {
-		case <-c.wake:
-		case <-ctx.Done():
+		if !chans.Await(ctx, c.wake) {
 			return
 		}
 	}
@@ -181,14 +180,6 @@ func (c *Checkup) note(report core.CheckReport, order *Order) {
 	c.reports[report.Check] = report
 	routine := order.Routine.WithDefaults()
 	if !known || before.Verdict != report.Verdict || report.InARow == routine.FailAfter || report.InARow == routine.RecoverAfter || report.Claim != 0 {
-		raise(c.news)
-	}
-}
-
-// raise leaves a token in a channel of capacity one.
-func raise(signal chan struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
+		chans.Notify(c.news)
 	}
 }

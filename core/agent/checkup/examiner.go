@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -148,12 +149,10 @@ func (e *examiner) load(ctx context.Context, order *Order) (_ *plugin.Plugin, on
 
 // take waits until no other guest works.
 func (c *Checkup) take(ctx context.Context) error {
-	select {
-	case <-c.turn:
-		return nil
-	case <-ctx.Done():
+	if !chans.Await(ctx, c.turn) {
 		return context.Cause(ctx)
 	}
+	return nil
 }
 
 func (c *Checkup) leave() { c.turn <- struct{}{} }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
@@ -50,9 +51,7 @@ func (s *store) module(ctx context.Context, order *Order, spread time.Duration) 
 	if module, err := os.ReadFile(path); err == nil && digest(module) == order.SHA256 {
 		return module, nil
 	}
-	select {
-	case <-time.After(rand.N(spread)):
-	case <-ctx.Done():
+	if !chans.Await(ctx, time.After(rand.N(spread))) {
 		return nil, context.Cause(ctx)
 	}
 	activation := order.Activation

@@ -233,19 +233,15 @@ func userNamespace(uid, gid int) *syscall.SysProcAttr {
 	}
 }
 
-func listen(t *task) (socket *os.File, err error) {
-	err = containerlink.WithAddress(t.tmp, t.key(), func(address *net.UnixAddr) error {
-		_ = os.Remove(address.Name) // of a keeper that was killed
-		listener, err := net.ListenUnix("unix", address)
-		if err != nil {
-			return err
-		}
-		defer listener.Close()
-		listener.SetUnlinkOnClose(false)
-		socket, err = listener.File()
-		return err
-	})
-	return socket, err
+func listen(t *task) (*os.File, error) {
+	path := containerlink.Socket(t.tmp, t.key())
+	_ = os.Remove(path) // of a keeper that was killed
+	listener, err := localsock.Listen(path)
+	if err != nil {
+		return nil, err
+	}
+	defer listener.Close()
+	return listener.File()
 }
 
 // onStepCPUs calls start on a thread with the CPUs of the process that started the task, because a keeper serves all

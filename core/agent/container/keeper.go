@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container/internal/imagestore"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // keeperVariable makes Exec a keeper. Its value is the keeper's directory.
@@ -148,10 +149,7 @@ func (k *keeper) accept(ctx context.Context, listener *net.UnixListener) {
 				_ = conn.Close()
 			}
 			if k.settle() {
-				select {
-				case k.changed <- struct{}{}:
-				default:
-				}
+				chans.Notify(k.changed)
 			}
 			if waiting && ctx.Err() != nil {
 				select {} // the exit closes it, so that the step ends after its container

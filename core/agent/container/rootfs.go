@@ -1,6 +1,7 @@
 package container
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +62,7 @@ func (r *rootfs) open(ctx context.Context, t *task) (_ root, err error) {
 			return root{}, err
 		}
 	}
-	writable := t.wants(containerenv.Writable, orDefault(r.Settings.Writable, !r.Image.Shared))
+	writable := t.wants(containerenv.Writable, *cmp.Or(r.Settings.Writable, new(!r.Image.Shared)))
 	opened := root{Path: r.lower, Shared: r.Image.Shared, Writable: writable}
 	if r.layered == "" && (r.Image.File != nil || r.Image.Shared && writable || r.Layer != "" && !r.NewLayer ||
 		!r.Image.Shared && r.Name != "") {

@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
@@ -158,12 +160,7 @@ type fuseServer struct {
 }
 
 func (s *fuseServer) exited() bool {
-	select {
-	case <-s.done:
-		return true
-	default:
-		return false
-	}
+	return chans.Closed(s.done)
 }
 
 // ignoreSignals keeps a FUSE process alive while a job's tasks handle SIGTERM.

@@ -140,7 +140,7 @@ func (k *keeper) prepare(ctx context.Context, t *task, s *step) error {
 	s.driver = wantsDriver(t.variables, s.image)
 	s.dir = path.Join("/", cmp.Or(t.options[Workdir], k.root.config.workdir))
 	// The user was always root under runc, which could not do otherwise when it started the tasks itself.
-	s.asRoot = t.wants(Root, orDefault(k.Settings.RemapRoot, filepath.Base(k.Runtime) == "runc"))
+	s.asRoot = t.wants(Root, *cmp.Or(k.Settings.RemapRoot, new(filepath.Base(k.Runtime) == "runc")))
 	want, err := k.planOf(t, s, root)
 	if err != nil {
 		return err

@@ -78,10 +78,3 @@ func (t *task) onNode(path string) string {
 	}
 	return filepath.Join(t.Dir, path)
 }
-
-func orDefault(setting *bool, byDefault bool) bool {
-	if setting == nil {
-		return byDefault
-	}
-	return *setting
-}

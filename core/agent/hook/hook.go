@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // Slurm's names of the moments at which a hook runs, as SLURM_SCRIPT_CONTEXT has them.

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 //go:embed src/rowel-pmix.c

@@ -10,7 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 const (

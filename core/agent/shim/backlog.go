@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -54,7 +55,7 @@ func (b *backlog) addStep(record *wire.StepRecord) {
 		b.steps, b.told = b.steps[1:], max(0, b.told-1)
 	}
 	b.steps = append(b.steps, record)
-	raise(b.wake)
+	chans.Notify(b.wake)
 }
 
 // keepResult takes the job's result after an error in writing it.
@@ -70,7 +71,7 @@ func (b *backlog) fail(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.problem, b.logged = err, false
-	raise(b.wake)
+	chans.Notify(b.wake)
 }
 
 // retry writes the records, and returns the error that keeps any from the spool.
@@ -123,7 +124,7 @@ func (s *server) tendBacklog() {
 		time.Sleep(backlogRetry)
 		s.mu.Lock() // once the job is over, the agent appends to its file
 		if j != nil && j == s.job && j.backlog.retry() != nil {
-			raise(s.unwritten)
+			chans.Notify(s.unwritten)
 		}
 		s.mu.Unlock()
 	}
@@ -141,13 +142,5 @@ func (s *server) tellBacklog(newAgent bool) {
 	}
 	if news := s.job.backlog.takeNews(newAgent); news != nil {
 		s.tell(news)
-	}
-}
-
-// raise leaves a token in a channel of capacity one.
-func raise(signal chan<- struct{}) {
-	select {
-	case signal <- struct{}{}:
-	default:
 	}
 }

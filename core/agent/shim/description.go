@@ -7,6 +7,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -160,14 +162,7 @@ func (d Description) describeRequest(v *variables) {
 		v.set("GPUS", gpus)
 	}
 	if len(on.Dependencies) > 0 {
-		list, separator := make([]string, len(on.Dependencies)), ","
-		for i, dependency := range on.Dependencies {
-			list[i] = dependency.String()
-		}
-		if on.AnyOf {
-			separator = "?"
-		}
-		v.set("JOB_DEPENDENCY", strings.Join(list, separator))
+		v.set("JOB_DEPENDENCY", format.Dependencies(on))
 	}
 }
 
@@ -184,8 +179,8 @@ func gpuRequest(gres core.Gres) string {
 
 // submitted reports whether the client recorded an option in the environment, which it does under both prefixes.
 func (d Description) submitted(name string) bool {
-	_, slurm := lookupVariable(d.Submitted, "SLURM_"+name)
-	_, rowel := lookupVariable(d.Submitted, "ROWEL_"+name)
+	_, slurm := environ.Lookup(d.Submitted, "SLURM_"+name)
+	_, rowel := environ.Lookup(d.Submitted, "ROWEL_"+name)
 	return slurm && rowel
 }
 

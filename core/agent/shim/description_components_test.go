@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -28,7 +29,7 @@ func TestScriptHasTheVariablesOfEachComponent(t *testing.T) {
 			t.Errorf("%s is missing or repeated in %q", want, got)
 		}
 	}
-	if _, set := lookupVariable(got, "SLURM_NTASKS_HET_GROUP_0"); set {
+	if _, set := environ.Lookup(got, "SLURM_NTASKS_HET_GROUP_0"); set {
 		t.Error("strict mode sets a task count that was not requested")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -47,13 +48,13 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	if at.script && at.slurm.GetStrict() {
 		described = append(described, strictScriptVariables(submitted, at.node)...)
 	}
-	directory, known := lookupVariable(submitted, "SLURM_SUBMIT_DIR")
+	directory, known := environ.Lookup(submitted, "SLURM_SUBMIT_DIR")
 	if !known {
 		directory = job.Spec.WorkDir
 	}
 	described = append(described, "SLURM_SUBMIT_DIR="+directory, "ROWEL_SUBMIT_DIR="+directory, recordVariable+"="+at.record, "SLURM_TMPDIR="+at.tmp, "ROWEL_TMPDIR="+at.tmp)
 	described = append(described, at.hooks.Variables()...)
-	if _, inherited := lookupVariable(submitted, ulimit.SettingVariable); inherited || at.limits != "" {
+	if _, inherited := environ.Lookup(submitted, ulimit.SettingVariable); inherited || at.limits != "" {
 		described = append(described, ulimit.SettingVariable+"="+at.limits)
 	}
 
@@ -71,7 +72,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		{"PATH", defaultPath},
 		{"TMPDIR", at.tmp},
 	} {
-		if _, given := lookupVariable(environment, fallback[0]); !given {
+		if _, given := environ.Lookup(environment, fallback[0]); !given {
 			environment = append(environment, fallback[0]+"="+fallback[1])
 		}
 	}
@@ -92,10 +93,10 @@ func besideSlurm(prefix string) bool {
 // withRowelsCommands puts a directory first in the PATH of an imported job; jobs that it submits are not marked. Beside
 // Slurm, other jobs get it before /usr/bin.
 func withRowelsCommands(environment []string, directory string, besideSlurm bool) []string {
-	path, _ := lookupVariable(environment, "PATH")
+	path, _ := environ.Lookup(environment, "PATH")
 	dirs := strings.Split(path, ":")
 	at := slices.IndexFunc(dirs, func(dir string) bool { return dir == directory || dir == "/usr/bin" || dir == "/bin" })
-	if _, imported := lookupVariable(environment, importedVariable); imported {
+	if _, imported := environ.Lookup(environment, importedVariable); imported {
 		at = 0
 	} else if !besideSlurm || at < 0 || dirs[at] == directory {
 		return environment
@@ -148,7 +149,7 @@ func describeJob(d Description, node string, host bool) []string {
 // programs behave.
 func strictScriptVariables(submitted []string, node string) []string {
 	list := []string{"ENVIRONMENT=BATCH", "HOSTNAME=" + node}
-	if export, given := lookupVariable(submitted, "ROWEL_EXPORT_ENV"); given {
+	if export, given := environ.Lookup(submitted, "ROWEL_EXPORT_ENV"); given {
 		list = append(list, "SLURM_EXPORT_ENV="+export)
 	}
 	return list
@@ -157,13 +158,4 @@ func strictScriptVariables(submitted []string, node string) []string {
 // nodeIndex counts a job's nodes from 0, where its script runs.
 func nodeIndex(job *core.Job, node string) uint64 {
 	return uint64(max(0, slices.IndexFunc(job.Placements, func(p core.Placement) bool { return p.Node == node })))
-}
-
-func lookupVariable(environment []string, name string) (value string, set bool) {
-	for _, variable := range slices.Backward(environment) {
-		if isNamed(variable, name) {
-			return variable[len(name)+1:], true
-		}
-	}
-	return "", false
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -109,7 +110,7 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 		got := jobEnvironment(job, strings.Fields(test.submitted), test.at)
 		for want := range strings.FieldsSeq(test.want) {
 			variable, wantValue, wantSet := strings.Cut(want, "=")
-			if value, set := lookupVariable(got, variable); set != wantSet || value != wantValue {
+			if value, set := environ.Lookup(got, variable); set != wantSet || value != wantValue {
 				t.Errorf("%s: %s is %q (set: %v), want %s", name, variable, value, set, want)
 			}
 		}
@@ -121,7 +122,7 @@ func TestStrictJobDoesNotInheritGPUs(t *testing.T) {
 	for _, nodeHasGPUs := range []bool{true, false} {
 		at := place{node: "n1", share: &wire.Share{Strict: true, HidesGpus: nodeHasGPUs}}
 		got := jobEnvironment(job, []string{"CUDA_VISIBLE_DEVICES=3"}, at)
-		if _, set := lookupVariable(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
+		if _, set := environ.Lookup(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
 			t.Errorf("node has GPUs: %v; the variable is set: %v", nodeHasGPUs, set)
 		}
 	}
@@ -132,8 +133,8 @@ func TestImportedJobFindsRowelsCommandsFirst(t *testing.T) {
 	at.hooks.Commands = "/spool/commands"
 	for submitted, want := range map[string]string{"ROWEL_IMPORTED=1": "/spool/commands:/usr/bin", "A=1": "/usr/bin"} {
 		got := jobEnvironment(&core.Job{Spec: &core.JobSpec{}}, []string{"PATH=/usr/bin", submitted}, at)
-		_, marked := lookupVariable(got, importedVariable)
-		if path, _ := lookupVariable(got, "PATH"); path != want || marked {
+		_, marked := environ.Lookup(got, importedVariable)
+		if path, _ := environ.Lookup(got, "PATH"); path != want || marked {
 			t.Errorf("with %s: PATH=%s, marked: %v", submitted, path, marked)
 		}
 	}

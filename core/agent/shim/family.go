@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -84,7 +85,7 @@ func (f *family) start(c command) (pid int, ended <-chan unix.WaitStatus, err er
 	}
 	death := make(chan unix.WaitStatus, 1)
 	f.awaited[handle.Pid] = death
-	if closed(f.empty) {
+	if chans.Closed(f.empty) {
 		f.empty = make(chan struct{})
 	}
 	pid = handle.Pid
@@ -100,7 +101,7 @@ func (f *family) reap() {
 		pid, status, used, err := procfs.Reap(-1)
 		switch {
 		case err != nil: // it has no children
-			if !closed(f.empty) {
+			if !chans.Closed(f.empty) {
 				close(f.empty)
 			}
 			return
@@ -156,7 +157,7 @@ func (f *family) kill(patience time.Duration) int {
 	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
 	for {
 		gone := f.gone()
-		if closed(gone) {
+		if chans.Closed(gone) {
 			return 0
 		}
 		members := procfs.Descendants(os.Getpid())
@@ -170,14 +171,5 @@ func (f *family) kill(patience time.Duration) int {
 			return len(members)
 		case <-time.After(backoff.Next()):
 		}
-	}
-}
-
-func closed(signal <-chan struct{}) bool {
-	select {
-	case <-signal:
-		return true
-	default:
-		return false
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/internal/program"
@@ -82,7 +83,7 @@ func (j *job) nodeHookVariables() []string {
 	if slurm.GetStrict() { // for the folded list of nodes
 		first, second = second, first
 	}
-	return jobenv.Merge(daemon.Variables(nil), first, second, bind.HookVariables(j.order.GetShare()))
+	return jobenv.Merge(environ.List(daemon.Env(nil)), first, second, bind.HookVariables(j.order.GetShare()))
 }
 
 // runNodeHooks runs the programs of the prolog or epilog as the agent's user, until one fails.

@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // umaskVariable is how sbatch and `rowel submit` pass on the umask of the shell that submitted: SLURM_UMASK=0022.

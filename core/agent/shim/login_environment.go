@@ -11,7 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // loginVariable is set by sbatch --get-user-env. Its value is the timeout in seconds, or 0 for the default.
@@ -27,11 +27,11 @@ echo "printf $2; /usr/bin/env -0; printf $2" | "$SHELL" -l`
 // loginTimeout reports whether a job is to start from its user's login environment, and how long that may take. In
 // strict mode an --export without ALL implies it, as in Slurm.
 func loginTimeout(submitted []string, strict bool) (time.Duration, bool) {
-	text, asked := lookupVariable(submitted, loginVariable)
+	text, asked := environ.Lookup(submitted, loginVariable)
 	if seconds, _ := strconv.ParseUint(text, 10, 16); seconds > 0 {
 		return time.Duration(seconds) * time.Second, true
 	}
-	export, limited := lookupVariable(submitted, "ROWEL_EXPORT_ENV")
+	export, limited := environ.Lookup(submitted, "ROWEL_EXPORT_ENV")
 	return defaultLoginTimeout, asked || strict && limited && !slices.Contains(strings.Split(export, ","), "ALL")
 }
 
@@ -62,7 +62,7 @@ func (j *job) submittedEnvironment(acc account, group *cgroup.Group) ([]string, 
 func underlay(submitted, login []string) []string {
 	for _, variable := range login {
 		name, _, valid := strings.Cut(variable, "=")
-		if _, given := lookupVariable(submitted, name); valid && !given && !slices.Contains([]string{"_", "PWD", "OLDPWD", "SHLVL"}, name) {
+		if _, given := environ.Lookup(submitted, name); valid && !given && !slices.Contains([]string{"_", "PWD", "OLDPWD", "SHLVL"}, name) {
 			submitted = append(submitted, variable)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 const (
@@ -51,4 +53,4 @@ func heapBytes() (allocated, live uint64) {
 }
 
 // noteBusy postpones trimMemory.
-func (s *server) noteBusy() { raise(s.busy) }
+func (s *server) noteBusy() { chans.Notify(s.busy) }

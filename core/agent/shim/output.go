@@ -77,19 +77,32 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 	return Output{Path: stdout.path, file: stdout, acc: acc}, nil
 }
 
-// Open opens it for reading, with the rights of the job's user.
-func (o Output) Open() (*os.File, error) { return o.file.open(o.acc) }
+// Open opens it for reading, with the rights it was made with.
+func (o Output) Open() (*os.File, error) {
+	acc := o.acc
+	if o.file.spool {
+		acc = account{}
+	}
+	file, err := openOutputAs(acc, o.file.path, unix.O_RDONLY, 0)
+	if errors.Is(err, errOwnDescriptor) {
+		return nil, fmt.Errorf("%s %s", o.file.path, wire.OutputNotStored)
+	}
+	if err != nil {
+		return nil, err
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	if !info.Mode().IsRegular() {
+		_ = file.Close()
+		return nil, fmt.Errorf("%s %s", o.file.path, wire.OutputNotStored)
+	}
+	return file, nil
+}
 
 // Spooled reports whether the output is in the spool, because the job names no file for it.
 func (o Output) Spooled() bool { return o.file.spool }
-
-// directoryOf returns where a job runs.
-func directoryOf(spec *core.JobSpec) string {
-	if spec.WorkDir == "" {
-		return "/"
-	}
-	return spec.WorkDir
-}
 
 // createOutput makes the file for a job to write, and empties it unless what is there is to be
 // kept. Writes append, so that the elements of an array that share a file do not overwrite
@@ -117,29 +130,6 @@ func (j *job) createOutput(f outputFile, acc account) (*os.File, error) {
 		return os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	}
 	return file, err
-}
-
-// open returns the file for reading, with the rights it was made with.
-func (f outputFile) open(acc account) (*os.File, error) {
-	if f.spool {
-		acc = account{}
-	}
-	file, err := openOutputAs(acc, f.path, unix.O_RDONLY, 0)
-	if errors.Is(err, errOwnDescriptor) {
-		return nil, fmt.Errorf("%s %s", f.path, wire.OutputNotStored)
-	}
-	if err != nil {
-		return nil, err
-	}
-	info, err := file.Stat()
-	if err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	if !info.Mode().IsRegular() {
-		_ = file.Close()
-		return nil, fmt.Errorf("%s %s", f.path, wire.OutputNotStored)
-	}
-	return file, nil
 }
 
 // fullDisk returns a sentence about the first file whose disk has no room for its user,

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // defaultUnkillableTimeout is how long a job's processes may survive SIGKILL before the node is drained.
@@ -72,7 +73,7 @@ func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck
 	select {
 	case status = <-p.ended:
 		p.reaped.Store(true)
-		if closed(p.told) {
+		if chans.Closed(p.told) {
 			select {
 			case <-p.family.gone():
 			case <-p.graceOver:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 const (
@@ -76,7 +77,7 @@ func (j *job) closeSpoolers() (lost error) {
 func (s *spooler) run() {
 	if raw, err := s.pipe.SyscallConn(); err == nil {
 		_ = raw.Read(func(fd uintptr) bool { // close ends it with a deadline
-			for !closed(s.over) {
+			for !chans.Closed(s.over) {
 				if n, err := s.pass(fd); n == 0 {
 					return err != unix.EAGAIN
 				}
@@ -149,7 +150,7 @@ func (s *spooler) store(data []byte) error {
 			return limit
 		case !spool.IsFull(err):
 			return err
-		case closed(s.over) || time.Since(began) > fullSpoolWait:
+		case chans.Closed(s.over) || time.Since(began) > fullSpoolWait:
 			return fmt.Errorf("no space left for the output file: %w", err)
 		}
 		select {

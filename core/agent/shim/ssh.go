@@ -6,6 +6,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // answerSSH answers a login's request about the shim's job.
@@ -62,7 +63,7 @@ func (j *job) endSessions(p *process) (stuck int) {
 	if len(j.sessions.Servers) == 0 {
 		return 0
 	}
-	if closed(p.told) {
+	if chans.Closed(p.told) {
 		j.sessions.Wait(p.graceOver)
 	}
 	defer j.clear("record of ssh sessions", func() error { return adopt.Drop(j.spool, j.attempt) })

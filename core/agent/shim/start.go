@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // prepare finds out all that the job's first process needs. The command's files are open,
@@ -29,7 +31,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	}
 	submitted, noLogin := j.submittedEnvironment(acc, group)
 	c = command{
-		directory: directoryOf(j.info.Spec), environment: jobEnvironment(j.info, submitted, at),
+		directory: cmp.Or(j.info.Spec.WorkDir, "/"), environment: jobEnvironment(j.info, submitted, at),
 		credential: acc.credential, group: group,
 	}
 	if c.environment, err = j.steps.open(c, at); err != nil {
@@ -140,12 +142,7 @@ func findProgram(name string, environment []string, directory string) (string, e
 	if strings.Contains(name, "/") {
 		return name, nil
 	}
-	var path string
-	for _, variable := range environment {
-		if value, ok := strings.CutPrefix(variable, "PATH="); ok {
-			path = value
-		}
-	}
+	path := environ.Get(environment, "PATH")
 	for _, dir := range filepath.SplitList(path) {
 		if !filepath.IsAbs(dir) {
 			dir = filepath.Join(directory, dir)
@@ -193,8 +190,7 @@ func explainExec(err error, path string, script []byte) error {
 
 // bareError leaves out the operation and path that the caller tells in its own words.
 func bareError(err error) error {
-	var located *fs.PathError
-	if errors.As(err, &located) {
+	if located, ok := errors.AsType[*fs.PathError](err); ok {
 		return located.Err
 	}
 	return err

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/agent/internal/stepmgr"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -36,10 +37,7 @@ type newsTransport chan<- *wire.ShimNews
 
 // Post implements steplink.Transport.
 func (t newsTransport) Post(m *wire.StepMessage) {
-	select {
-	case t <- &wire.ShimNews{Kind: &wire.ShimNews_Step{Step: m}}:
-	default:
-	}
+	chans.Offer(t, &wire.ShimNews{Kind: &wire.ShimNews_Step{Step: m}})
 }
 
 // newSteps returns the step manager of a job, or nil if the job has none on this node.

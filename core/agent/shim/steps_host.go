@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // host is the process that runs tasks on the script's node for an srun elsewhere. The job's mutex guards it.
@@ -36,7 +37,7 @@ func (j *job) startHost() {
 func (j *job) launchHost() {
 	argv := j.order.GetHostCommand()
 	if !j.host.wanted || j.host.runs() || j.steps == nil || j.order.GetHost() || len(argv) == 0 ||
-		j.process == nil || j.stopped != nil || j.suspended || closed(j.family.gone()) {
+		j.process == nil || j.stopped != nil || j.suspended || chans.Closed(j.family.gone()) {
 		return
 	}
 	j.steps.mu.Lock()

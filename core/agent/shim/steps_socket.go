@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -42,10 +43,7 @@ type socketTransport chan *wire.StepMessage
 
 // Post implements steplink.Transport.
 func (t socketTransport) Post(m *wire.StepMessage) {
-	select {
-	case t <- m:
-	default:
-	}
+	chans.Offer(t, m)
 }
 
 // converse passes one srun's messages to the manager. The end of the connection means that srun has exited.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -42,20 +43,16 @@ func (c *Call) Attach(ctx context.Context, view View) (exitCode int, err error) 
 	manager.link.Send(&wire.StepBody{Kind: &wire.StepBody_Attach{Attach: &wire.StepAttach{Step: view.Step}}})
 	v := viewing{call: c, View: view, link: manager.link, taken: make(chan struct{}, 1)}
 	defer v.close()
-	for {
-		select {
-		case <-ctx.Done():
-			return core.ExitFailure, context.Cause(ctx)
-		case m := <-messages:
-			if why := m.GetUndelivered(); why != "" {
-				manager.link.Close()
-				return core.ExitFailure, core.Errorf(core.Conflict, "%s", why)
-			}
-			if exitCode, over, err := v.take(ctx, manager.link.Take(m)); over || err != nil {
-				return exitCode, err
-			}
+	for m := range chans.Values(ctx, messages) {
+		if why := m.GetUndelivered(); why != "" {
+			manager.link.Close()
+			return core.ExitFailure, core.Errorf(core.Conflict, "%s", why)
+		}
+		if exitCode, over, err := v.take(ctx, manager.link.Take(m)); over || err != nil {
+			return exitCode, err
 		}
 	}
+	return core.ExitFailure, context.Cause(ctx)
 }
 
 // viewing is the state of Attach.
@@ -95,7 +92,7 @@ func (v *viewing) take(ctx context.Context, body *wire.StepBody) (exitCode int, 
 			return core.ExitFailure, true, fmt.Errorf("write the step's output: %w", err)
 		}
 	case *wire.StepBody_Taken:
-		offer(v.taken, struct{}{})
+		chans.Notify(v.taken)
 	case *wire.StepBody_Result:
 		if signal := kind.Result.GetSignal(); signal != 0 {
 			return 128 + int(signal), true, nil
@@ -116,9 +113,7 @@ func (v *viewing) passInput(ctx context.Context) {
 			v.link.Send(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{
 				Data: bytes.Clone(buffer[:n]), OnlyRank: v.InputRank,
 			}}})
-			select {
-			case <-v.taken:
-			case <-ctx.Done():
+			if !chans.Await(ctx, v.taken) {
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -152,20 +153,13 @@ func (c *Call) address(node string) *wire.StepMessage {
 
 // tend keeps the links alive.
 func (c *Call) tend(ctx context.Context) {
-	ticker := time.NewTicker(steplink.Beat)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-ticker.C:
-			manager, r := c.state()
-			if manager != nil {
-				manager.link.Tend(now)
-			}
-			if r != nil {
-				r.tend(now)
-			}
+	for now := range chans.Values(ctx, time.Tick(steplink.Beat)) {
+		manager, r := c.state()
+		if manager != nil {
+			manager.link.Tend(now)
+		}
+		if r != nil {
+			r.tend(now)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/layout"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -37,28 +38,21 @@ type managerLink struct {
 
 func (l *managerLink) take(m *wire.StepMessage) {
 	if l.viewed != nil {
-		offer(l.viewed, m) // the manager repeats what finds no room
+		chans.Offer(l.viewed, m) // the manager repeats what finds no room
 		return
 	}
 	if why := m.GetUndelivered(); why != "" {
 		l.link.Close()
-		offer(l.lost, why)
+		chans.Offer(l.lost, why)
 		return
 	}
 	switch kind := l.link.Take(m).GetKind().(type) {
 	case *wire.StepBody_Grant:
-		offer(l.grants, kind.Grant)
+		chans.Offer(l.grants, kind.Grant)
 	case *wire.StepBody_Order:
-		offer(l.orders, kind.Order)
+		chans.Offer(l.orders, kind.Order)
 	case *wire.StepBody_Input:
-		offer(l.inputs, kind.Input)
-	}
-}
-
-func offer[T any](to chan<- T, value T) {
-	select {
-	case to <- value:
-	default:
+		chans.Offer(l.inputs, kind.Input)
 	}
 }
 

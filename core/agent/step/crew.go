@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
 	"github.com/rowelhq/rowel/core/agent/internal/x11"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -227,16 +228,16 @@ func (c *crew) take(body *wire.StepBody) {
 // await tells the end of a task after the output that it has written.
 func (c *crew) await(t *task) {
 	end := t.wait()
-	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !closed(c.killed) {
+	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !chans.Closed(c.killed) {
 		end.OutOfMemory = cgroup.OwnOOMKills() > c.oomKills
 	}
-	end.Terminated = c.order.GetStep().GetJob() != 0 && closed(c.terminated)
+	end.Terminated = c.order.GetStep().GetJob() != 0 && chans.Closed(c.terminated)
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
 	}
 	t.drain()
 	// Its child processes may still write: in the background, or a checkpoint after SIGTERM has ended their shell.
-	if closed(c.terminated) || !c.strict() && !c.interactive() && end.GetExitCode() == 0 && !end.GetInMpi() {
+	if chans.Closed(c.terminated) || !c.strict() && !c.interactive() && end.GetExitCode() == 0 && !end.GetInMpi() {
 		t.awaitStreams(c.killed)
 	}
 	for _, err := range t.runEpilogs() { // the exit code stays
@@ -246,7 +247,7 @@ func (c *crew) await(t *task) {
 	c.left--
 	last := c.left == 0
 	if last {
-		if c.strict() || closed(c.terminated) {
+		if c.strict() || chans.Closed(c.terminated) {
 			c.signal(unix.SIGKILL) // what the tasks left behind
 		}
 		end.Usage = c.usage()
@@ -270,13 +271,4 @@ func (c *crew) release() {
 	c.display.Close()
 	c.noteLostOutput(c.files.close())
 	close(c.over)
-}
-
-func closed(signal <-chan struct{}) bool {
-	select {
-	case <-signal:
-		return true
-	default:
-		return false
-	}
 }

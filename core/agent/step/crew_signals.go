@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,7 +21,7 @@ func (c *crew) end() {
 
 // terminate sends SIGTERM once, and SIGKILL after the kill wait; the caller holds mu.
 func (c *crew) terminate() {
-	if closed(c.terminated) {
+	if chans.Closed(c.terminated) {
 		return
 	}
 	close(c.terminated)
@@ -40,7 +41,7 @@ func (c *crew) terminate() {
 
 // signal reaches each task's process group, and its descendants in other groups, once; the caller holds mu.
 func (c *crew) signal(sig unix.Signal) {
-	if sig == unix.SIGKILL && !closed(c.killed) {
+	if sig == unix.SIGKILL && !chans.Closed(c.killed) {
 		defer close(c.killed)
 	}
 	var outside []procfs.Stat // found first: a process that dies loses its children

@@ -108,8 +108,6 @@ func (c *crew) environment() []string {
 	return amended(pmi.WithoutInherited(c.order.GetEnvironment()), unset, set)
 }
 
-func placeVariables(rank uint32, local int) []string { return twins("PROCID", rank, "LOCALID", local) }
-
 // amended returns an environment without the names in unset, and with the variables in set. The last value of a name
 // counts.
 func amended(environment, unset, set []string) []string {
@@ -129,15 +127,6 @@ func amended(environment, unset, set []string) []string {
 	add(environment)
 	slices.Reverse(result)
 	return result
-}
-
-func lookup(environment []string, name string) (value string, found bool) {
-	for _, variable := range slices.Backward(environment) {
-		if rest, ok := strings.CutPrefix(variable, name); ok && strings.HasPrefix(rest, "=") {
-			return rest[1:], true
-		}
-	}
-	return "", false
 }
 
 // FileLimit returns the soft limit on open files of the shell that started this process. Go has raised the process's own.

@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/rowelhq/rowel/core/agent/pattern"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -34,7 +35,7 @@ func newTaskFiles(order *wire.StartTasks) *taskFiles {
 			Node: order.GetNodes()[order.GetNodeIndex()], NodeIndex: order.GetNodeIndex(), Step: fmt.Sprint(context.GetStep()),
 		},
 	}
-	text, _ := lookup(order.GetEnvironment(), "SLURM_UMASK")
+	text, _ := environ.Lookup(order.GetEnvironment(), "SLURM_UMASK")
 	if mask, err := strconv.ParseUint(text, 8, 9); err == nil {
 		f.umask = new(int(mask))
 	}

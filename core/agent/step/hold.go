@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -54,16 +55,9 @@ func (h *Hold) Ready(ctx context.Context) error {
 
 // Keep tells the host that the caller lives, until ctx is done.
 func (h *Hold) Keep(ctx context.Context) {
-	ticker := time.NewTicker(steplink.Beat)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case now := <-ticker.C:
-			for _, l := range h.links {
-				l.Tend(now)
-			}
+	for now := range chans.Values(ctx, time.Tick(steplink.Beat)) {
+		for _, l := range h.links {
+			l.Tend(now)
 		}
 	}
 }
@@ -74,14 +68,11 @@ func (h *Hold) Take(m *wire.StepMessage) {
 	switch {
 	case l == nil:
 	case m.GetUndelivered() != "":
-		select {
-		case h.refused <- m.GetUndelivered():
-		default:
-		}
+		chans.Offer(h.refused, m.GetUndelivered())
 		l.Close()
 	default:
 		if notice := l.Take(m).GetNotice(); notice != "" {
-			offer(h.notices, notice)
+			chans.Offer(h.notices, notice)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -122,7 +123,7 @@ func (h *Host) Take(m *wire.StepMessage) {
 	h.mu.Unlock()
 	switch {
 	case m.GetBody().GetNotice() != "":
-		offer(h.notices, m.GetBody())
+		chans.Offer(h.notices, m.GetBody())
 		h.passNotices()
 	case m.GetBody().GetEndHold() != nil && h.terminated.Load(): // its sender then waits to learn why the job has ended
 	case g == nil && m.GetUndelivered() == "":
@@ -161,10 +162,7 @@ func (h *Host) obey(g *guest, body *wire.StepBody) {
 }
 
 func (h *Host) end(code uint32) {
-	select {
-	case h.over <- code:
-	default: // it ends already
-	}
+	chans.Offer(h.over, code) // dropped if it ends already
 }
 
 // holder returns the caller that holds the job, or nil.

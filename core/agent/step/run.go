@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/agent/internal/x11"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -136,12 +137,12 @@ func (r *run) awaitLastOutput(ctx context.Context, why string) {
 	}
 	for retry.Sleep(ctx, partPatience) && time.Now().Before(deadline) {
 		for _, m := range r.members {
-			if m.link != nil && !closed(m.over) {
+			if m.link != nil && !chans.Closed(m.over) {
 				m.link.Send(nil)
 			}
 		}
 	}
-	offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
+	chans.Offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
 }
 
 // signal signals the tasks in a component. Component 0 stands for all.
@@ -191,8 +192,8 @@ func (r *run) giveUp(m *member, why string) {
 	}
 	m.link.Close()
 	r.inbox.add(func() {
-		if !closed(m.over) {
-			offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
+		if !chans.Closed(m.over) {
+			chans.Offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
 		}
 	})
 }
@@ -213,7 +214,7 @@ func (r *run) hear(from *member, body *wire.StepBody) {
 			r.outputFailed(err)
 		}
 	case *wire.StepBody_Taken:
-		offer(from.room, struct{}{})
+		chans.Notify(from.room)
 	case *wire.StepBody_End:
 		r.taskEnded(from, kind.End)
 	case *wire.StepBody_Progress:
@@ -236,7 +237,7 @@ func (r *run) tend(now time.Time) {
 	killed := !r.killAt.IsZero() && now.Sub(r.killAt) >= timeout
 	r.mu.Unlock()
 	for _, m := range r.members {
-		if m.link == nil || closed(m.over) && m.link.Flushed() {
+		if m.link == nil || chans.Closed(m.over) && m.link.Flushed() {
 			continue
 		}
 		m.link.Tend(now)
@@ -274,7 +275,7 @@ func (r *run) part(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, partPatience)
 	defer cancel()
 	for _, m := range r.members {
-		if m.link != nil && !closed(m.over) { // otherwise its host may have exited
+		if m.link != nil && !chans.Closed(m.over) { // otherwise its host may have exited
 			m.link.AwaitFlushed(ctx.Done())
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -72,7 +73,7 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 		r.hub.end(from.index)
 	}
 	if stepOver {
-		offer(r.done, nil)
+		chans.Offer(r.done, nil)
 	}
 }
 
@@ -88,7 +89,7 @@ func worse(a, b *wire.TaskEnd) *wire.TaskEnd {
 // exit code, as in Slurm.
 func (r *run) launchFailed(end *wire.TaskEnd) {
 	if end.GetErrno() == 0 || !r.grant.GetContext().GetStrict() {
-		offer(r.done, error(core.Errorf(core.Invalid, "%s", end.GetProblem())))
+		chans.Offer(r.done, error(core.Errorf(core.Invalid, "%s", end.GetProblem())))
 		return
 	}
 	r.mu.Lock()
@@ -97,7 +98,7 @@ func (r *run) launchFailed(end *wire.TaskEnd) {
 		r.exitCode, r.message = new(int(end.GetErrno())), end.GetProblem()
 		r.print("srun: error: %s", end.GetProblem())
 	}
-	offer(r.done, errReported)
+	chans.Offer(r.done, errReported)
 }
 
 // errReported ends a step early whose exit code is set and whose cause is printed.

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/internal/localsock"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -106,10 +107,7 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 			return core.Errorf(core.Exhausted, "%s", refusal)
 		}
 		refusal = ""
-		select {
-		case <-ctx.Done():
-		case <-time.After(steplink.Beat):
-		}
+		retry.Sleep(ctx, steplink.Beat)
 	}
 	return nil
 }

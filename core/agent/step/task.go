@@ -22,6 +22,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -61,7 +62,7 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	if err := t.openStreams(); err != nil {
 		return err
 	}
-	own := placeVariables(t.rank, t.local)
+	own := twins("PROCID", t.rank, "LOCALID", t.local)
 	var omitted []string
 	if c.mpi != nil {
 		omitted = slices.Clip(c.mpi.Omitted())
@@ -132,7 +133,7 @@ func findProgram(name string, environment []string, directory string) (string, e
 	if strings.Contains(name, "/") {
 		return name, nil
 	}
-	path, _ := lookup(environment, "PATH")
+	path, _ := environ.Lookup(environment, "PATH")
 	for _, dir := range append(filepath.SplitList(path), ".") {
 		if !filepath.IsAbs(dir) {
 			dir = filepath.Join(directory, dir)

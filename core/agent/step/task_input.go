@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -70,9 +71,6 @@ func pass(readers map[uint32]chan *piece, data []byte) {
 	p := &piece{data: data}
 	p.left.Store(int32(len(readers)))
 	for _, reader := range readers {
-		select {
-		case reader <- p:
-		default: // only a caller that does not wait for InputTaken gets here
-		}
+		chans.Offer(reader, p) // dropped only if the caller does not wait for InputTaken
 	}
 }

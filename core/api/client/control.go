@@ -22,62 +22,44 @@ func (c *Client) Cancel(ctx context.Context, jobs core.JobSelection) (core.Contr
 // Hold keeps pending jobs from starting. With releasable, their owners may release them even if the caller is an
 // operator.
 func (c *Client) Hold(ctx context.Context, jobs core.JobSelection, releasable bool) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.HoldRequest{Jobs: selection, Releasable: releasable}
-	return toControlled(callJobHold(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobHold(ctx, c, &wire.HoldRequest{Jobs: selection, Releasable: releasable})
+	})
 }
 
 // Release lets held jobs start.
 func (c *Client) Release(ctx context.Context, jobs core.JobSelection) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.ReleaseRequest{Jobs: selection}
-	return toControlled(callJobRelease(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobRelease(ctx, c, &wire.ReleaseRequest{Jobs: selection})
+	})
 }
 
 // Requeue ends running jobs and queues them again, optionally held.
 func (c *Client) Requeue(ctx context.Context, jobs core.JobSelection, hold bool) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.RequeueRequest{Jobs: selection, Hold: hold}
-	return toControlled(callJobRequeue(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobRequeue(ctx, c, &wire.RequeueRequest{Jobs: selection, Hold: hold})
+	})
 }
 
 // SuspendJobs pauses the processes of running jobs.
 func (c *Client) SuspendJobs(ctx context.Context, jobs core.JobSelection) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.SuspendJobsRequest{Jobs: selection}
-	return toControlled(callJobSuspend(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobSuspend(ctx, c, &wire.SuspendJobsRequest{Jobs: selection})
+	})
 }
 
 // ResumeJobs continues suspended jobs.
 func (c *Client) ResumeJobs(ctx context.Context, jobs core.JobSelection) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.ResumeJobsRequest{Jobs: selection}
-	return toControlled(callJobResume(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobResume(ctx, c, &wire.ResumeJobsRequest{Jobs: selection})
+	})
 }
 
 // Signal sends a signal to the processes of running jobs.
 func (c *Client) Signal(ctx context.Context, jobs core.JobSelection, signal int32, scope wire.SignalScope) (core.Controlled, error) {
-	selection, err := wire.FromJobSelection(&jobs)
-	if err != nil {
-		return core.Controlled{}, err
-	}
-	request := &wire.SignalJobsRequest{Jobs: selection, Signal: signal, Scope: scope}
-	return toControlled(callJobSignal(ctx, c, request))
+	return control(jobs, func(selection *wire.JobSelection) (*wire.ControlResponse, error) {
+		return callJobSignal(ctx, c, &wire.SignalJobsRequest{Jobs: selection, Signal: signal, Scope: scope})
+	})
 }
 
 // Update changes the options of jobs.
@@ -91,6 +73,15 @@ func (c *Client) Update(ctx context.Context, jobs core.JobSelection, changes cor
 		return core.Controlled{}, err
 	}
 	return toControlled(callJobUpdate(ctx, c, request))
+}
+
+// control makes a call about a selection of jobs.
+func control(jobs core.JobSelection, call func(*wire.JobSelection) (*wire.ControlResponse, error)) (core.Controlled, error) {
+	selection, err := wire.FromJobSelection(&jobs)
+	if err != nil {
+		return core.Controlled{}, err
+	}
+	return toControlled(call(selection))
 }
 
 // toControlled decodes the outcome for each job of a selection.

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
+
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
@@ -44,10 +46,7 @@ func (c *Client) NewStepWay() *StepWay {
 
 // Post queues a message without blocking. It drops the message if the queue is full.
 func (w *StepWay) Post(m *wire.StepMessage) {
-	select {
-	case w.queue <- m:
-	default:
-	}
+	chans.Offer(w.queue, m)
 }
 
 // Follow sends posted messages, and passes the messages addressed to caller to each, from one goroutine. It

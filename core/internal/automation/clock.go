@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 // stepTolerance is the largest step of the system clock that deadlines count as time.
@@ -38,11 +39,8 @@ func (r *Runner) startOf(node string, step powerStep, now time.Time) int64 {
 	if step.since <= now.UnixMilli() {
 		return step.since
 	}
-	if r.futureSteps == nil {
-		r.futureSteps = map[string]futureStep{}
-	}
 	if r.futureSteps[node].powerStep != step {
-		r.futureSteps[node] = futureStep{step, now.UnixMilli()}
+		lazymap.Set(&r.futureSteps, node, futureStep{step, now.UnixMilli()})
 	}
 	return r.futureSteps[node].seen
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
@@ -98,10 +99,7 @@ func (x *Executor) Run(ctx context.Context) error {
 		r.cancel = cancel
 		group.Go(func() {
 			x.record(ctx, r, x.execute(ctx, call))
-			select {
-			case finished <- struct{}{}:
-			default:
-			}
+			chans.Notify(finished)
 		})
 	}
 	for {

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
@@ -107,8 +108,7 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
 		answer, fault, err = s.React(ctx, guest, request)
-		var open *plugin.Fault
-		if errors.As(fault, &open) && open.Kind == plugin.FaultOpen { // its events are kept
+		if open, ok := errors.AsType[*plugin.Fault](fault); ok && open.Kind == plugin.FaultOpen { // its events are kept
 			return answer, nil, errSuspended
 		}
 		if fault != nil {
@@ -172,20 +172,14 @@ func (s *Supervisor) Propose(ctx context.Context, command core.Command) (core.Re
 func (s *Supervisor) count(slot, kind string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.actions == nil {
-		s.actions = map[[2]string]uint64{}
-	}
-	s.actions[[2]string{slot, kind}]++
+	lazymap.Set(&s.actions, [2]string{slot, kind}, s.actions[[2]string{slot, kind}]+1)
 }
 
 func (s *Supervisor) noteLost(slot string) {
 	s.Logger.Warn("automation has lost events", "plugin", slot)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lost == nil {
-		s.lost = map[string]time.Time{}
-	}
-	s.lost[slot] = s.Clock()
+	lazymap.Set(&s.lost, slot, s.Clock())
 }
 
 // Actions returns how many actions this controller has committed, by automation and kind.

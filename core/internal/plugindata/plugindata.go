@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -71,11 +72,8 @@ func (r *Reader) readOther(view View, plugin string) *abi.Feed {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if current := view.PluginState(plugin); r.others[plugin].info != current {
-		if r.others == nil {
-			r.others = map[string]otherState{}
-		}
 		content := new(Reader).readState(view, plugin).Encode()
-		r.others[plugin] = otherState{current, abi.NewFeed(abi.InputStateOf+plugin, content, current.UpdatedAt.UnixMilli())}
+		lazymap.Set(&r.others, plugin, otherState{current, abi.NewFeed(abi.InputStateOf+plugin, content, current.UpdatedAt.UnixMilli())})
 	}
 	return r.others[plugin].feed
 }

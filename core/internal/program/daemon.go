@@ -31,11 +31,3 @@ func (d Daemon) Env(own map[string]string) map[string]string {
 	}
 	return env
 }
-
-// Variables is Env as a list of NAME=value.
-func (d Daemon) Variables(own map[string]string) (list []string) {
-	for name, value := range d.Env(own) {
-		list = append(list, name+"="+value)
-	}
-	return list
-}

@@ -13,6 +13,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // Command is a program of the configuration.
@@ -147,9 +149,7 @@ func (c *Command) prepare(call *Call) (*exec.Cmd, error) {
 		cmd.Stdin = strings.NewReader(call.Stdin)
 	}
 	cmd.Env = append([]string{"HOME=" + account.HomeDir, "USER=" + account.Username, "PATH=" + c.Path()}, call.Env...)
-	for name, value := range c.Env {
-		cmd.Env = append(cmd.Env, name+"="+value)
-	}
+	cmd.Env = append(cmd.Env, environ.List(c.Env)...)
 	if call.Prepare != nil {
 		err = call.Prepare(cmd)
 	}

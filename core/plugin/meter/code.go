@@ -135,7 +135,7 @@ func (w *rewriter) instruction() error {
 		w.branch(op)
 		return nil
 	case opLoop:
-		w.r.skipLEB(5)
+		w.r.leb(5)
 		w.loop(inner, w.r.src[from:w.r.at])
 		return nil
 	case opBulk:

@@ -189,9 +189,9 @@ func (m *module) constant(out []byte, r *reader) ([]byte, error) {
 		case opEnd:
 			return append(out, op), r.err()
 		case opI32Const:
-			r.skipLEB(5)
+			r.leb(5)
 		case opI64Const:
-			r.skipLEB(10)
+			r.leb(10)
 		case opF32Const:
 			r.take(4)
 		case opF64Const:

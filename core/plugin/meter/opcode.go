@@ -108,7 +108,7 @@ func skipImmediates(r *reader, op byte) error {
 	switch {
 	case op == opUnreachable || op == opNop || op == opElse || op == opEnd || op == opReturn || op == opDrop || op == opSelect:
 	case op == opBlock || op == opLoop || op == opIf:
-		r.skipLEB(5) // a value type, or the number of a type
+		r.leb(5) // a value type, or the number of a type
 	case op == opBr || op == opBrIf || op >= opLocalGet && op <= opLocalTee:
 		r.u32()
 	case op == opBrTable:
@@ -124,9 +124,9 @@ func skipImmediates(r *reader, op byte) error {
 	case op == opMemorySize || op == opMemoryGrow:
 		r.byte()
 	case op == opI32Const:
-		r.skipLEB(5)
+		r.leb(5)
 	case op == opI64Const:
-		r.skipLEB(10)
+		r.leb(10)
 	case op == opF32Const:
 		r.take(4)
 	case op == opF64Const:

@@ -41,60 +41,36 @@ func (r *reader) take(n uint32) []byte {
 
 // u32 reads an unsigned LEB128 of at most five bytes.
 func (r *reader) u32() uint32 {
-	var n uint64
-	for shift := 0; shift < 35; shift += 7 {
-		b := r.byte()
-		n |= uint64(b&0x7f) << shift
-		if b < 0x80 {
-			if n > math.MaxUint32 {
-				r.fail()
-			}
-			return uint32(n)
-		}
+	n, _ := r.leb(5)
+	if n > math.MaxUint32 {
+		r.fail()
 	}
-	r.fail()
-	return 0
+	return uint32(n)
 }
 
 // i32 reads a signed LEB128 of at most five bytes.
-func (r *reader) i32() int32 {
-	var n int64
-	for shift := 0; shift < 35; shift += 7 {
-		b := r.byte()
-		n |= int64(b&0x7f) << shift
-		if b < 0x80 {
-			return int32(n << (57 - shift) >> (57 - shift))
-		}
-	}
-	r.fail()
-	return 0
-}
+func (r *reader) i32() int32 { return int32(r.signed(5)) }
 
 // i64 reads a signed LEB128 of at most ten bytes.
-func (r *reader) i64() int64 {
-	var n uint64
-	for shift := 0; shift < 70; shift += 7 {
-		b := r.byte()
-		n |= uint64(b&0x7f) << shift
-		if b < 0x80 {
-			if unused := 57 - shift; unused > 0 {
-				return int64(n<<unused) >> unused
-			}
-			return int64(n)
-		}
-	}
-	r.fail()
-	return 0
+func (r *reader) i64() int64 { return r.signed(10) }
+
+func (r *reader) signed(most int) int64 {
+	n, bits := r.leb(most)
+	unused := max(64-bits, 0)
+	return int64(n<<unused) >> unused
 }
 
-// skipLEB skips a LEB128 of at most so many bytes, signed or not.
-func (r *reader) skipLEB(most int) {
+// leb reads a LEB128 of at most so many bytes, signed or not, and returns its bits and their number.
+func (r *reader) leb(most int) (n uint64, bits int) {
 	for range most {
-		if r.byte() < 0x80 {
-			return
+		b := r.byte()
+		n |= uint64(b&0x7f) << bits
+		if bits += 7; b < 0x80 {
+			return n, bits
 		}
 	}
 	r.fail()
+	return 0, 0
 }
 
 // vector reads a length and a body of so many bytes.

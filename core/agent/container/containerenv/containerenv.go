@@ -5,6 +5,8 @@ package containerenv
 import (
 	"maps"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 // They correspond to Pyxis's options. A switch is "1" or "0"; without it, the node's setting applies.
@@ -64,10 +66,7 @@ func Read(environment []string) Options {
 	var variables map[string]string
 	for _, variable := range environment {
 		if name, value, _ := strings.Cut(variable, "="); IsOption(name) {
-			if variables == nil {
-				variables = map[string]string{}
-			}
-			variables[name] = value
+			lazymap.Set(&variables, name, value)
 		}
 	}
 	if variables == nil {

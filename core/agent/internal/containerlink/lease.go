@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // ErrGone means that the keeper exited before it answered.

@@ -16,6 +16,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 // KeeperName is the command name of a keeper, which leads a session that also has its FUSE processes.
@@ -50,24 +52,11 @@ func Hash(texts ...string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// WithAddress calls use with the address of a keeper's socket, whose path may be too long to be one.
-func WithAddress(tmp, key string, use func(*net.UnixAddr) error) error {
-	dir, err := unix.Open(Dir(tmp), unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return &os.PathError{Op: "open", Path: Dir(tmp), Err: err}
-	}
-	defer unix.Close(dir)
-	return use(&net.UnixAddr{Net: "unix", Name: fmt.Sprintf("/proc/self/fd/%d/%s", dir, key)})
-}
+// Socket returns the path of a keeper's socket. It may be too long to be an address, so use it with package localsock.
+func Socket(tmp, key string) string { return filepath.Join(Dir(tmp), key) }
 
 // Dial connects to a keeper.
-func Dial(tmp, key string) (conn *net.UnixConn, err error) {
-	err = WithAddress(tmp, key, func(address *net.UnixAddr) (err error) {
-		conn, err = net.DialUnix("unix", nil, address)
-		return err
-	})
-	return conn, err
-}
+func Dial(tmp, key string) (*net.UnixConn, error) { return localsock.Dial(Socket(tmp, key)) }
 
 const (
 	maxMessageBytes = 64 << 20

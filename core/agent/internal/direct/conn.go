@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -122,12 +123,7 @@ func (c *Conn) Run(ctx context.Context, out *frame.Queue, each func(*frame.Packe
 }
 
 func (c *Conn) write(ctx context.Context, out *frame.Queue) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-out.Ready():
-		}
+	for chans.Await(ctx, out.Ready()) {
 		if c.socket.coalesce(func() error { return frame.WriteBatch(c.tls, out.Take()) }) != nil {
 			return
 		}

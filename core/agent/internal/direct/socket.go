@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
@@ -99,13 +100,10 @@ func (s *socket) watch(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	ticker := time.NewTicker(probeInterval)
-	defer ticker.Stop()
+	ticks := time.Tick(probeInterval)
 	for missed := 0; missed < probes; {
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, ticks) {
 			return
-		case <-ticker.C:
 		}
 		silent := false
 		_ = raw.Control(func(fd uintptr) { // fails only if the connection is closed

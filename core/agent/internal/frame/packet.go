@@ -180,8 +180,7 @@ func getBuffer(size int) *[]byte {
 		}
 		capacity = minPooled<<index + headroom
 	}
-	buffer := make([]byte, size, capacity)
-	return &buffer
+	return new(make([]byte, size, capacity))
 }
 
 func putBuffer(buffer *[]byte) {

@@ -4,6 +4,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 const (
@@ -77,7 +79,7 @@ func (q *Queue) Offer(p *Packet) bool {
 		q.movedAt = time.Now()
 	}
 	q.packets, q.bytes = append(q.packets, p), q.bytes+p.size
-	signal(q.ready)
+	chans.Notify(q.ready)
 	return true
 }
 
@@ -95,11 +97,11 @@ func (q *Queue) Take() []*Packet {
 	batch := q.packets[:n:n]
 	q.packets, q.bytes, q.movedAt = q.packets[n:], q.bytes-bytes, time.Now()
 	if len(q.packets) > 0 {
-		signal(q.ready)
+		chans.Notify(q.ready)
 	} else {
 		q.packets = nil
 	}
-	signal(q.room)
+	chans.Notify(q.room)
 	return batch
 }
 
@@ -109,7 +111,7 @@ func (q *Queue) Close() []*Packet {
 	defer q.mu.Unlock()
 	rest := q.packets
 	q.packets, q.bytes, q.closed = nil, 0, true
-	signal(q.room)
+	chans.Notify(q.room)
 	return rest
 }
 
@@ -151,11 +153,4 @@ func WriteBatch(w io.Writer, batch []*Packet) error {
 	}
 	_, err := w.Write(pending)
 	return err
-}
-
-func signal(token chan struct{}) {
-	select {
-	case token <- struct{}{}:
-	default:
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -94,10 +95,7 @@ func shardsOf(list core.Gres) (shards core.Gres) {
 }
 
 func gresOf(item core.GresItem) core.Gres {
-	if item.Type == "" {
-		return core.Gres(fmt.Sprintf("%s:%d", item.Name, item.Count))
-	}
-	return core.Gres(fmt.Sprintf("%s:%s:%d", item.Name, item.Type, item.Count))
+	return core.Gres(fmt.Sprintf("%s:%d", strings.TrimSuffix(item.Name+":"+item.Type, ":"), item.Count))
 }
 
 // usable returns the positions of the slots of a kind (empty: any) that a step can use, the least used first. A step

@@ -3,6 +3,8 @@ package pmi
 import (
 	"strconv"
 	"sync"
+
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 // calls matches replies to requests by ID.
@@ -15,12 +17,9 @@ type calls struct {
 func (c *calls) add(done func(result []string)) (id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.waiting == nil {
-		c.waiting = map[string]func([]string){}
-	}
 	c.last++
 	id = strconv.FormatUint(c.last, 10)
-	c.waiting[id] = done
+	lazymap.Set(&c.waiting, id, done)
 	return id
 }
 

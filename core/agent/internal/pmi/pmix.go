@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
 	"github.com/rowelhq/rowel/core/agent/pmix"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // pmixServer listens for PMIx clients. It starts the helper when the first one connects, so that a step that does not

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 const (

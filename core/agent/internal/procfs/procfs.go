@@ -173,10 +173,5 @@ func HasVariable(pid int, marks map[string]bool) bool {
 	if err != nil {
 		return false // gone, or another user's, which is not ours to kill
 	}
-	for _, variable := range bytes.Split(environment, []byte{0}) {
-		if marks[string(variable)] {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(bytes.Split(environment, []byte{0}), func(variable []byte) bool { return marks[string(variable)] })
 }

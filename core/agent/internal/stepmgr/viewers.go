@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/internal/layout"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -59,10 +60,7 @@ func (m *Manager) attach(message *wire.StepMessage, reply steplink.Transport) {
 		return
 	}
 	v := &viewer{link: steplink.New(reply, steplink.Reply(message)), of: m.running[i]}
-	if m.viewers == nil {
-		m.viewers = map[string]*viewer{}
-	}
-	m.viewers[message.GetCaller()] = v
+	lazymap.Set(&m.viewers, message.GetCaller(), v)
 	v.link.Take(message)
 	v.link.Send(&wire.StepBody{Kind: &wire.StepBody_Grant{Grant: &wire.StepGrant{Nodes: layout.Nodes(v.of.parts, false)}}})
 	v.of.order(&wire.StepOrder{Attach: message.GetCaller()})

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 var errOverloaded = errors.New("too many TLS handshakes are waiting")
@@ -88,7 +90,7 @@ func (c *conn) awaitTurn() error {
 	}
 	place := l.waiting.PushBack(c)
 	if l.waiting.Len() > l.limits.Waiting {
-		l.waiting.Remove(l.waiting.Front()).(*conn).notify()
+		chans.Notify(l.waiting.Remove(l.waiting.Front()).(*conn).wake)
 	}
 	l.mu.Unlock()
 	timeout := time.NewTimer(l.limits.Wait)
@@ -120,14 +122,7 @@ func (c *conn) endTurn() {
 	}
 	next := l.waiting.Remove(newest).(*conn)
 	next.hasTurn.Store(true)
-	next.notify()
-}
-
-func (c *conn) notify() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(next.wake)
 }
 
 func (c *conn) Read(p []byte) (int, error) {
@@ -142,7 +137,7 @@ func (c *conn) Write(p []byte) (int, error) {
 
 func (c *conn) Close() error {
 	c.endTurn()
-	c.notify()
+	chans.Notify(c.wake)
 	return c.Conn.Close()
 }
 

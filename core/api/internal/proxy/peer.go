@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
@@ -37,11 +38,8 @@ type connections struct {
 func (c *connections) add(uid uint32, n int) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.open == nil {
-		c.open = map[uint32]int{}
-	}
 	n += c.open[uid]
-	if c.open[uid] = n; n == 0 {
+	if lazymap.Set(&c.open, uid, n); n == 0 {
 		delete(c.open, uid)
 	}
 	return n

@@ -4,6 +4,7 @@ package ratelimit
 
 import (
 	"io"
+	"maps"
 	"net/http"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
 // Limits are the limits of one caller.
@@ -91,18 +93,11 @@ func (l *Limiter) find(name string, limits Limits) *caller {
 	if c := l.callers[name]; c != nil {
 		return c
 	}
-	if l.callers == nil {
-		l.callers = map[string]*caller{}
-	}
 	if len(l.callers) >= maxIdleCallers {
-		for name, c := range l.callers {
-			if c.used == (Limits{}) {
-				delete(l.callers, name)
-			}
-		}
+		maps.DeleteFunc(l.callers, func(_ string, c *caller) bool { return c.used == Limits{} })
 	}
 	c := &caller{name: name, limits: limits, bucket: rate.NewLimiter(limits.Rate, 2*int(limits.Rate))}
-	l.callers[name] = c
+	lazymap.Set(&l.callers, name, c)
 	return c
 }
 

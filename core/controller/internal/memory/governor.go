@@ -10,6 +10,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 const (
@@ -74,14 +76,8 @@ func (g *Governor) Usage() Usage { return *g.usage.Load() }
 // Run follows the process's memory until ctx is done. It calls changed when the memory becomes full, and when it is
 // clearly below that again.
 func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for n, full := 1, false; ; n++ {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
+	ticks := time.Tick(tick)
+	for n, full := 1, false; chans.Await(ctx, ticks); n++ {
 		h := readHeap()
 		collect := g.due(h, g.Usage().Full(), time.Now())
 		if collect {
@@ -153,10 +149,7 @@ func (g *Governor) collect(ctx context.Context) heap {
 		runtime.GC() // sync.Pool keeps its buffers for one cycle
 		debug.FreeOSMemory()
 	}()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
+	chans.Await(ctx, done)
 	h := readHeap()
 	g.allocated, g.collected = h.allocated, h.allocated
 	g.restUntil = time.Now().Add(max(time.Second, time.Duration(h.live>>20)*restPerMiB))

@@ -9,6 +9,8 @@ import (
 	"math"
 	"sync"
 
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+
 	"golang.org/x/sync/semaphore"
 
 	"github.com/rowelhq/rowel/core"
@@ -177,10 +179,7 @@ func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]erro
 			}
 			taken, beyond[r.user] = taken.plus(r.amount), beyond[r.user].plus(r.amount)
 		default:
-			if refusals == nil {
-				refusals = map[int]error{}
-			}
-			refusals[r.place] = core.Refuse(core.Exhausted, core.CodeQueueFull, problem)
+			lazymap.Set(&refusals, r.place, core.Refuse(core.Exhausted, core.CodeQueueFull, problem))
 		}
 	}
 	l.reserved = l.reserved.plus(taken)

@@ -2,6 +2,7 @@ package inventory
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -22,12 +23,9 @@ func (t *Table) asAwake(node *core.Node) (_ *core.Node, changed bool) {
 	if known.actual == node {
 		return known.shown, false
 	}
-	if t.asleep == nil {
-		t.asleep = map[string]sleeper{}
-	}
 	shown := *node
 	shown.Power = core.Power{}
-	t.asleep[node.Name] = sleeper{node, &shown}
+	lazymap.Set(&t.asleep, node.Name, sleeper{node, &shown})
 	return &shown, known.actual == nil || extraWeight(known.actual) != extraWeight(node)
 }
 

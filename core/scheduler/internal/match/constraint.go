@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
@@ -32,7 +33,7 @@ func (k constraintKey) String() string {
 		{" with ", k.features}, {" among ", k.nodeList}, {" without ", k.exclude},
 	} {
 		if part.text != "" {
-			b.WriteString(part.word + truncate(part.text))
+			b.WriteString(part.word + format.Shorten(part.text, maxQuotedBytes))
 		}
 	}
 	if k.tmpMiB > 0 {

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/format"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
@@ -44,12 +45,7 @@ func (m *Matcher) WhyImpossible(spec *core.JobSpec, s Shape, splits bool) cluste
 	}
 	s = m.Requested(spec, s.Region, splits)
 	q := query{request: request{s.Need, s.Region}, nodes: s.Nodes}
-	reason, known := m.reasons.known[q]
-	if !known {
-		reason = m.reasons.explain(q)
-		m.reasons.known[q] = reason
-	}
-	return reason
+	return lazymap.Get(&m.reasons.known, q, func() cluster.Verdict { return m.reasons.explain(q) })
 }
 
 func (r *reasons) explain(q query) cluster.Verdict {
@@ -182,7 +178,7 @@ func listStates(nodes []*core.Node) string {
 			state, why = "down", node.DownReason
 		}
 		if why != "" {
-			state += ": " + truncate(why)
+			state += ": " + format.Shorten(why, maxQuotedBytes)
 		}
 		named = append(named, node.Name+" ("+state+")")
 	}
@@ -190,18 +186,6 @@ func listStates(nodes []*core.Node) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(named, ", "), len(nodes)-maxNamedNodes)
 	}
 	return strings.Join(named, ", ")
-}
-
-// truncate shortens a user's text at a character boundary.
-func truncate(text string) string {
-	if len(text) <= maxQuotedBytes {
-		return text
-	}
-	end := maxQuotedBytes
-	for end > 0 && !utf8.RuneStart(text[end]) {
-		end--
-	}
-	return text[:end] + "…"
 }
 
 // Plural returns a count with its noun, as in "1 node" or "2 nodes".

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
@@ -24,10 +25,7 @@ func (n *nodeAccounts) reset(q *eligible.Queue) {
 
 func cpusLeftIn(q *eligible.Queue) (left map[string][]uint32) {
 	for _, p := range q.Nodes.CPULimits() {
-		if left == nil {
-			left = map[string][]uint32{}
-		}
-		left[p.Name] = q.Nodes.CPUsLeft(p)
+		lazymap.Set(&left, p.Name, q.Nodes.CPUsLeft(p))
 	}
 	return left
 }

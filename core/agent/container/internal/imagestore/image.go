@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
-	"github.com/rowelhq/rowel/core/agent/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // Request names an image.
