@@ -31,8 +31,6 @@ type drainer struct {
 	drained map[string]bool   // at the last check, for any reason
 }
 
-func newDrainer(f *Fleet) *drainer { return &drainer{Fleet: f, changed: make(chan struct{}, 1)} }
-
 func (d *drainer) want(reasons map[string]string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -82,7 +82,7 @@ func (f *Fleet) Start(ctx context.Context) error {
 	f.incarnation = rand.Text()
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	tracker, drainer := newTracker(f), newDrainer(f)
+	tracker, drainer := newTracker(f), &drainer{Fleet: f, changed: make(chan struct{}, 1)}
 	nodes := &registrar{Fleet: f, tracker: tracker, drainer: drainer, tasks: &tasks, nodes: map[string]*node{}}
 	tasks.Go(func() { drainer.run(ctx) })
 	var last *snapshot

@@ -206,7 +206,7 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 		}
 		submission.Spec.Hold = true
 		submitted, err := r.Cluster.Submit(ctx, string(job.UID), []core.Submission{submission})
-		if queueIsFull(err) {
+		if core.CodeOf(err) == core.CodeQueueFull {
 			return nil // a full queue still answers a key that it has accepted
 		}
 		if err != nil {
@@ -218,8 +218,6 @@ func (r *Jobs) cancel(ctx context.Context, job *v1alpha1.RowelJob) error {
 	_, err := r.Cluster.Cancel(ctx, core.JobSelection{Refs: []core.JobRef{{ID: id}}})
 	return err
 }
-
-func queueIsFull(err error) bool { return core.CodeOf(err) == core.CodeQueueFull }
 
 // temporary reports whether a retry can succeed.
 func temporary(err error) bool {

@@ -29,8 +29,7 @@ func ParseJob(text string) (core.JobRef, error) {
 		if err != nil {
 			return core.JobRef{}, fmt.Errorf("invalid array element %.80q: use NUMBER_INDEX, such as 7_3", text)
 		}
-		index := uint32(n)
-		ref.Index = &index
+		ref.Index = new(uint32(n))
 	}
 	return ref, nil
 }

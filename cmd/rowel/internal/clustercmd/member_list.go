@@ -46,8 +46,7 @@ func toMemberOutput(m *wire.MemberStatus) memberOutput {
 		Health: m.GetHealth(), LastContact: view.ProtoTime(m.GetLastContact()),
 	}
 	if out.Health != healthUnknown {
-		match, lag := m.GetMatchIndex(), m.GetLag()
-		out.MatchIndex, out.Lag = &match, &lag
+		out.MatchIndex, out.Lag = new(m.GetMatchIndex()), new(m.GetLag())
 	}
 	return out
 }

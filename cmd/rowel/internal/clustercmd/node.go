@@ -106,7 +106,7 @@ func showNode(c *cli.Context, detail *api.NodeDetail, cloud bool, now time.Time)
 // writeNode prints a node in scontrol's format.
 func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	n := detail.Node
-	lines := []string{
+	lines := view.Details{
 		fmt.Sprintf("NodeName=%s State=%s", n.Name, n.State()),
 		fmt.Sprintf("NodeAddr=%s Version=%s OS=%s", n.Address, n.Version, n.OS),
 		fmt.Sprintf("CPUAlloc=%d CPUTot=%d CPULoad=%.2f", n.BusyCPUs(), n.Capacity.CPUs, detail.Load),
@@ -124,9 +124,7 @@ func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	if cloud {
 		lines = append(lines, "Cloud=yes")
 	}
-	if request := n.Power.Request; request != "" {
-		lines = append(lines, "PowerRequest="+string(request))
-	}
+	lines.Optional("PowerRequest", string(n.Power.Request))
 	if n.Capacity.Gres != "" {
 		lines = append(lines, fmt.Sprintf("Gres=%s GresUsed=%s", n.Capacity.Gres, n.Allocated.Gres))
 	}
@@ -137,9 +135,7 @@ func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	for _, lack := range detail.Lacks {
 		lines = append(lines, "Lacks="+lack)
 	}
-	if len(n.Labels) > 0 {
-		lines = append(lines, "Labels="+labelsText(n.Labels))
-	}
+	lines.Optional("Labels", labelsText(n.Labels))
 	if n.Down {
 		lines = append(lines, fmt.Sprintf("DownReason=%s [%s]", n.DownReason, notation.Time(n.ChangedAt)))
 	}
@@ -160,11 +156,7 @@ func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 		jobs = append(jobs, j.DisplayID())
 	}
 	lines = append(lines, "Jobs="+strings.Join(jobs, ","))
-	for i, line := range lines {
-		lines[i] = view.Printable(line)
-	}
-	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
-	return err
+	return lines.Write(w)
 }
 
 func labelsText(labels map[string]string) string {

@@ -39,41 +39,39 @@ reservations, use rowel apply or scontrol create.`,
 				"rowel reservation show course",
 				command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(command.JSONFlag()),
-			Action: func(c *cli.Context) error { return showReservations(c, now()) },
+			Action: remote.Action(func(c *cli.Context, client *api.Client) error { return showReservations(c, client, now()) }),
 		}},
 	}
 }
 
-func showReservations(c *cli.Context, now time.Time) error {
-	return remote.Do(c, func(client *api.Client) error {
-		spec, _, err := client.PartOfSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true})
-		if err != nil {
+func showReservations(c *cli.Context, client *api.Client, now time.Time) error {
+	spec, _, err := client.PartOfSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true})
+	if err != nil {
+		return err
+	}
+	output := reservationsOutput{Reservations: append([]core.Reservation{}, spec.Reservations...)}
+	if c.NArg() > 0 {
+		output.Reservations = output.Reservations[:0]
+	}
+	for _, name := range c.Args().Slice() {
+		at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
+		if at < 0 {
+			return core.Refuse(core.NotFound, "reservation_not_found", name)
+		}
+		output.Reservations = append(output.Reservations, spec.Reservations[at])
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, output)
+	}
+	for i := range output.Reservations {
+		if i > 0 {
+			fmt.Fprintln(c.App.Writer)
+		}
+		if err := writeReservation(c.App.Writer, new(output.Reservations[i].At(now)), now); err != nil {
 			return err
 		}
-		output := reservationsOutput{Reservations: append([]core.Reservation{}, spec.Reservations...)}
-		if c.NArg() > 0 {
-			output.Reservations = output.Reservations[:0]
-		}
-		for _, name := range c.Args().Slice() {
-			at := slices.IndexFunc(spec.Reservations, func(r core.Reservation) bool { return r.Name == name })
-			if at < 0 {
-				return core.Refuse(core.NotFound, "reservation_not_found", name)
-			}
-			output.Reservations = append(output.Reservations, spec.Reservations[at])
-		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, output)
-		}
-		for i := range output.Reservations {
-			if i > 0 {
-				fmt.Fprintln(c.App.Writer)
-			}
-			if err := writeReservation(c.App.Writer, new(output.Reservations[i].At(now)), now); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // writeReservation prints one reservation in scontrol's format.

@@ -115,3 +115,8 @@ func AsInvalid(err error) error {
 	}
 	return core.Errorf(core.Invalid, "%w", err)
 }
+
+// CannotWrite returns the error of an output file, such as "the plot".
+func CannotWrite(file string, err error) error {
+	return &ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write %s: %w", file, TrimPathError(err))}
+}

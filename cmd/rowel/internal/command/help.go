@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -112,10 +113,7 @@ func writeCommandHelp(b *strings.Builder, path []*cli.Command) {
 		writeCommandList(b, c.Subcommands)
 		return
 	}
-	usages := c.UsageText
-	if usages == "" {
-		usages = strings.TrimSpace(name + " [options] " + c.ArgsUsage)
-	}
+	usages := cmp.Or(c.UsageText, strings.TrimSpace(name+" [options] "+c.ArgsUsage))
 	for usage := range strings.SplitSeq(usages, "\n") {
 		fmt.Fprintf(b, "  %s\n", usage)
 	}

@@ -9,12 +9,12 @@ import (
 )
 
 func unknownCommand(l *Line, commands []*cli.Command, word string) error {
-	hint := ""
+	hint := "."
 	if near := nearest(word, commandNames(commands)); near != "" {
 		hint = "; did you mean \"" + near + "\"?"
 	}
 	return UsageErrorf(`%sunknown command %.80q%s Type "%s --help" for a list`, l.errorPrefix(), word,
-		endSentence(hint), l.name())
+		hint, l.name())
 }
 
 func unknownOption(l *Line, flags []cli.Flag, word string) error {
@@ -27,19 +27,12 @@ func unknownOption(l *Line, flags []cli.Flag, word string) error {
 			}
 		}
 	}
-	hint := ""
+	hint := "."
 	if near := nearest(strings.TrimLeft(name, "-"), names); near != "" {
 		hint = "; did you mean --" + near + "?"
 	}
 	return UsageErrorf(`%sunknown option %.80q%s Type "%s --help" for a list`, l.errorPrefix(), name,
-		endSentence(hint), l.name())
-}
-
-func endSentence(hint string) string {
-	if hint == "" {
-		return "."
-	}
-	return hint
+		hint, l.name())
 }
 
 // maxTypoLength is the length of the longest word that gets a suggestion.

@@ -174,11 +174,9 @@ func inBatches(
 // WriteControlled prints the failures and, with --json, all results. After a failure it returns exit code 1.
 func WriteControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Controlled) error {
 	output := controlOutput{Changed: done.Changed, Results: []controlResult{}}
-	failed := false
 	for i, ref := range refs {
 		result := controlResult{Job: ref.String()}
 		if i < len(done.Errors) && done.Errors[i] != nil {
-			failed = true
 			text := done.Errors[i].Error()
 			result.Error, result.Coded = &text, view.CodedOf(core.MessageOf(done.Errors[i]), text)
 			command.Warn(c.App.ErrWriter, text)
@@ -190,7 +188,7 @@ func WriteControlled[R fmt.Stringer](c *cli.Context, refs []R, done core.Control
 			return err
 		}
 	}
-	if failed {
+	if slices.ContainsFunc(output.Results, func(r controlResult) bool { return r.Error != nil }) {
 		return command.ExitWith(core.ExitFailure)
 	}
 	return nil

@@ -86,18 +86,13 @@ func toPayloadOutput(p *core.Payload) *payloadOutput {
 	if p == nil {
 		return nil
 	}
-	out := &payloadOutput{Argv: append([]string{}, p.Argv...)}
-	if len(p.Script) > 0 {
-		script := string(p.Script)
-		out.Script = &script
-	}
-	return out
+	return &payloadOutput{Script: view.OrNull(string(p.Script)), Argv: append([]string{}, p.Argv...)}
 }
 
 // writeJob prints one record in scontrol's format: key=value, related ones on one line.
 func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) error {
 	s := j.Spec
-	lines := []string{
+	lines := view.Details{
 		fmt.Sprintf("JobId=%d JobName=%s", j.ID, s.Name),
 	}
 	if j.ArrayID != 0 {
@@ -112,18 +107,12 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 		fmt.Sprintf("JobState=%s Reason=%s Attempt=%d", j.State, j.Reason, j.Attempt),
 	)
 	lines = append(lines, view.ConstraintLines(s)...)
-	if j.Message != "" {
-		lines = append(lines, "Message="+j.Message)
-	}
-	if j.CancelledBy != "" {
-		lines = append(lines, "CancelledBy="+j.CancelledBy)
-	}
+	lines.Optional("Message", j.Message)
+	lines.Optional("CancelledBy", j.CancelledBy)
 	if other := j.Paused().PreemptedBy; other != 0 {
 		lines = append(lines, fmt.Sprintf("PreemptedBy=%d", other))
 	}
-	if j.RequeuedBy != "" {
-		lines = append(lines, "RequeuedBy="+j.RequeuedBy)
-	}
+	lines.Optional("RequeuedBy", j.RequeuedBy)
 	lines = append(lines,
 		fmt.Sprintf("ExitCode=%d:%d", j.ExitCode, j.Signal),
 		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Accounted(now)), notation.TimeLimit(s.TimeLimit)),
@@ -133,18 +122,12 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 		fmt.Sprintf("NodeList=%s", core.FoldHosts(j.NodeNames())),
 		fmt.Sprintf("Policy=%s Cycle=%d", j.PlacedBy().Policy, j.PlacedBy().Cycle),
 	)
-	if s.Comment != "" {
-		lines = append(lines, "Comment="+s.Comment)
-	}
+	lines.Optional("Comment", s.Comment)
 	if payload != nil && len(payload.Script) == 0 {
 		lines = append(lines, "Command="+strings.Join(payload.Argv, " "))
 	}
 	lines = append(lines, "WorkDir="+s.WorkDir, "StdOut="+s.Output, "StdErr="+view.ErrorFile(s))
-	for i, line := range lines {
-		lines[i] = view.Printable(line)
-	}
-	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
-	return err
+	return lines.Write(w)
 }
 
 func requestedMemory(s *core.JobSpec) string {

@@ -15,7 +15,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
-	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -93,10 +92,7 @@ func runReport(c *cli.Context, now time.Time) error {
 		}
 		if path := c.String("plot"); path != "" {
 			if err := os.WriteFile(path, plotReport(r), 0o644); err != nil {
-				return &command.ExitError{
-					Code: core.ExitCannotOpen,
-					Err:  fmt.Errorf("write the plot: %w", command.TrimPathError(err)),
-				}
+				return command.CannotWrite("the plot", err)
 			}
 		}
 		out, err := toReportOutput(r, now)

@@ -1,6 +1,7 @@
 package jobflag
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -60,9 +61,7 @@ func ApplyHistoryFlags(c *cli.Context, filter *api.HistoryFilter) error {
 
 // TimeRange parses --starttime and --endtime. from is the default start and may be empty.
 func TimeRange(c *cli.Context, from string, now time.Time) (since, until time.Time, err error) {
-	if given := c.String("starttime"); given != "" {
-		from = given
-	}
+	from = cmp.Or(c.String("starttime"), from)
 	for _, point := range []struct {
 		name, text string
 		to         *time.Time

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
@@ -107,11 +108,7 @@ func ParseStates(texts []string) ([]core.JobState, error) {
 	var states []core.JobState
 	for _, text := range texts {
 		if strings.EqualFold(text, "all") {
-			states = states[:0]
-			for s := core.JobPending; s.Known(); s++ {
-				states = append(states, s)
-			}
-			return states, nil
+			return view.JobStates(), nil
 		}
 		s, err := core.ParseJobState(text)
 		if err != nil {

@@ -48,8 +48,7 @@ func ParseStepRefs(texts []string) ([]StepRef, error) {
 			if err != nil || jobText == "" {
 				return nil, command.UsageErrorf("invalid step %.80q: write JOB.NUMBER or JOB.batch, such as 7.0 or 7_3.0", item)
 			}
-			id := core.StepID(number)
-			step = &id
+			step = new(core.StepID(number))
 		} else {
 			jobText = item
 		}

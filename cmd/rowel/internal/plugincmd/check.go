@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -194,16 +195,12 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 	if m.ConfigSchema != "" {
 		takes = "defined by its schema"
 	}
-	asks := "none"
-	if len(m.Grants) > 0 {
-		asks = strings.Join(m.Grants, " ")
-	}
 	lines := [][2]string{
 		{"plugin", m.Name + "@" + m.Version + ", " + m.Kind},
 		{"description", m.Description},
 		{"on failure", m.OnFailure},
 		{"configuration", takes},
-		{"grants", asks},
+		{"grants", cmp.Or(strings.Join(m.Grants, " "), "none")},
 		{"inputs", strings.Join(m.Inputs, " ")},
 		{"file", fmt.Sprintf("%s, sha256 %s", fileSize(int64(r.Bytes)), r.SHA256)},
 		{"load", fmt.Sprintf("%v including compilation", roundTime(r.Load))},

@@ -69,7 +69,7 @@ specification's rights.`, "rowel plugin data put carbon forecast.csv\necho 212 |
 			Name: "list", Usage: "list data feeds with their size and age",
 			Description: command.Manual("Lists all feeds. The age is the time since the last put, even if the content was the same.",
 				"rowel plugin data list", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-			Flags: remote.Flags(command.NoHeaderFlag(), command.JSONFlag()), Before: command.Args(0, 0), Action: listFeeds,
+			Flags: remote.Flags(command.NoHeaderFlag(), command.JSONFlag()), Before: command.Args(0, 0), Action: remote.Action(listFeeds),
 		}, {
 			Name: "remove", Usage: "delete a data feed", ArgsUsage: "NAME",
 			Description: command.Manual("Deletes the feed. Active plugins find it missing in their next call. Requires the same permission as put.",
@@ -119,23 +119,21 @@ func getFeed(c *cli.Context) error {
 	})
 }
 
-func listFeeds(c *cli.Context) error {
-	return remote.Do(c, func(client *api.Client) error {
-		feeds, err := client.Feeds(c.Context, false)
-		if err != nil {
-			return err
-		}
-		output := feedListOutput{Feeds: []feedOutput{}}
-		table := view.NewTable(view.Left("NAME"), view.Right("BYTES"), view.Right("AGE"), view.Left("UPDATED"), view.Left("BY"))
-		for _, f := range feeds {
-			output.Feeds = append(output.Feeds, toFeedOutput(f))
-			table.Add(f.Name, fmt.Sprint(f.Size), feedAge(f).String(), notation.Time(f.UpdatedAt), f.UpdatedBy)
-		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, output)
-		}
-		return table.Write(c.App.Writer, !c.Bool("noheader"))
-	})
+func listFeeds(c *cli.Context, client *api.Client) error {
+	feeds, err := client.Feeds(c.Context, false)
+	if err != nil {
+		return err
+	}
+	output := feedListOutput{Feeds: []feedOutput{}}
+	table := view.NewTable(view.Left("NAME"), view.Right("BYTES"), view.Right("AGE"), view.Left("UPDATED"), view.Left("BY"))
+	for _, f := range feeds {
+		output.Feeds = append(output.Feeds, toFeedOutput(f))
+		table.Add(f.Name, fmt.Sprint(f.Size), feedAge(f).String(), notation.Time(f.UpdatedAt), f.UpdatedBy)
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, output)
+	}
+	return table.Write(c.App.Writer, !c.Bool("noheader"))
 }
 
 func removeFeed(c *cli.Context) error {

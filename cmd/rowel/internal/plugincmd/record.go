@@ -170,7 +170,7 @@ func (r *recorder) end(ctx context.Context, err error) (pluginRecordOutput, erro
 	switch {
 	case r.err != nil:
 		return r.out,
-			&command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write the recording: %w", command.TrimPathError(r.err))}
+			command.CannotWrite("the recording", r.err)
 	case err == nil && r.file == nil:
 		return r.out, core.Errorf(core.Unavailable, "nothing was recorded: no leader streamed its scheduling cycles")
 	}

@@ -164,11 +164,7 @@ func shadowReport(c *cli.Context, client *api.Client) error {
 	}
 	var sections []string
 	if r.Policy.Name != "" {
-		var text strings.Builder
-		if err := writeShadow(&text, r); err != nil {
-			return err
-		}
-		sections = append(sections, text.String())
+		sections = append(sections, shadowText(r))
 	}
 	for _, f := range findings {
 		sections = append(sections, findingsText(f))
@@ -177,7 +173,7 @@ func shadowReport(c *cli.Context, client *api.Client) error {
 	return err
 }
 
-func writeShadow(w io.Writer, r shadow.Report) error {
+func shadowText(r shadow.Report) string {
 	share := func(part, of uint64) string {
 		if of == 0 {
 			return "none yet"
@@ -215,20 +211,15 @@ func writeShadow(w io.Writer, r shadow.Report) error {
 		{"  time", fmt.Sprintf("%v | %v", roundTime(r.Deciding.Took), roundTime(r.Shadow.Took))},
 		{"  fuel, millions", megafuel(r.Deciding.Fuel) + " | " + megafuel(r.Shadow.Fuel)},
 	}
+	var text strings.Builder
 	for _, line := range lines {
-		var err error
-		switch {
-		case line[0] == "last fault" && line[1] == "":
-		case line[1] == "":
-			_, err = fmt.Fprintln(w, line[0])
-		default:
-			_, err = fmt.Fprintf(w, "%-22s %s\n", line[0], view.Printable(line[1]))
-		}
-		if err != nil {
-			return err
+		if line[1] != "" {
+			fmt.Fprintf(&text, "%-22s %s\n", line[0], view.Printable(line[1]))
+		} else if line[0] != "last fault" {
+			fmt.Fprintln(&text, line[0])
 		}
 	}
-	return nil
+	return text.String()
 }
 
 func toPluginShadowOutput(r shadow.Report) pluginShadowOutput {
@@ -243,8 +234,7 @@ func toPluginShadowOutput(r shadow.Report) pluginShadowOutput {
 		StartedLater:   r.Later, StartedUnjudged: r.Unjudged, Ahead: r.Ahead, Deciding: side(r.Deciding), Shadow: side(r.Shadow),
 	}
 	if r.Policy.Name != "" {
-		policy := r.Policy.String()
-		out.Policy = &policy
+		out.Policy = new(r.Policy.String())
 	}
 	return out
 }

@@ -161,7 +161,7 @@ func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
 		view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"),
 	)
 	for _, p := range list.Plugins {
-		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), shortDigest(p.SHA256), notation.Time(p.InstalledAt),
+		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), fmt.Sprintf("%.12s", p.SHA256), notation.Time(p.InstalledAt),
 			p.InstalledBy, stateOf(p.Ref(), list.Standings),
 			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
 	}
@@ -202,8 +202,6 @@ func sizeText(bytes uint64) string {
 	return fmt.Sprintf("%.1fM", float64(bytes)/(1<<20))
 }
 
-func shortDigest(sha256 string) string { return sha256[:min(len(sha256), 12)] }
-
 func pluginShowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
@@ -237,33 +235,25 @@ configuration.`,
 
 // writePlugin prints a plugin in scontrol's format.
 func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
-	lines := []string{
+	lines := view.Details{
 		fmt.Sprintf("Plugin=%s Kind=%s", p.Ref(), p.Kind),
 		"Description=" + p.Description,
 		fmt.Sprintf("SHA256=%s Size=%d Signed=%t", p.SHA256, p.Size, p.Signature != ""),
 		fmt.Sprintf("InstalledBy=%s InstalledAt=%s", p.InstalledBy, notation.Time(p.InstalledAt)),
 	}
-	if p.OnFailure != "" {
-		lines = append(lines, "OnFailure="+p.OnFailure)
-	}
-	if len(p.Grants) > 0 {
-		lines = append(lines, "AsksFor="+strings.Join(p.Grants, ","))
-	}
+	lines.Optional("OnFailure", p.OnFailure)
+	lines.Optional("AsksFor", strings.Join(p.Grants, ","))
 	if p.ConfigSchema != "" {
 		lines = append(lines, "ConfigSchema="+oneLine(p.ConfigSchema))
 	}
 	for _, s := range list.Slots {
 		if a := s.Active; a != nil && a.PluginRef == p.Ref() {
 			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", s.Title(), a.By, notation.Time(a.At)))
-			if a.OnFailure != "" {
-				lines = append(lines, "ActiveOnFailure="+a.OnFailure)
-			}
+			lines.Optional("ActiveOnFailure", a.OnFailure)
 			if a.Config != "" {
 				lines = append(lines, "Config="+configLine(a.Config))
 			}
-			if len(a.Grants) > 0 {
-				lines = append(lines, "Grants="+strings.Join(a.Grants, ","))
-			}
+			lines.Optional("Grants", strings.Join(a.Grants, ","))
 			if s.Kind == core.PluginCheck {
 				lines = append(lines, scheduleText(a.Routine))
 			}
@@ -278,11 +268,7 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 			}
 		}
 	}
-	for i, line := range lines {
-		lines[i] = view.Printable(line)
-	}
-	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
-	return err
+	return lines.Write(w)
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

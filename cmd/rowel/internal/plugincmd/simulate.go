@@ -127,10 +127,7 @@ func simulate(c *cli.Context) error {
 	}
 	if path := c.String("plot"); path != "" {
 		if err := os.WriteFile(path, plotSimulations(results), 0o644); err != nil {
-			return &command.ExitError{
-				Code: core.ExitCannotOpen,
-				Err:  fmt.Errorf("write the plot: %w", command.TrimPathError(err)),
-			}
+			return command.CannotWrite("the plot", err)
 		}
 	}
 	if c.Bool("json") {

@@ -38,37 +38,35 @@ func pluginStateCommand() *cli.Command {
 			Name: "show", Usage: "list the keys and values of a plugin", ArgsUsage: "NAME",
 			Description: command.Manual("Prints the state that all versions of the plugin share. Long values are shortened, except with --json. Requires the admin role.",
 				"rowel plugin state show strict", exits...),
-			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: showState,
+			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: remote.Action(showState),
 		}, {
 			Name: "clear", Usage: "delete all keys of a plugin", ArgsUsage: "NAME",
 			Description: command.Manual("Deletes the plugin's state permanently. An active plugin continues with an empty state. Requires the admin role.",
 				"rowel plugin state clear strict", exits...),
-			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: clearState,
+			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: remote.Action(clearState),
 		}},
 	}
 }
 
-func showState(c *cli.Context) error {
-	return remote.Do(c, func(client *api.Client) error {
-		info, entries, err := client.PluginState(c.Context, c.Args().First())
-		if err != nil {
-			return err
-		}
-		output := stateOutput{info.Plugin, info.Size, view.TimeOrNull(info.UpdatedAt), []stateEntryOutput{}}
-		table := view.NewTable(view.Left("KEY"), view.Right("BYTES"), view.Left("VALUE"))
-		for _, e := range entries {
-			output.Entries = append(output.Entries, stateEntryOutput{e.Key, string(e.Value), []byte(e.Key), e.Value})
-			table.Add(preview(e.Key, core.MaxStateKeyBytes), strconv.Itoa(len(e.Value)), preview(string(e.Value), 48))
-		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, output)
-		}
-		if err := table.Write(c.App.Writer, true); err != nil {
-			return err
-		}
-		_, err = fmt.Fprintf(c.App.Writer, "\n%d of %d bytes used\n", info.Size, core.MaxStateBytes)
+func showState(c *cli.Context, client *api.Client) error {
+	info, entries, err := client.PluginState(c.Context, c.Args().First())
+	if err != nil {
 		return err
-	})
+	}
+	output := stateOutput{info.Plugin, info.Size, view.TimeOrNull(info.UpdatedAt), []stateEntryOutput{}}
+	table := view.NewTable(view.Left("KEY"), view.Right("BYTES"), view.Left("VALUE"))
+	for _, e := range entries {
+		output.Entries = append(output.Entries, stateEntryOutput{e.Key, string(e.Value), []byte(e.Key), e.Value})
+		table.Add(preview(e.Key, core.MaxStateKeyBytes), strconv.Itoa(len(e.Value)), preview(string(e.Value), 48))
+	}
+	if c.Bool("json") {
+		return view.WriteJSON(c.App.Writer, output)
+	}
+	if err := table.Write(c.App.Writer, true); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(c.App.Writer, "\n%d of %d bytes used\n", info.Size, core.MaxStateBytes)
+	return err
 }
 
 // preview returns at most limit bytes of a key or value, quoted unless they are plain text.
@@ -82,12 +80,10 @@ func preview(text string, limit int) string {
 	return strconv.Quote(text)
 }
 
-func clearState(c *cli.Context) error {
-	return remote.Do(c, func(client *api.Client) error {
-		name := c.Args().First()
-		if err := client.ClearPluginState(c.Context, name); err != nil {
-			return err
-		}
-		return command.Printf(c, nameOutput{name}, "Cleared the state of %s\n", name)
-	})
+func clearState(c *cli.Context, client *api.Client) error {
+	name := c.Args().First()
+	if err := client.ClearPluginState(c.Context, name); err != nil {
+		return err
+	}
+	return command.Printf(c, nameOutput{name}, "Cleared the state of %s\n", name)
 }

@@ -76,15 +76,6 @@ func exitWithJobs(jobs []*core.Job, stderr io.Writer) error {
 	return command.ExitWith(code)
 }
 
-// waitFor waits for a job or a whole array and returns its exit code as an error.
-func waitFor(ctx context.Context, client *api.Client, ref core.JobRef, stderr io.Writer) error {
-	jobs, err := client.Wait(ctx, ref)
-	if err != nil {
-		return err
-	}
-	return exitWithJobs(jobs, stderr)
-}
-
 // waitAll waits for all jobs to finish and returns their records.
 func waitAll(ctx context.Context, client *api.Client, refs []core.JobRef) ([]*core.Job, error) {
 	var jobs []*core.Job

@@ -107,7 +107,11 @@ func submit(c *cli.Context, now time.Time) error {
 		if err != nil || !r.Wait {
 			return err
 		}
-		return waitFor(c.Context, client, core.JobRef{ID: id}, c.App.ErrWriter)
+		ended, err := client.Wait(c.Context, core.JobRef{ID: id})
+		if err != nil {
+			return err
+		}
+		return exitWithJobs(ended, c.App.ErrWriter)
 	})
 }
 

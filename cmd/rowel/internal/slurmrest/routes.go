@@ -93,7 +93,7 @@ func routes() []route {
 		read(controller+"job/{job_id}", "jobs", "openapi_job_info_resp", "Get a job, array or heterogeneous job", getJob, show...),
 		{
 			method: http.MethodPost, path: controller + "job/{job_id}", key: "results", summary: "Update a job",
-			serve: updateJob, request: "job_desc_msg", fields: updateParameters(), response: "openapi_job_post_response",
+			serve: updateJob, request: "job_desc_msg", fields: jobForm().fields(), response: "openapi_job_post_response",
 		},
 		{
 			method: http.MethodDelete, path: controller + "job/{job_id}", key: "status", summary: "Cancel or signal a job or step",

@@ -36,8 +36,6 @@ func jobForm() form {
 	}
 }
 
-func updateParameters() []parameter { return jobForm().fields() }
-
 // update is a parsed change of a job.
 type update struct {
 	core.JobChanges

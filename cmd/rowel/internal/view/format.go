@@ -91,3 +91,11 @@ func JobStateNames() []string {
 
 // Duration formats d in Slurm's notation, rounded to seconds.
 func Duration(d time.Duration) string { return notation.Duration(d.Round(time.Second)) }
+
+// JobStates returns all states of a job, in order.
+func JobStates() (states []core.JobState) {
+	for s := core.JobPending; s.Known(); s++ {
+		states = append(states, s)
+	}
+	return states
+}

@@ -103,15 +103,13 @@ func ToJob(j *core.Job, now time.Time) Job {
 		out.Nodes = append(out.Nodes, placementOutput{Node: p.Node, CPUs: p.CPUs, MemoryMiB: p.MemoryMiB})
 	}
 	if s.TimeLimit != core.Unlimited {
-		seconds := int64(s.TimeLimit / time.Second)
-		out.TimeLimitSeconds = &seconds
+		out.TimeLimitSeconds = new(int64(s.TimeLimit / time.Second))
 	}
 	if end, ok := j.ExpectedEnd(); ok && !j.State.Terminal() {
 		out.ExpectedEndAt = TimeOrNull(end)
 	}
 	if j.State.Terminal() {
-		code := j.ExitCode
-		out.ExitCode = &code
+		out.ExitCode = new(j.ExitCode)
 	}
 	if leader := j.HetLeader(); leader != 0 {
 		out.HetJobID, out.HetJobOffset = &leader, new(s.On().HetOffset)

@@ -27,11 +27,7 @@ func OrNull[T comparable](value T) *T {
 
 // TimeOrNull returns t in UTC, or nil for the zero time.
 func TimeOrNull(t time.Time) *time.Time {
-	if t.IsZero() {
-		return nil
-	}
-	t = t.UTC()
-	return &t
+	return OrNull(t.UTC())
 }
 
 // ProtoTime is TimeOrNull for a protobuf timestamp, which may be nil.

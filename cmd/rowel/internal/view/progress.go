@@ -20,11 +20,10 @@ const progressWidth = 40
 
 // NewProgress returns a progress bar for a transfer of total bytes. Transfers below 1 MiB show none.
 func NewProgress(w io.Writer, total int) *Progress {
-	p := &Progress{total: total, percent: -1}
-	if total >= minProgressBytes && IsTerminal(w) {
-		p.w = w
+	if total < minProgressBytes {
+		w = nil
 	}
-	return p
+	return NewItemProgress(w, total)
 }
 
 // NewItemProgress returns a progress bar for total items, with no minimum.

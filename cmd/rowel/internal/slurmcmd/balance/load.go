@@ -109,9 +109,7 @@ func (l Load) plus(other Load) Load {
 		l.held[resource] += amount
 		l.left[resource] += other.left[resource]
 	}
-	for node := range other.nodes {
-		l.nodes[node] = true
-	}
+	maps.Copy(l.nodes, other.nodes)
 	return l
 }
 

@@ -45,7 +45,7 @@ func (t *transaction) addEach(
 		added, err := add(name)
 		if added {
 			t.report(heading, strings.ToLower(name))
-			err = cmp.Or(err, applyTo(name, set, list))
+			err = cmp.Or(err, Apply(name, set, list))
 		}
 		if err != nil {
 			return err
@@ -58,19 +58,15 @@ func (s *session) addUsers(st statement) error {
 	list := slices.Concat(st.where, st.set)
 	names, clusters := list.take("Name", "User"), list.take("Cluster")
 	accounts, partitions := list.take("Account"), list.take("Partition")
-	if len(accounts) == 0 {
-		accounts = list.values("DefaultAccount")
-	}
-	if len(partitions) == 0 {
-		partitions = []string{""}
-	}
+	accounts = orElse(accounts, list.values("DefaultAccount"))
+	partitions = orElse(partitions, []string{""})
 	if len(names) == 0 || len(accounts) == 0 {
 		return s.usagef(`missing user or account: write "add user NAME Account=ACCOUNT"`)
 	}
 	filter := client.SpecFilter{OnlyUsers: true, Users: names, OnlyAccounts: true, Accounts: accounts}
 	return s.commit(filter, nothingAdded, func(t *transaction) error {
 		for _, name := range names {
-			if err := t.addUser(name, accounts, partitions, list); err != nil {
+			if err := t.AddUser(name, accounts, partitions, list); err != nil {
 				return err
 			}
 		}
@@ -78,21 +74,22 @@ func (s *session) addUsers(st statement) error {
 	})
 }
 
-func (t *transaction) addUser(name string, accounts, partitions []string, list settings) error {
+// AddUser is "add user". The empty partition stands for all.
+func (t *transaction) AddUser(name string, accounts, partitions []string, list settings) error {
 	ofUser, ofAssociation := list.split()
 	for _, account := range accounts {
 		for _, partition := range partitions {
 			a := acctedit.Association{Account: account, User: name, Partition: partition}
 			added, err := t.addMember(a)
 			if added {
-				err = applyTo(a, t.SetMember, ofAssociation)
+				err = Apply(a, t.SetMember, ofAssociation)
 			}
 			if err != nil {
 				return err
 			}
 		}
 	}
-	return applyTo(name, t.SetUser, ofUser)
+	return Apply(name, t.SetUser, ofUser)
 }
 
 func (t *transaction) addMember(a acctedit.Association) (added bool, err error) {

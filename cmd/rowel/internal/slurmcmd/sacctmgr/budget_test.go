@@ -42,7 +42,7 @@ func TestBudgetInThePluginsConfiguration(t *testing.T) {
 		spec := &core.ClusterSpec{Accounts: []core.Account{{Name: "lab"}}}
 		spec.Plugins = []core.PluginUse{{Name: "budget", Version: test.version, Config: []byte(`{"accounts":{"lab":{"cpu_hours":1}}}`)}}
 		st, _ := settingKeys().parse([]string{"set", test.setting})
-		err := changeSpec(spec, func(t *transaction) error { return applyTo("lab", t.SetAccount, st.set) })
+		err := changeSpec(spec, func(t *transaction) error { return Apply("lab", t.SetAccount, st.set) })
 		got := string(spec.Plugins[0].Config) + "|" + string(spec.Accounts[0].Limits.Budget)
 		if err == nil && got != test.want || err != nil && !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s with %s: %s, %v", test.setting, test.version, got, err)

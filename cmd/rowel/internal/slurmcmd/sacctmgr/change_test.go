@@ -51,7 +51,7 @@ func modifyAnn(t *testing.T, words string) (*core.ClusterSpec, error) {
 		return nil, err
 	}
 	return spec, changeSpec(spec, func(t *transaction) error {
-		return applyTo(acctedit.Association{Account: "lab", User: "ann"}, t.SetMember, st.set)
+		return Apply(acctedit.Association{Account: "lab", User: "ann"}, t.SetMember, st.set)
 	})
 }
 

@@ -67,7 +67,8 @@ func (t *transaction) describe(a acctedit.Association) string {
 	return strings.TrimSpace(line)
 }
 
-func (t *transaction) summary() string {
+// Summary returns the text in which sacctmgr reports the changes so far.
+func (t *transaction) Summary() string {
 	var b strings.Builder
 	for _, heading := range t.headings {
 		fmt.Fprintf(&b, " %s\n  %s\n", heading, strings.Join(t.lines[heading], "\n  "))
@@ -121,7 +122,7 @@ func (c committer) commit(ctx context.Context, filter client.SpecFilter, change 
 		if err := t.run(change); err != nil || len(t.headings) == 0 && c.nothing != nil {
 			return cmp.Or(err, c.nothing)
 		}
-		if summary := t.summary(); summary != confirmed && c.confirm != nil {
+		if summary := t.Summary(); summary != confirmed && c.confirm != nil {
 			if confirmed = summary; !c.confirm(summary) {
 				return discarded
 			}
@@ -163,7 +164,7 @@ func (s *session) commit(filter client.SpecFilter, nothing outcome, change func(
 			return err
 		}
 		command.WarnAll(s.App.ErrWriter, t.Notes)
-		return s.announce(t.summary())
+		return s.announce(t.Summary())
 	})
 }
 

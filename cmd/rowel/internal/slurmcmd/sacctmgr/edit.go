@@ -27,25 +27,12 @@ func Edit(
 	return t.Notes, nil
 }
 
-// Summary returns the text in which sacctmgr reports the changes so far.
-func (c Changes) Summary() string { return c.summary() }
-
 // CheckCluster refuses the name of another cluster.
 func (c Changes) CheckCluster(names ...string) error { return checkCluster(c.spec, names...) }
 
 // AddAccounts is "add account".
 func (c Changes) AddAccounts(names []string, list []acctedit.Setting) error {
 	return c.addEach(addingAccounts, names, c.AddAccount, c.SetAccount, list)
-}
-
-// AddUser is "add user". The empty partition stands for all.
-func (c Changes) AddUser(name string, accounts, partitions []string, list []acctedit.Setting) error {
-	return c.addUser(name, accounts, partitions, list)
-}
-
-// Apply gives settings to a record, with a method of the editor such as SetAccount.
-func Apply[T any](record T, set func(T, acctedit.Setting) error, list []acctedit.Setting) error {
-	return applyTo(record, set, list)
 }
 
 // ErrAmbiguous means that a deletion of one record selects several.

@@ -115,9 +115,9 @@ func (l *loader) define(line dumpLine) error {
 	name, parent := line.Value, cmp.Or(l.parent, acctedit.Root)
 	switch line.Name() {
 	case "qos":
-		return applyTo(name, l.SetQOS, line.settings)
+		return Apply(name, l.SetQOS, line.settings)
 	case "cluster":
-		return cmp.Or(checkCluster(l.spec, cmp.Or(l.cluster, name)), applyTo(acctedit.Root, l.SetAccount, line.settings))
+		return cmp.Or(checkCluster(l.spec, cmp.Or(l.cluster, name)), Apply(acctedit.Root, l.SetAccount, line.settings))
 	case "parent":
 		if l.parent = name; len(line.settings) > 0 {
 			return errors.New("a Parent line takes no settings: move them to the Account line")
@@ -128,7 +128,7 @@ func (l *loader) define(line dumpLine) error {
 		_, err := l.AddAccount(name)
 		l.listed[l.Resolve(acctedit.Association{Account: name})] = true
 		below := settings{{Key: "ParentName", Value: parent, Text: "Parent"}}
-		return cmp.Or(err, applyTo(name, l.SetAccount, append(below, line.settings...)))
+		return cmp.Or(err, Apply(name, l.SetAccount, append(below, line.settings...)))
 	}
 	_, own := line.settings.split()
 	a := acctedit.Association{Account: parent, User: name, Partition: own.takeOne("Partition")}
@@ -136,7 +136,7 @@ func (l *loader) define(line dumpLine) error {
 		return err
 	}
 	l.listed[l.Resolve(a)] = true
-	return applyTo(a, l.SetMember, own)
+	return Apply(a, l.SetMember, own)
 }
 
 func (l *loader) setUser(line dumpLine) error {
@@ -144,7 +144,7 @@ func (l *loader) setUser(line dumpLine) error {
 		return nil
 	}
 	own, _ := line.settings.split()
-	return applyTo(line.Value, l.SetUser, own)
+	return Apply(line.Value, l.SetUser, own)
 }
 
 func (l *loader) clean() error {

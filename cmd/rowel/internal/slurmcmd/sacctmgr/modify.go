@@ -33,21 +33,21 @@ func (s *session) modify(entity string, filter client.SpecFilter, st statement, 
 func (s *session) modifyAccounts(st statement) error {
 	return s.modify("accounts", withoutUsers, st, func(t *transaction, r row) error {
 		t.reportAssociation("Modified account associations...", r.association.key())
-		return applyTo(r.name, t.SetAccount, st.set)
+		return Apply(r.name, t.SetAccount, st.set)
 	})
 }
 
 func (s *session) modifyCluster(st statement) error {
 	return s.modify("clusters", withoutUsers, st, func(t *transaction, r row) error {
 		t.reportAssociation("Modified cluster defaults for associations...", r.association.key())
-		return applyTo(acctedit.Root, t.SetAccount, st.set)
+		return Apply(acctedit.Root, t.SetAccount, st.set)
 	})
 }
 
 func (s *session) modifyQOS(st statement) error {
 	return s.modify("qos", withoutUsers, st, func(t *transaction, r row) error {
 		t.report("Modified qos...", r.name)
-		return applyTo(r.name, t.SetQOS, st.set)
+		return Apply(r.name, t.SetQOS, st.set)
 	})
 }
 
@@ -63,7 +63,7 @@ func (s *session) modifyUsers(st statement) error {
 	return s.modify("users", userFilter(st.where), st, func(t *transaction, r row) error {
 		if r.association != nil && len(ofAssociation) > 0 {
 			t.reportAssociation("Modified user associations...", r.association.key())
-			if err := applyTo(r.association.key(), t.SetMember, ofAssociation); err != nil {
+			if err := Apply(r.association.key(), t.SetMember, ofAssociation); err != nil {
 				return err
 			}
 		}
@@ -72,7 +72,7 @@ func (s *session) modifyUsers(st statement) error {
 		}
 		last = r.user
 		t.report("Modified users...", r.name)
-		return applyTo(r.name, t.SetUser, ofUser)
+		return Apply(r.name, t.SetUser, ofUser)
 	})
 }
 

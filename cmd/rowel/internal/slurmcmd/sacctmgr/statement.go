@@ -97,8 +97,8 @@ func (list settings) split() (ofUser, ofAssociation settings) {
 	return ofUser, ofAssociation
 }
 
-// applyTo applies settings to one record. The parent goes first, because the default organization depends on it.
-func applyTo[T any](record T, set func(T, acctedit.Setting) error, list settings) error {
+// Apply applies settings to one record. The parent goes first, because the default organization depends on it.
+func Apply[T any](record T, set func(T, acctedit.Setting) error, list []acctedit.Setting) error {
 	for _, first := range []bool{true, false} {
 		for _, s := range list {
 			if (s.Key == "ParentName") != first {

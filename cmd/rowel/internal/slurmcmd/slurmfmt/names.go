@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -58,9 +59,7 @@ func ParseJobStates(texts []string) ([]core.JobState, error) {
 		case err == nil:
 			states = append(states, state)
 		case strings.EqualFold(text, "all"):
-			for s := core.JobPending; s.Known(); s++ {
-				states = append(states, s)
-			}
+			states = append(states, view.JobStates()...)
 		case !slices.Contains(strings.Fields(unusedStates), strings.ToUpper(text)):
 			return nil, fmt.Errorf("invalid job state %.80q: use names or codes such as PENDING, R or all", text)
 		}

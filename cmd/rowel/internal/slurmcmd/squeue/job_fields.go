@@ -18,13 +18,7 @@ func verbatim(text string) string { return text }
 func identityFields(style Style) []jobField {
 	id := field("JobArrayID JOBID i", job.DisplayID)
 	id.Compare = func(a, b job) int {
-		first := func(j job) uint32 {
-			if j.ArrayMaster() {
-				return j.ArrayPending.First()
-			}
-			return j.ArrayIndex
-		}
-		return cmp.Or(cmp.Compare(a.PayloadID(), b.PayloadID()), cmp.Compare(first(a), first(b)))
+		return cmp.Or(cmp.Compare(a.PayloadID(), b.PayloadID()), cmp.Compare(view.FirstIndex(a.Job), view.FirstIndex(b.Job)))
 	}
 	return []jobField{
 		id,

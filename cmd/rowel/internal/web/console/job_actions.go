@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/core"
 )
@@ -125,9 +126,6 @@ func refusalOf(result core.Controlled) error {
 	return core.Errorf(cmp.Or(kinds[slurmerr.Of(refusal)], core.Conflict), "%s", refusal) // older controllers send no kind
 }
 
-func statesWhere(wanted func(core.JobState) bool) (states []core.JobState) {
-	for state := core.JobPending; state.Known(); state++ {
-		states = append(states, state)
-	}
-	return slices.DeleteFunc(states, func(s core.JobState) bool { return !wanted(s) })
+func statesWhere(wanted func(core.JobState) bool) []core.JobState {
+	return slices.DeleteFunc(view.JobStates(), func(s core.JobState) bool { return !wanted(s) })
 }

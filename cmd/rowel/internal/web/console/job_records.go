@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/readcache"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -96,15 +97,9 @@ func (all *records) add(past []*core.Job) {
 		}
 	}
 	slices.SortFunc(all.attempts, func(a, b *core.Job) int { return cmp.Compare(a.Attempt, b.Attempt) })
-	slices.SortFunc(all.jobs, func(a, b *core.Job) int { return cmp.Or(cmp.Compare(indexOf(a), indexOf(b)), cmp.Compare(a.ID, b.ID)) })
-}
-
-// indexOf returns the first array index of a record, or 0.
-func indexOf(job *core.Job) uint32 {
-	if job.ArrayMaster() {
-		return job.ArrayPending.First()
-	}
-	return job.ArrayIndex
+	slices.SortFunc(all.jobs, func(a, b *core.Job) int {
+		return cmp.Or(cmp.Compare(view.FirstIndex(a), view.FirstIndex(b)), cmp.Compare(a.ID, b.ID))
+	})
 }
 
 // source returns what was submitted, and whether the controller lets the caller read it.
