@@ -140,15 +140,7 @@ func (g Gres) Items() []GresItem {
 }
 
 // Count returns the count of a resource, summed over its types.
-func (g Gres) Count(name string) uint32 {
-	var count uint32
-	for _, item := range g.Items() {
-		if item.Name == name {
-			count += item.Count
-		}
-	}
-	return count
-}
+func (g Gres) Count(name string) uint32 { return uint32(g.CountOf(GresItem{Name: name})) }
 
 // Plus returns g and other together.
 func (g Gres) Plus(other Gres) Gres {
@@ -224,4 +216,14 @@ func (g Gres) Minus(other Gres) Gres {
 		}
 	}
 	return joinGres(items)
+}
+
+// CountOf returns how many of an item's kind are in the list. An item without a type stands for any.
+func (g Gres) CountOf(of GresItem) (count uint64) {
+	for _, item := range g.Items() {
+		if item.Name == of.Name && (of.Type == "" || of.Type == item.Type) {
+			count += uint64(item.Count)
+		}
+	}
+	return count
 }

@@ -212,3 +212,18 @@ func parseIndexRange(item string) (IndexRange, error) {
 	}
 	return r, nil
 }
+
+// FoldNumbers joins each run of consecutive numbers, as in 0-3 and 8. It keeps their order.
+func FoldNumbers(numbers []uint32) (ranges []string) {
+	for i := 0; i < len(numbers); i++ {
+		first, text := i, fmt.Sprint(numbers[i])
+		for i+1 < len(numbers) && numbers[i+1] == numbers[i]+1 {
+			i++
+		}
+		if i > first {
+			text += fmt.Sprint("-", numbers[i])
+		}
+		ranges = append(ranges, text)
+	}
+	return ranges
+}

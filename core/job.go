@@ -374,3 +374,19 @@ func (j *Job) NodeNames() []string {
 	}
 	return names
 }
+
+// FirstIndex returns the first array index of a record, or 0.
+func (j *Job) FirstIndex() uint32 {
+	if j.ArrayMaster() {
+		return j.ArrayPending.First()
+	}
+	return j.ArrayIndex
+}
+
+// BatchHost returns the node that runs the job's script, or "" before the job starts.
+func (j *Job) BatchHost() string {
+	if len(j.Placements) == 0 {
+		return ""
+	}
+	return j.Placements[0].Node
+}

@@ -220,3 +220,15 @@ func (d Dependency) validate() error {
 
 // maxAdminCommentBytes leaves room for the per-node statistics that monitoring tools store there.
 const maxAdminCommentBytes = 64 << 10
+
+// DependencyText returns the dependencies in the syntax of --dependency.
+func (t *Terms) DependencyText() string {
+	var items []string
+	for _, d := range t.Dependencies {
+		items = append(items, d.String())
+	}
+	if t.AnyOf {
+		return strings.Join(items, "?")
+	}
+	return strings.Join(items, ",")
+}

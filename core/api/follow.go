@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -48,7 +49,7 @@ func (s *Server) until(ctx context.Context, ref core.JobRef, reached func(*core.
 		if err != nil {
 			return nil, err
 		}
-		if all(jobs, reached) {
+		if !slices.ContainsFunc(jobs, func(job *core.Job) bool { return !reached(job) }) {
 			return jobs, nil
 		}
 		if err := s.changed(ctx, view); err != nil {
@@ -78,15 +79,6 @@ func (s *Server) changed(ctx context.Context, view *state.View) error {
 func over(job *core.Job) bool { return job.State.Terminal() }
 
 func placed(job *core.Job) bool { return job.State != core.JobPending }
-
-func all(jobs []*core.Job, reached func(*core.Job) bool) bool {
-	for _, job := range jobs {
-		if !reached(job) {
-			return false
-		}
-	}
-	return true
-}
 
 // logs streams a job's output.
 func (s jobService) logs(ctx context.Context, q *wire.LogsRequest, stream *connect.ServerStream[wire.LogsResponse]) error {
@@ -212,17 +204,10 @@ func (s *Server) oneJob(ctx context.Context, view *state.View, ref core.JobRef) 
 		return nil, err
 	}
 	if len(jobs) > 1 && jobs[0].HetLeader() == 0 || jobs[0].ArrayMaster() {
-		return nil, core.Refuse(core.Invalid, "array_needs_element", ref.ID, ref.ID, firstIndex(jobs[0]))
+		return nil, core.Refuse(core.Invalid, "array_needs_element", ref.ID, ref.ID, jobs[0].FirstIndex())
 	}
 	if jobs[0].Spec.On().HetOffset > 0 {
 		return s.oneJob(ctx, view, core.JobRef{ID: jobs[0].HetLeader()})
 	}
 	return jobs[0], nil
-}
-
-func firstIndex(job *core.Job) uint32 {
-	if job.ArrayMaster() {
-		return job.ArrayPending.First()
-	}
-	return job.ArrayIndex
 }

@@ -183,6 +183,6 @@ func TestOutputOfAnArrayNeedsAnElementAndThatOfComponentsIsTheLeaders(t *testing
 	}
 	coded(t, "a pending array", errOf(one(waiting)), "array_needs_element")
 	coded(t, "a running array", errOf(one(started)), "array_needs_element")
-	same(t, "the element to suggest", firstIndex(f.view().Job(waiting)), 4)
+	same(t, "the element to suggest", f.view().Job(waiting).FirstIndex(), 4)
 	sameList(t, "components", []core.JobID{valueOf(one(leader)).ID, valueOf(one(leader + 1)).ID}, leader, leader)
 }

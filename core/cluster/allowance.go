@@ -49,9 +49,9 @@ func (r *Rules) ResourceSeconds(job *core.JobSpec, size *Demand, resource string
 	case core.ResourceWall:
 		amount = 1
 	case "gres":
-		amount = countOf(size.Gres, item)
+		amount = size.Gres.CountOf(item)
 	case "license":
-		amount = countOf(size.Licenses, item)
+		amount = size.Licenses.CountOf(item)
 	case "gpu":
 		amount = uint64(size.Gres.Count("gpu"))
 		if shared > 0 && !size.OnlyWholeGPUs {
@@ -105,7 +105,7 @@ func (r *Rules) Affords(job *core.JobSpec, size *Demand, allowances []*core.Allo
 // gotTypeByChance reports whether a resource has a type that a job did not ask for. Slurm charges it, but does not check it.
 func gotTypeByChance(job *core.JobSpec, resource string) bool {
 	measure, item := measureOf(resource)
-	return measure == Gres && item.Type != "" && countOf(Asked(job, job.Nodes).Gres, item) == 0
+	return measure == Gres && item.Type != "" && Asked(job, job.Nodes).Gres.CountOf(item) == 0
 }
 
 func shortfall(job *core.JobSpec, a *core.Allowance, needs, left int64) Verdict {

@@ -78,7 +78,7 @@ func (t *tariff) size(d *Demand, milliGPUs uint64) uint64 {
 	}
 	gres, dearest := gpus+shards, max(gpus, shards)
 	for _, weight := range t.price.Gres.Items() {
-		cost := countOf(d.Gres, weight) * uint64(weight.Count)
+		cost := d.Gres.CountOf(weight) * uint64(weight.Count)
 		gres, dearest = gres+cost, max(dearest, cost)
 	}
 	switch t.mode {

@@ -155,29 +155,15 @@ func (l *Limit) count(measure Measure, d *Demand) uint64 {
 	case GPUs:
 		return uint64(d.Gres.Count("gpu"))
 	case Gres:
-		return countOf(d.Gres, l.item)
+		return d.Gres.CountOf(l.item)
 	case Licenses:
-		return countOf(d.Licenses, l.item)
+		return d.Licenses.CountOf(l.item)
 	case Wall:
 		if !d.exempt {
 			return d.wall()
 		}
 	}
 	return 0 // Submitted is taken when a job is queued
-}
-
-// countOf returns how many of an item are in a list; one without a type means any.
-func countOf(list core.Gres, of core.GresItem) uint64 {
-	if list == "" {
-		return 0
-	}
-	var n uint64
-	for _, item := range list.Items() {
-		if item.Name == of.Name && (of.Type == "" || of.Type == item.Type) {
-			n += uint64(item.Count)
-		}
-	}
-	return n
 }
 
 // Demand is what a job holds of the cluster, or would.

@@ -141,8 +141,8 @@ func (r *Rules) beside(g Ground, part reservedPart, node *core.Node, held []Hold
 		}
 		left.CPUs -= min(left.CPUs, other.CPUs-min(other.CPUs, used.CPUs))
 		for _, item := range other.Gres.Items() {
-			unused := uint64(item.Count) - min(uint64(item.Count), countOf(used.Gres, item))
-			kept, _ := core.Gres(fmt.Sprint(gresName(item), ":", min(unused, countOf(left.Gres, item)))).From(left.Gres)
+			unused := uint64(item.Count) - min(uint64(item.Count), used.Gres.CountOf(item))
+			kept, _ := core.Gres(fmt.Sprint(gresName(item), ":", min(unused, left.Gres.CountOf(item)))).From(left.Gres)
 			left.Gres = left.Gres.Minus(kept)
 		}
 	}
@@ -155,7 +155,7 @@ func (r *Rules) LeavesLicenses(g Ground, job *core.JobSpec, held Holdings, now t
 	for _, part := range r.parts[licenseNode] {
 		for _, item := range asked.Items() {
 			if g.shuts(part.of) && part.Gres.Count(item.Name) > 0 &&
-				countOf(r.beside(g, part, all, held[licenseNode], now).Gres, item) < uint64(item.Count) {
+				r.beside(g, part, all, held[licenseNode], now).Gres.CountOf(item) < uint64(item.Count) {
 				return Why(core.ReasonLicenses, "licenses_reserved", gresName(item), r.reservations[part.of].Name)
 			}
 		}

@@ -50,7 +50,7 @@ func checkpointIndexes(c *Controller) map[string]float64 {
 func membersByRole(c *Controller) map[string]float64 {
 	values := map[string]float64{"leader": 0, "voter": 0, "non-voter": 0, "standby": 0}
 	for _, s := range c.member.Status().Servers {
-		values[role(s)]++
+		values[s.Role()]++
 	}
 	return values
 }

@@ -30,7 +30,7 @@ func (c *Controller) portray(servers []consensus.Server) []*wire.MemberStatus {
 	for _, s := range servers {
 		status := &wire.MemberStatus{
 			ServerId: s.ID, Name: s.Name, RaftAddress: s.Address, ApiAddress: s.APIAddress, Version: s.Version,
-			Voter: s.Voter, Leader: s.Leader, Role: role(s), Health: s.Health, MatchIndex: s.MatchIndex, Lag: s.Lag,
+			Voter: s.Voter, Leader: s.Leader, Role: s.Role(), Health: s.Health, MatchIndex: s.MatchIndex, Lag: s.Lag,
 		}
 		if !s.LastContact.IsZero() {
 			status.LastContact = timestamppb.New(s.LastContact)
@@ -41,19 +41,6 @@ func (c *Controller) portray(servers []consensus.Server) []*wire.MemberStatus {
 		list = append(list, status)
 	}
 	return list
-}
-
-// role says in a word what a server is among the members.
-func role(s consensus.Server) string {
-	switch {
-	case s.Leader:
-		return "leader"
-	case s.Voter:
-		return "voter"
-	case s.Standby:
-		return "standby"
-	}
-	return "non-voter"
 }
 
 // Add takes in the controller that waits at an address.

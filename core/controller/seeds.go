@@ -3,13 +3,13 @@ package controller
 import (
 	"context"
 	"errors"
-	"io"
 	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/chans"
 
 	"github.com/hashicorp/go-hclog"
@@ -123,17 +123,9 @@ func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
 
 // readBounded reads a file that has at most so many bytes.
 func readBounded(path string, most int64) ([]byte, error) {
-	file, err := os.Open(path)
+	data, err := inputfile.Read(path, most)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.LimitReader(file, most+1))
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	if int64(len(data)) > most {
-		return nil, core.Errorf(core.Invalid, "%s has more than %d bytes", path, most)
 	}
 	return data, nil
 }

@@ -167,8 +167,8 @@ func (c *clients) endJobs(ctx context.Context, jobs []*core.Job) {
 // release has the host on the first node of a running allocation end it, unless the client has reached that host. The
 // host then watches the client, which needs no controller any more.
 func (c *clients) release(job *core.Job) {
-	c.tenure.steps.offer(firstNode(job), transit(&wire.StepMessage{
-		Job: uint64(job.ID), Attempt: job.Attempt, Node: firstNode(job),
+	c.tenure.steps.offer(job.BatchHost(), transit(&wire.StepMessage{
+		Job: uint64(job.ID), Attempt: job.Attempt, Node: job.BatchHost(),
 		Undelivered: "the job's client has disconnected", Final: true,
 	}, job.Spec.UID, nil))
 }

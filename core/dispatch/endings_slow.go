@@ -47,7 +47,7 @@ func (t *tenure) askOtherNodes(id core.JobID, slow *slowEnd) {
 	}
 	slow.due = true
 	if held := e.held[id]; held != nil && held.report.Attempt == job.Attempt {
-		t.releaseIfSlow(attempt{id, job.Attempt}, firstNode(job))
+		t.releaseIfSlow(attempt{id, job.Attempt}, job.BatchHost())
 	}
 	for _, on := range job.Placements[1:] {
 		if other := t.session(on.Node); !on.Released && other != nil && other.welcomed.Load() && other.delaysEnd(view) {

@@ -32,7 +32,7 @@ func (d *Dispatch) Notify(ctx context.Context, job *core.Job, message string) er
 }
 
 func (t *tenure) notifyHolder(job *core.Job, message string) error {
-	node := firstNode(job)
+	node := job.BatchHost()
 	switch s := t.session(node); {
 	case s == nil || !s.welcomed.Load() || s.over():
 		return core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())

@@ -28,7 +28,7 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 	if t == nil {
 		return errNotLeading()
 	}
-	node := firstNode(job)
+	node := job.BatchHost()
 	if node == "" {
 		return core.Refuse(core.NotFound, "job_not_started", job.DisplayID())
 	}

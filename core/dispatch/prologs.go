@@ -10,7 +10,7 @@ import (
 
 // startHost has one of a job's other nodes run its prolog now, if that node does not wait for a task.
 func (r *router) startHost(s *session, job *core.Job) {
-	if s == nil || !s.hooksAtAllocation || s.node == firstNode(job) || job.State != core.JobRunning {
+	if s == nil || !s.hooksAtAllocation || s.node == job.BatchHost() || job.State != core.JobRunning {
 		return
 	}
 	r.tenure.steps.note(s, job)

@@ -296,7 +296,7 @@ func (s *session) failsJob(job *core.Job, report core.JobReport) bool {
 // reports; an agent that is ahead of it means to end a job as soon as that starts somewhere.
 func (s *session) isLate(job *core.Job, report core.JobReport) bool {
 	return job == nil || job.Attempt != report.Attempt || !job.State.Allocated() ||
-		firstNode(job) != s.node // it is about a host of the job's tasks there
+		job.BatchHost() != s.node // it is about a host of the job's tasks there
 }
 
 // subjectsOf says what a report has to be filed for; none: it has no effect.
@@ -311,7 +311,7 @@ func (s *session) subjectsOf(view *state.View, report core.JobReport) (subjects 
 		s.ledger.markReported(attempt{report.Job, report.Attempt})
 		return []subject{jobsEnd}
 	}
-	told := len(subjects) > 0 || job == nil || job.Attempt == report.Attempt && firstNode(job) == s.node // how the script ended, or nobody can be told
+	told := len(subjects) > 0 || job == nil || job.Attempt == report.Attempt && job.BatchHost() == s.node // how the script ended, or nobody can be told
 	if !told && report.Usage != (core.Usage{}) {
 		subjects = append(subjects, tasksUsage)
 	}

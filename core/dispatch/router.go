@@ -69,7 +69,7 @@ func (r *router) follow(view *state.View) {
 		}
 		if r.rules != view.Rules() { // over_time_limit may have changed
 			for job := range view.Allocated() {
-				if s := r.joined[firstNode(job)]; s != nil {
+				if s := r.joined[job.BatchHost()]; s != nil {
 					r.tellTimeLimit(s, view, job)
 				}
 			}
@@ -103,7 +103,7 @@ func (r *router) reconcile(join joining) {
 		if job != nil && r.tenure.steps.keep(s, job, run) {
 			continue
 		}
-		if job == nil || !job.State.Allocated() || job.Attempt != run.number || firstNode(job) != s.node {
+		if job == nil || !job.State.Allocated() || job.Attempt != run.number || job.BatchHost() != s.node {
 			s.push(withCause(job, terminate(run, "the controller has no record of this attempt running on this node")))
 			continue
 		}
@@ -125,7 +125,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 	r.tenure.steps.settle(job)
 	r.tenure.endings.forget(job)
 	r.tenure.watchEnd(view, job)
-	s := r.joined[firstNode(job)]
+	s := r.joined[job.BatchHost()]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return
 	}
@@ -245,14 +245,6 @@ func (r *router) giveUp(s *session, job *core.Job, report core.JobReport) {
 // that was restored or recovered last: any later start has a higher index.
 func wasRestored(view *state.View, job *core.Job) bool {
 	return view.Restored() > 0 && job.ModifyIndex <= view.Restored()
-}
-
-// firstNode returns where the job's script runs, empty before it is placed.
-func firstNode(job *core.Job) string {
-	if len(job.Placements) == 0 {
-		return ""
-	}
-	return job.Placements[0].Node
 }
 
 // why says in words why a job must end.

@@ -14,9 +14,9 @@ func (d *Dispatch) Signal(job *core.Job, signal int32, scope wire.SignalScope) e
 	if t == nil {
 		return errNotLeading()
 	}
-	s := t.session(firstNode(job))
+	s := t.session(job.BatchHost())
 	if s == nil || !s.welcomed.Load() || s.over() {
-		return core.Refuse(core.Unavailable, "job_agent_disconnected", firstNode(job), job.DisplayID())
+		return core.Refuse(core.Unavailable, "job_agent_disconnected", job.BatchHost(), job.DisplayID())
 	}
 	if err := t.awaitTold(context.Background(), s.node); err != nil { // the router waits for nobody
 		return err

@@ -74,7 +74,7 @@ func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt)
 	}
 	for _, run := range hello.GetRunning() {
 		a := attempt{core.JobID(run.GetJob()), run.GetAttempt()}
-		if job := view.Job(a.job); job != nil && firstNode(job) == s.node && !s.spool.beforeReboot[a] {
+		if job := view.Job(a.job); job != nil && job.BatchHost() == s.node && !s.spool.beforeReboot[a] {
 			spooled = append(spooled, core.JobAttempt{Job: a.job, Attempt: a.number})
 			s.spool.beforeReboot[a] = true
 		}
@@ -99,7 +99,7 @@ func (s *session) blameReboot(report core.JobReport) core.JobReport {
 // hasLateResult reports whether a report replaces the presumed loss of a job whose script ran on the session's node.
 func (s *session) hasLateResult(view *state.View, report core.JobReport) bool {
 	lost := view.PresumedLost(report)
-	if lost == nil || firstNode(lost) != s.node {
+	if lost == nil || lost.BatchHost() != s.node {
 		return false
 	}
 	if job := view.Job(report.Job); job.Attempt > report.Attempt {

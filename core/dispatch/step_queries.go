@@ -83,7 +83,7 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 		m.Component = uint64(job.ID)
 		job = managing(t.view(), job)
 	}
-	answer, err := t.queryNode(ctx, firstNode(job), job, m)
+	answer, err := t.queryNode(ctx, job.BatchHost(), job, m)
 	return answer.steps, cmp.Or(err, answer.err)
 }
 
@@ -133,7 +133,7 @@ func (d *Dispatch) LiveSteps(
 		wanted[job.ID] = true
 		if job = managing(view, job); !asked[job.ID] && job.State.Allocated() {
 			asked[job.ID] = true
-			byNode[firstNode(job)] = append(byNode[firstNode(job)], job)
+			byNode[job.BatchHost()] = append(byNode[job.BatchHost()], job)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepListTimeout)

@@ -114,7 +114,7 @@ func (s *session) takeSteps(reports []*wire.StepReport) {
 	for _, m := range reports {
 		report := stepReport{from: s, acked: m.GetRange()}
 		job := findAttempt(view, attempt{core.JobID(m.GetRange().GetJob()), m.GetRange().GetAttempt()})
-		if job != nil && firstNode(job) == s.node && len(m.GetSteps()) <= maxStepsInReport {
+		if job != nil && job.BatchHost() == s.node && len(m.GetSteps()) <= maxStepsInReport {
 			report.steps = slices.DeleteFunc(s.toSteps(job, m.GetSteps()), func(step core.Step) bool {
 				return !step.State.Terminal() || step.ID == core.BatchStep
 			})

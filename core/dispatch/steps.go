@@ -50,7 +50,7 @@ func (d *Dispatch) PostStep(ctx context.Context, m *wire.StepMessage, uid uint32
 		return errNotLeading()
 	}
 	if job := t.view().Job(core.JobID(m.GetJob())); job != nil {
-		if err := t.awaitTold(ctx, firstNode(job)); err != nil {
+		if err := t.awaitTold(ctx, job.BatchHost()); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		s.tenure.logger.Warn("a client reaches the node through the relay instead of a direct link",
 			"node", m.GetNode(), "job", job.ID)
 	}
-	if m.GetNode() == firstNode(job) {
+	if m.GetNode() == job.BatchHost() {
 		payload := view.Payload(job.ID)
 		holds := payload != nil && slices.Equal(payload.Argv, []string{core.HoldCommand})
 		if !holds && !s.nodes.supportsManaged(m.GetNode()) {
@@ -239,7 +239,7 @@ func (s *steps) note(host *session, job *core.Job) {
 
 // keep reports whether what an agent says it runs is the host of a job that runs, and notes it.
 func (s *steps) keep(host *session, job *core.Job, run attempt) bool {
-	if !job.State.Allocated() || job.Attempt != run.number || firstNode(job) == host.node || !holdsNode(job, host.node) {
+	if !job.State.Allocated() || job.Attempt != run.number || job.BatchHost() == host.node || !holdsNode(job, host.node) {
 		return false
 	}
 	s.note(host, job)

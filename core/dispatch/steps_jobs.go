@@ -145,12 +145,12 @@ func (s *stepJobs) enrol(j *stepJob, m *member) {
 	node, _ := s.steps.nodes.find(m.session.node)
 	m.relayed = node.peer.GetAddress() == ""
 	survives := j.job.Spec.On().NoKill || j.job.HetLeader() != 0
-	if m.relayed && !(node.managed && m.session.node == firstNode(j.job) && survives) {
+	if m.relayed && !(node.managed && m.session.node == j.job.BatchHost() && survives) {
 		delete(j.members, m.session.node)
 		return
 	}
 	j.members[m.session.node] = m
-	if m.session.node != firstNode(j.job) {
+	if m.session.node != j.job.BatchHost() {
 		s.steps.note(m.session, j.job)
 	}
 }

@@ -31,8 +31,8 @@ func (d *Dispatch) OpenStepLinks(
 	case job.Spec.UID != uid:
 		return nil, core.Refuse(core.Denied, "steps_denied", job.DisplayID())
 	}
-	if _, known := t.steps.nodes.find(firstNode(job)); !known {
-		return nil, core.Refuse(core.Unavailable, "job_agent_disconnected", firstNode(job), job.DisplayID())
+	if _, known := t.steps.nodes.find(job.BatchHost()); !known {
+		return nil, core.Refuse(core.Unavailable, "job_agent_disconnected", job.BatchHost(), job.DisplayID())
 	}
 	response := &wire.OpenStepLinksResponse{ManagedSteps: t.steps.nodes.managed(view, job)}
 	response.Lost, _ = t.steps.nodes.lost(view, job)

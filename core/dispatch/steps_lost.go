@@ -54,7 +54,7 @@ func sameLosses(a, b []*wire.LostNode) bool {
 }
 
 func survivesLoss(job *core.Job, node string) bool {
-	return job.Spec.On().NoKill && node != firstNode(job)
+	return job.Spec.On().NoKill && node != job.BatchHost()
 }
 
 // lossWatch notices when nodes may have been lost or regained.
@@ -125,7 +125,7 @@ func (s *stepJobs) launched(job *core.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if j := s.jobs[job.ID]; j != nil && len(j.lost) > 0 {
-		if m := j.members[firstNode(job)]; m != nil {
+		if m := j.members[job.BatchHost()]; m != nil {
 			m.lost = nil
 			j.inform(m, nil)
 		}
@@ -138,7 +138,7 @@ func recipient(view *state.View, job *core.Job, m *wire.StepMessage) string {
 	case m.GetToCaller():
 		return m.GetCallerNode()
 	case m.GetManager():
-		return firstNode(managing(view, job))
+		return managing(view, job).BatchHost()
 	}
 	return m.GetNode()
 }

@@ -70,7 +70,7 @@ func (n *stepNodes) supportsManaged(name string) bool {
 // managed reports whether all agents of a job support managed steps. One that has not connected to this leader yet
 // does if it is registered with the same version as the job's first node. A later component has no step manager.
 func (n *stepNodes) managed(view *state.View, job *core.Job) bool {
-	first := view.Node(firstNode(job))
+	first := view.Node(job.BatchHost())
 	if first == nil || job.Spec.On().HetOffset > 0 {
 		return false
 	}

@@ -43,7 +43,7 @@ func (s *session) endJobsLostInOutage(ctx context.Context, registration core.Reg
 	var lost core.ReportJobs
 	for job := range view.JobsOn(node.Name) {
 		ends := !job.Spec.On().NoKill && !state.AwaitsScript(job, view.Level())
-		if firstNode(job) == node.Name {
+		if job.BatchHost() == node.Name {
 			ends = !s.spool.beforeReboot[attempt{job.ID, job.Attempt}]
 		}
 		if ends {

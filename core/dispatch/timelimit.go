@@ -14,7 +14,7 @@ import (
 // CheckTimeLimitChange returns a Conflict error if a running job's node is known to be unable to change its time limit.
 // The note is not empty if the node cannot be told at the moment.
 func (d *Dispatch) CheckTimeLimitChange(job *core.Job) (note string, err error) {
-	t, node := d.current(), firstNode(job)
+	t, node := d.current(), job.BatchHost()
 	if t == nil {
 		return "", errNotLeading()
 	}

@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -48,33 +49,15 @@ type Limits struct {
 const maxMemory = 4 << 30 // what a 32-bit guest can address
 
 func (l Limits) withDefaults() (Limits, error) {
-	if l.Memory == 0 {
-		l.Memory = 256 << 20
-	}
-	if l.Fuel == 0 {
-		l.Fuel = 20e9
-	}
-	if l.Deadline == 0 {
-		l.Deadline = 5 * time.Second
-	}
-	if l.Answer == 0 {
-		l.Answer = 32 << 20
-	}
-	if l.Verdict == 0 {
-		l.Verdict = 64 << 10
-	}
-	if l.LogLines == 0 {
-		l.LogLines = 600
-	}
-	if l.LogBurst == 0 {
-		l.LogBurst = 100
-	}
-	if l.Strikes == 0 {
-		l.Strikes = 3
-	}
-	if l.Window == 0 {
-		l.Window = 10 * time.Minute
-	}
+	l.Memory = cmp.Or(l.Memory, 256<<20)
+	l.Fuel = cmp.Or(l.Fuel, 20e9)
+	l.Deadline = cmp.Or(l.Deadline, 5*time.Second)
+	l.Answer = cmp.Or(l.Answer, 32<<20)
+	l.Verdict = cmp.Or(l.Verdict, 64<<10)
+	l.LogLines = cmp.Or(l.LogLines, 600)
+	l.LogBurst = cmp.Or(l.LogBurst, 100)
+	l.Strikes = cmp.Or(l.Strikes, 3)
+	l.Window = cmp.Or(l.Window, 10*time.Minute)
 	least := min(l.Fuel, int64(l.Deadline), l.Answer, l.Verdict, int64(l.LogLines), int64(l.LogBurst), int64(l.Strikes), int64(l.Window))
 	if l.Memory < pageSize || l.Memory > maxMemory || least < 0 {
 		return l, fmt.Errorf("invalid limits %+v: memory must be from 64 KiB to 4 GiB, and the others positive", l)

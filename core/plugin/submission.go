@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/core/internal/usergroups"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -17,7 +16,7 @@ import (
 func Submission(s *core.Submission) abi.Submission {
 	spec, terms := &s.Spec, s.Spec.On()
 	shown := submissionFields(spec, terms)
-	shown.Dependency, shown.Signal = format.Dependencies(terms), uint32(terms.Signal)
+	shown.Dependency, shown.Signal = terms.DependencyText(), uint32(terms.Signal)
 	shown.EffectiveGres = string(spec.PerNode(max(spec.Nodes, 1)).Gres)
 	shown.Script, shown.Argv = string(s.Payload.Script), s.Payload.Argv
 	if spec.Array != nil {

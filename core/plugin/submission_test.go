@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -126,7 +125,7 @@ func FuzzAmendedDependencies(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		list, err := parseDependencies(text)
 		if terms := (&core.Terms{Dependencies: list}); err == nil && terms.Validate() == nil {
-			if again, err := parseDependencies(format.Dependencies(terms)); err != nil || len(again) != len(list) {
+			if again, err := parseDependencies(terms.DependencyText()); err != nil || len(again) != len(list) {
 				t.Errorf("%v became %v, %v", list, again, err)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/format"
 )
 
 // maxWrittenOptions exceeds the number of options that exist.
@@ -34,7 +33,7 @@ func WrittenOptions(s *core.Submission) (options []string) {
 	if text, given := w["dependency"]; given {
 		list, err := parseDependencies(regexp.MustCompile(`(^|[,?])(\d)`).ReplaceAllString(text, "${1}"+core.AfterAny+":$2"))
 		parsed := core.Terms{Dependencies: list, AnyOf: strings.Contains(text, "?")}
-		w.keepIf(err == nil && format.Dependencies(&parsed) == format.Dependencies(terms), "dependency")
+		w.keepIf(err == nil && parsed.DependencyText() == terms.DependencyText(), "dependency")
 	}
 	if delete(w, "nodelist"); terms.NodeList != "" {
 		w["nodelist"] = core.FoldHosts(slices.Clone(terms.Where().Listed()))

@@ -8,7 +8,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/internal/environ"
-	"github.com/rowelhq/rowel/core/internal/format"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -162,7 +161,7 @@ func (d Description) describeRequest(v *variables) {
 		v.set("GPUS", gpus)
 	}
 	if len(on.Dependencies) > 0 {
-		v.set("JOB_DEPENDENCY", format.Dependencies(on))
+		v.set("JOB_DEPENDENCY", on.DependencyText())
 	}
 }
 

@@ -239,17 +239,7 @@ func taskList(ranks []uint32) string {
 	if len(ranks) == 1 {
 		return fmt.Sprint("task ", ranks[0])
 	}
-	var runs []string
-	for i := 0; i < len(ranks); i++ {
-		first := ranks[i]
-		for i+1 < len(ranks) && ranks[i+1] == ranks[i]+1 {
-			i++
-		}
-		if runs = append(runs, fmt.Sprint(first)); ranks[i] != first {
-			runs[len(runs)-1] += fmt.Sprint("-", ranks[i])
-		}
-	}
-	return "tasks " + strings.Join(runs, ",")
+	return "tasks " + strings.Join(core.FoldNumbers(ranks), ",")
 }
 
 // announce prints the lines of Slurm's srun --verbose that name the job, the step and its nodes.

@@ -1,24 +1,7 @@
-// Package format writes the values that both the controller and the agent print.
+// Package format prepares users' texts for messages.
 package format
 
-import (
-	"strings"
-	"unicode/utf8"
-
-	"github.com/rowelhq/rowel/core"
-)
-
-// Dependencies returns a job's dependencies in the syntax of --dependency.
-func Dependencies(terms *core.Terms) string {
-	var items []string
-	for _, d := range terms.Dependencies {
-		items = append(items, d.String())
-	}
-	if terms.AnyOf {
-		return strings.Join(items, "?")
-	}
-	return strings.Join(items, ",")
-}
+import "unicode/utf8"
 
 // Shorten cuts a text of more than most bytes at a character boundary, and marks the cut.
 func Shorten(text string, most int) string {

@@ -217,20 +217,10 @@ func clusterText(i consensus.Inspection) string {
 func writeConfigured(w io.Writer, servers []consensus.Server) error {
 	t := view.NewTable(view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("SERVER-ID"))
 	for _, s := range servers {
-		t.Add(s.Name, roleOf(s), s.Address, s.ID)
+		t.Add(s.Name, s.Role(), s.Address, s.ID)
 	}
 	fmt.Fprintln(w)
 	return t.Write(w, true)
-}
-
-func roleOf(s consensus.Server) string {
-	switch {
-	case s.Voter:
-		return "voter"
-	case s.Standby:
-		return "standby"
-	}
-	return "non-voter"
 }
 
 func writeEntries(w io.Writer, entries []consensus.Entry) error {
@@ -253,7 +243,7 @@ func writeEntries(w io.Writer, entries []consensus.Entry) error {
 func entrySummary(e consensus.Entry) string {
 	var parts []string
 	for _, s := range e.Servers {
-		parts = append(parts, s.Name+" ("+roleOf(s)+")")
+		parts = append(parts, s.Name+" ("+s.Role()+")")
 	}
 	count := map[string]int{}
 	for _, cmd := range e.Commands {

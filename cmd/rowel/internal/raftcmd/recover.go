@@ -126,7 +126,7 @@ func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
 	}
 	for _, s := range r.LeftBehind {
 		fact("Left behind", "%s (%s) at %s: must join with an empty directory; entries that only it holds are lost",
-			s.Name, roleOf(s), s.Address)
+			s.Name, s.Role(), s.Address)
 	}
 	if done {
 		fact("New", "%s of cluster %s", r.NewServer, r.NewID)

@@ -1,6 +1,7 @@
 package raftcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -183,14 +184,14 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	}
 	fact("File", "%s, %d bytes, format %d", s.File, s.Bytes, s.Format)
 	if s.Cluster != nil {
-		fact("Cluster", "%s (%s)", *s.Cluster, stringOrEmpty(s.ClusterID))
+		fact("Cluster", "%s (%s)", *s.Cluster, orZero(s.ClusterID))
 	} else {
-		fact("Cluster", "%s", stringOrEmpty(s.ClusterID))
+		fact("Cluster", "%s", orZero(s.ClusterID))
 	}
 	if s.Term != nil {
-		fact("State", "up to entry %d of term %d, last changed %s", s.Index, *s.Term, notation.Time(timeOrZero(s.At)))
+		fact("State", "up to entry %d of term %d, last changed %s", s.Index, *s.Term, notation.Time(orZero(s.At)))
 	} else {
-		fact("State", "up to entry %d, last changed %s", s.Index, notation.Time(timeOrZero(s.At)))
+		fact("State", "up to entry %d, last changed %s", s.Index, notation.Time(orZero(s.At)))
 	}
 	if s.Version != nil {
 		fact("Version", "%s", *s.Version)
@@ -215,16 +216,4 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	return err
 }
 
-func stringOrEmpty(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
-}
-
-func timeOrZero(t *time.Time) time.Time {
-	if t == nil {
-		return time.Time{}
-	}
-	return *t
-}
+func orZero[T any](value *T) T { return *cmp.Or(value, new(T)) }

@@ -94,11 +94,3 @@ func HetIDSet(j *core.Job) string {
 	}
 	return leader.String() + "-" + (leader + core.JobID(j.Spec.On().HetSize) - 1).String()
 }
-
-// FirstIndex returns the first array index of a record, or 0.
-func FirstIndex(job *core.Job) uint32 {
-	if job.ArrayMaster() {
-		return job.ArrayPending.First()
-	}
-	return job.ArrayIndex
-}

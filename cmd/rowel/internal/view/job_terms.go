@@ -82,10 +82,6 @@ func dependencyNames(list []core.Dependency) []string {
 // ConstraintLines formats the accounting fields and constraints that a job sets, as lines of scontrol show job.
 func ConstraintLines(s *core.JobSpec) []string {
 	on := s.On()
-	separator := ","
-	if on.AnyOf {
-		separator = "?"
-	}
 	at := func(t time.Time) string {
 		if t.IsZero() {
 			return ""
@@ -124,7 +120,7 @@ func ConstraintLines(s *core.JobSpec) []string {
 		{{"Account", s.Account}, {"QOS", s.QOS}, {"WCKey", on.WCKey}},
 		{{"Partitions", on.Partitions}},
 		{{"EligibleTime", at(on.Begin)}, {"Deadline", at(on.End)}, {"TimeMin", shortest}},
-		{{"Dependency", strings.Join(dependencyNames(on.Dependencies), separator)}},
+		{{"Dependency", on.DependencyText()}},
 		{{"TresPerNode", string(s.Gres)}, {"Licenses", string(on.Licenses)}, {"OverSubscribe", exclusive}},
 		{
 			{"Features", on.Constraint},

@@ -151,3 +151,16 @@ func Describe(s raft.Server) Server {
 		Voter: s.Suffrage == raft.Voter, Standby: IsOnStandby(s) && s.Suffrage != raft.Voter,
 	}
 }
+
+// Role returns leader, voter, standby or non-voter.
+func (s Server) Role() string {
+	switch {
+	case s.Leader:
+		return "leader"
+	case s.Voter:
+		return "voter"
+	case s.Standby:
+		return "standby"
+	}
+	return "non-voter"
+}

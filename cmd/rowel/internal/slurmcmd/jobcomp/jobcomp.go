@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -111,7 +110,7 @@ func variables(j *slurmjob.Job) (list []string) {
 		"CLUSTER": j.Cluster, "ACCOUNT": spec.Account, "QOS": spec.QOS, "PARTITION": spec.Partition, "RESERVATION": on.Reservation,
 		"SUBMIT": j.SubmittedAt.Unix(), "ELIGIBLE": max(j.Eligible().Unix(), 0), "START": start.Unix(), "END": j.EndedAt.Unix(),
 		"PROCS": j.TRES().CPUs, "NODES": j.NodeList(), "NODECNT": j.NodeCount(), "LIMIT": notation.TimeLimit(spec.TimeLimit),
-		"CONSTRAINTS": on.Constraint, "DEPENDENCY": dependencies(on), "WORK_DIR": spec.WorkDir,
+		"CONSTRAINTS": on.Constraint, "DEPENDENCY": on.DependencyText(), "WORK_DIR": spec.WorkDir,
 	}
 	if j.HetLeader() != 0 {
 		for _, kind := range []string{"HET", "PACK"} {
@@ -130,15 +129,4 @@ func variables(j *slurmjob.Job) (list []string) {
 		list = append(list, fmt.Sprintf("%s=%v", name, value))
 	}
 	return list
-}
-
-func dependencies(on *core.Terms) string {
-	var list []string
-	for _, dependency := range on.Dependencies {
-		list = append(list, dependency.String())
-	}
-	if on.AnyOf {
-		return strings.Join(list, "?")
-	}
-	return strings.Join(list, ",")
 }

@@ -179,7 +179,7 @@ func (b *booking) chooseDivided(
 ) ([]*core.Node, map[string]core.Resources) {
 	gres := func(n *core.Node) (count uint32) {
 		for _, item := range b.gres.Items() {
-			count += roomFor(item, rooms[n.Name].Gres)
+			count += uint32(rooms[n.Name].Gres.CountOf(item))
 		}
 		return count
 	}
@@ -208,15 +208,6 @@ func (b *booking) chooseDivided(
 	return nil, nil
 }
 
-func roomFor(item core.GresItem, in core.Gres) (count uint32) {
-	for _, has := range in.Items() {
-		if has.Name == item.Name && (item.Type == "" || item.Type == has.Type) {
-			count += has.Count
-		}
-	}
-	return count
-}
-
 // spread divides the amounts among nodes. It returns nil if they do not fit, or if a node would get nothing.
 func (b *booking) spread(nodes []*core.Node, rooms map[string]core.Resources) map[string]core.Resources {
 	parts := map[string]core.Resources{}
@@ -240,7 +231,7 @@ func (b *booking) spread(nodes []*core.Node, rooms map[string]core.Resources) ma
 		}
 	}
 	for _, item := range b.gres.Items() {
-		if shares = evenShares(item.Count, nodes, func(n *core.Node) uint32 { return roomFor(item, rooms[n.Name].Gres) }); shares == nil {
+		if shares = evenShares(item.Count, nodes, func(n *core.Node) uint32 { return uint32(rooms[n.Name].Gres.CountOf(item)) }); shares == nil {
 			return nil
 		}
 		for i, n := range nodes {

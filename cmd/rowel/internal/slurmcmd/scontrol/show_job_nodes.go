@@ -3,7 +3,6 @@ package scontrol
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/core"
@@ -60,17 +59,5 @@ func (all jobAssignments) nodeLine(job core.JobID, p core.Placement) []any {
 
 // foldNumbers returns a list such as 0-3,8.
 func foldNumbers(numbers []uint32) string {
-	numbers = slices.Compact(slices.Sorted(slices.Values(numbers)))
-	var ranges []string
-	for first, i := 0, 1; i <= len(numbers); i++ {
-		if i < len(numbers) && numbers[i] == numbers[i-1]+1 {
-			continue
-		}
-		text := strconv.FormatUint(uint64(numbers[first]), 10)
-		if i-first > 1 {
-			text += fmt.Sprint("-", numbers[i-1])
-		}
-		ranges, first = append(ranges, text), i
-	}
-	return join(ranges)
+	return join(core.FoldNumbers(slices.Compact(slices.Sorted(slices.Values(numbers)))))
 }

@@ -73,14 +73,6 @@ func (j *Job) Partitions() string {
 // NodeList returns the allocated nodes as a host list.
 func (j *Job) NodeList() string { return core.FoldHosts(j.Job.NodeNames()) }
 
-// BatchHost returns the node that runs the batch script, or "" before the job starts.
-func (j *Job) BatchHost() string {
-	if len(j.Placements) == 0 {
-		return ""
-	}
-	return j.Placements[0].Node
-}
-
 // TRES returns the allocated resources, or the requested ones before the job starts.
 func (j *Job) TRES() slurmfmt.TRES {
 	if len(j.Placements) == 0 {

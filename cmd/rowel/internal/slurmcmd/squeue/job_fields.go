@@ -18,7 +18,7 @@ func verbatim(text string) string { return text }
 func identityFields(style Style) []jobField {
 	id := field("JobArrayID JOBID i", job.DisplayID)
 	id.Compare = func(a, b job) int {
-		return cmp.Or(cmp.Compare(a.PayloadID(), b.PayloadID()), cmp.Compare(view.FirstIndex(a.Job), view.FirstIndex(b.Job)))
+		return cmp.Or(cmp.Compare(a.PayloadID(), b.PayloadID()), cmp.Compare(a.Job.FirstIndex(), b.Job.FirstIndex()))
 	}
 	return []jobField{
 		id,

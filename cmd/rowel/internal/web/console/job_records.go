@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/readcache"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -98,7 +97,7 @@ func (all *records) add(past []*core.Job) {
 	}
 	slices.SortFunc(all.attempts, func(a, b *core.Job) int { return cmp.Compare(a.Attempt, b.Attempt) })
 	slices.SortFunc(all.jobs, func(a, b *core.Job) int {
-		return cmp.Or(cmp.Compare(view.FirstIndex(a), view.FirstIndex(b)), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.FirstIndex(), b.FirstIndex()), cmp.Compare(a.ID, b.ID))
 	})
 }
 

@@ -61,10 +61,7 @@ func fileOf(title, name string, job *core.Job, ofArray bool) jobFile {
 	if _, own := core.OwnDescriptor(name); own || name == "" {
 		return jobFile{Title: title, Note: "No file: the node keeps it for up to a week."}
 	}
-	node := "%N"
-	if len(job.Placements) > 0 {
-		node = job.Placements[0].Node
-	}
+	node := cmp.Or(job.BatchHost(), "%N")
 	f, other := jobFile{Title: title, Path: pattern.JobFile(name, job, node)}, *job
 	other.ID, other.ArrayID = job.ID+1, job.ArrayID+min(job.ArrayID, 1)
 	sibling := *job

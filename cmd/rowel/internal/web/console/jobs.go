@@ -88,7 +88,7 @@ func jobKeys(now time.Time) sortKeys[*core.Job] {
 		"job": func(jobs []*core.Job) func(a, b int) int {
 			return func(a, b int) int {
 				x, y := jobs[a], jobs[b]
-				return cmp.Or(cmp.Compare(x.WholeID(), y.WholeID()), cmp.Compare(view.FirstIndex(x), view.FirstIndex(y)), cmp.Compare(x.ID, y.ID))
+				return cmp.Or(cmp.Compare(x.WholeID(), y.WholeID()), cmp.Compare(x.FirstIndex(), y.FirstIndex()), cmp.Compare(x.ID, y.ID))
 			}
 		},
 		"name":      by(func(j *core.Job) string { return strings.ToLower(j.Spec.Name) }),

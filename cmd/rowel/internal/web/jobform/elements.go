@@ -16,16 +16,10 @@ const maxIndexList = 3000
 // IndexLists writes ascending indices as values of --array: one, unless they are too scattered for one array.
 func IndexLists(indices []uint32) (lists []string) {
 	var list strings.Builder
-	for i := 0; i < len(indices); i++ {
-		fmt.Fprint(&list, ",", indices[i])
-		first := i
-		for i+1 < len(indices) && indices[i+1] == indices[i]+1 {
-			i++
-		}
-		if i > first {
-			fmt.Fprint(&list, "-", indices[i])
-		}
-		if list.Len() > maxIndexList || i == len(indices)-1 {
+	ranges := core.FoldNumbers(indices)
+	for i, text := range ranges {
+		list.WriteString("," + text)
+		if list.Len() > maxIndexList || i == len(ranges)-1 {
 			lists = append(lists, list.String()[1:])
 			list.Reset()
 		}
