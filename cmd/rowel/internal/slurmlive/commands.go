@@ -1,5 +1,5 @@
-// Package slurmlive reads and changes a running Slurm through its own commands, for "rowel import slurm". It never
-// opens Slurm's database or state files.
+// Package slurmlive reads and changes a running Slurm through its own commands, for "rowel import slurm". Of
+// Slurm's state files it reads only what no command prints, and it never opens the database.
 package slurmlive
 
 import (
@@ -45,7 +45,8 @@ func Find(dir string) (*Slurm, error) {
 
 // optionVariables are the prefixes of variables that change what the commands select or print.
 var optionVariables = []string{
-	"SACCT_", "SACCTMGR_", "SCONTROL_", "SINFO_", "SPRIO_", "SQUEUE_", "SSHARE_", "SBATCH_", "SLURM_CLUSTERS=", "SLURM_JSON=", "SLURM_YAML=",
+	"SACCT_", "SACCTMGR_", "SCONTROL_", "SINFO_", "SPRIO_", "SQUEUE_", "SSHARE_", "SBATCH_", "SCANCEL_",
+	"SLURM_CLUSTERS=", "SLURM_JSON=", "SLURM_YAML=",
 }
 
 // Runner runs one of Slurm's commands.

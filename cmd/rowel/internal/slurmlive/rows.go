@@ -3,12 +3,15 @@ package slurmlive
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
 	"io"
 	"strings"
 	"sync"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 const maxRowBytes = 64 << 20
@@ -80,4 +83,18 @@ func ReadRows(from io.Reader, width int, separator string, each func(cells []str
 		}
 	}
 	return rows.Err()
+}
+
+// ActiveJobs counts the jobs that hold nodes, for each node and in all.
+func (s *Slurm) ActiveJobs(ctx context.Context) (byNode map[string]int, total int, _ error) {
+	out, err := s.Output(ctx, "squeue", "--all", "--noheader", "--format=%N", "--states=R,S,CG,CF,ST,SI,SO,RS")
+	byNode = map[string]int{}
+	for list := range strings.FieldsSeq(out) {
+		names, invalid := core.ExpandHosts(list)
+		err = cmp.Or(err, invalid)
+		for _, name := range names {
+			byNode[name]++
+		}
+	}
+	return byNode, strings.Count(out, "\n"), err
 }

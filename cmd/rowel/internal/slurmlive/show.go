@@ -152,8 +152,7 @@ var (
 func (r Record) Reason() (text, by string, since time.Time) {
 	first, rest, more := strings.Cut(r.Get("Reason"), "\n")
 	if match := reasonStamp.FindStringSubmatch(first); match != nil {
-		first, by = match[1], match[2]
-		since, _ = time.Parse(timeLayout, match[3]) // an impossible date is unknown
+		first, by, since = match[1], match[2], ParseTime(match[3])
 	}
 	if more {
 		first += "\n" + rest
@@ -195,4 +194,9 @@ func (s Settings) Duration(key string) time.Duration {
 // HasDatabase reports whether the cluster uses slurmdbd.
 func (s Settings) HasDatabase() bool {
 	return strings.HasSuffix(s["accountingstoragetype"], "slurmdbd")
+}
+
+// SuspendsDrained reports whether Slurm's power saving may turn off a drained node.
+func (s Settings) SuspendsDrained() bool {
+	return s["suspendprogram"] != "" && !strings.Contains(strings.ToUpper(s["suspendexcstates"]), "DRAIN")
 }
