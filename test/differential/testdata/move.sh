@@ -35,6 +35,16 @@ prints() { # TEXT COMMAND...
 	[[ $got == "$1" ]] || { printf '%s\nprinted: %s\nexpected: %s\n' "${*:2}" "$got" "$1" >&2 && return 1; }
 }
 
+exits() { # STATUS COMMAND...
+	local status=0
+	"${@:2}" || status=$?
+	((status == $1)) || { echo "${*:2}: exit status $status" >&2 && return 1; }
+}
+
+blocks() { # PAGE HEADING prints the shell blocks below a heading
+	awk -v heading="$2" '/^```/ { code = $0 == "```sh"; next } !code && /^#/ { here = index($0, heading) == 1 } here && code' "$1"
+}
+
 same() { # COMMAND..., which must print the same on both systems
 	diff -u --label Slurm --label Rowel <(slurm "$@") <("$@") >&2
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -42,7 +43,7 @@ With --verify, it changes nothing, and prints the differences between both syste
 reservations and queue.`,
 				`rowel import slurm /etc/slurm/slurm.conf
 				rowel import slurm /etc/slurm --accounts cluster.cfg --qos qos.txt --output imported --port 7817`,
-				"0 imported, possibly with settings left out", "1 Rowel refused a change, or --verify found differences", command.ExitUsage,
+				"0 imported, possibly with settings left out", "1 Rowel refused a change, jobs or nodes did not move, or --verify found differences", command.ExitUsage,
 				"65 an input file is missing or invalid; each error is printed with its line",
 				"69 a command of Slurm failed, or no controller is reachable or ready",
 				"73 an output file exists, or cannot be written"),
@@ -78,6 +79,8 @@ reservations and queue.`,
 						"split-args (split arguments at spaces), script-options (do without sbatch's command line) (default: none)",
 				},
 				&cli.BoolFlag{Name: "queue-back", Usage: "only return the moved jobs that have not started to Slurm"},
+				&cli.BoolFlag{Name: "cut-over", Usage: "as --queue --follow, and also move each node once it is empty, then close Slurm's partitions"},
+				&cli.BoolFlag{Name: "back", Usage: "undo --cut-over: return jobs and nodes to Slurm, until Rowel's last job has ended"},
 				&cli.StringFlag{Name: "history-since", Usage: "`TIME` skip jobs that ended earlier, such as 2025-01-01 (default: import all)"},
 				&cli.BoolFlag{Name: "history-rescan", Usage: "compare all finished jobs with Slurm's again, not only the recent ones"},
 				&cli.BoolFlag{Name: "follow", Usage: "repeat the import until Slurm's last running job has ended"},
@@ -103,6 +106,11 @@ type fileOutput struct {
 	Nodes *string `json:"nodes"` // nodes that the file is for; null: not an agent's configuration
 }
 
+// follows reports whether the command repeats its passes.
+func follows(c *cli.Context) bool {
+	return c.Bool("follow") || (c.Bool("cut-over") || c.Bool("back")) && !c.Bool("dry-run")
+}
+
 // checkFlags refuses the flags that would have no effect.
 func checkFlags(c *cli.Context) error {
 	if port := c.Int("port"); port < 1 || port > 65535 {
@@ -120,12 +128,15 @@ func checkFlags(c *cli.Context) error {
 		broken         bool
 		flags, problem string
 	}{
-		{c.Bool("verify"), "queue queue-assume queue-back follow dry-run yes force accounts qos", "conflicts with --verify"},
+		{c.Bool("verify"), "queue queue-assume queue-back cut-over back follow dry-run yes force accounts qos", "conflicts with --verify"},
 		{!c.Bool("live") && !c.Bool("verify"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
-		{!c.Bool("live"), "queue-assume queue-back history-since history-rescan", "requires --live"},
+		{!c.Bool("live"), "queue-assume queue-back cut-over back history-since history-rescan", "requires --live"},
 		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
-		{!c.Bool("follow"), "interval", "requires --follow"},
+		{c.Bool("back"), "only except queue queue-assume queue-back cut-over history-since history-rescan", "conflicts with --back"},
+		{c.Bool("cut-over"), "only queue-back", "conflicts with --cut-over"},
+		{c.Bool("cut-over") && regexp.MustCompile("nodes|dependencies|queue").MatchString(c.String("except")), "except", "cannot skip nodes, dependencies or queue with --cut-over"},
+		{!follows(c), "interval", "requires --follow, --cut-over or --back"},
 		{c.Bool("follow"), "dry-run", "conflicts with --follow"},
 	} {
 		for flag := range strings.FieldsSeq(rule.flags) {

@@ -2,8 +2,9 @@ package importcmd
 
 import (
 	"cmp"
-	"context"
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/config"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
@@ -44,7 +46,16 @@ type importer struct {
 // passResult sums up a pass.
 type passResult struct {
 	changes, left int
+	remaining     []string // jobs and nodes among the left
 	unfinished    []string
+}
+
+// failure returns an error if jobs or nodes did not move.
+func (r passResult) failure() error {
+	if len(r.remaining) == 0 {
+		return nil
+	}
+	return fmt.Errorf("move incomplete: %d left (%.400s); resolve the reasons above, and repeat the command", len(r.remaining), strings.Join(r.remaining, ", "))
 }
 
 func importLive(c *cli.Context) error {
@@ -70,18 +81,21 @@ func importLive(c *cli.Context) error {
 	}
 	if ask && usesCluster {
 		plan, err := im.pass(true, true)
-		if err != nil || plan.changes == 0 && !c.Bool("follow") {
-			return err
+		if err != nil || plan.changes == 0 && !follows(c) {
+			return cmp.Or(err, plan.failure())
 		}
 		if yes, err := command.Confirm(c, "Import this?"); err != nil || !yes {
 			return err
 		}
 	}
-	if c.Bool("follow") {
+	if follows(c) {
 		return im.follow()
 	}
-	_, err = im.pass(c.Bool("dry-run"), true)
-	return err
+	result, err := im.pass(c.Bool("dry-run"), true)
+	if err != nil || c.Bool("dry-run") {
+		return err
+	}
+	return result.failure()
 }
 
 // newRun returns the settings that all passes share.
@@ -106,8 +120,18 @@ func newRun(c *cli.Context) (move.Run, error) {
 		input.Port = cmp.Or(last.Port, input.Port)
 	}
 	input.LoginNodes = cmp.Or(input.LoginNodes, last.LoginNodes)
+	direction := move.Nowhere
+	if c.Bool("cut-over") {
+		direction = move.ToRowel
+		if settings, err := slurm.Settings(c.Context); err != nil || settings.SuspendsDrained() {
+			return move.Run{}, cmp.Or(err, errors.New("power saving in Slurm would turn off the nodes that have moved: "+
+				`add SuspendExcStates=DRAIN to slurm.conf, or remove SuspendProgram, and run "scontrol reconfigure"`))
+		}
+	} else if c.Bool("back") {
+		direction = move.ToSlurm
+	}
 	return move.Run{
-		Slurm: slurm, Dir: c.String("output"), Input: input, Force: c.Bool("force"),
+		Slurm: slurm, Direction: direction, Dir: c.String("output"), Input: input, Force: c.Bool("force"),
 		Module:       func(name string) ([]byte, error) { return shipped.Module(c, name) },
 		Assume:       command.SplitList(c.String("queue-assume")),
 		HistorySince: since, HistoryRescan: c.Bool("history-rescan"),
@@ -120,9 +144,12 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 	c, run := im.c, im.base
 	output := passOutput{DryRun: dryRun, Items: []itemOutput{}}
 	run.DryRun, run.HistoryRescan = dryRun, run.HistoryRescan && first
+	run.Exceptions = map[string]move.Direction{}
 	run.Unfinished = func(reason string) { result.unfinished = append(result.unfinished, reason) }
 	run.Report = func(item move.Item) {
 		switch {
+		case !item.Left && !first && (item.Part == "usage" || item.Subject == "Slurm's jobs"): // these change all the time
+			return
 		case !item.Left:
 			result.changes++
 		case !first && im.listed[item]:
@@ -137,11 +164,22 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 			fmt.Fprintln(c.App.Writer, formatItem(item))
 		}
 	}
+	if follows(c) && run.Direction != move.ToSlurm {
+		if _, active, err := run.Slurm.ActiveJobs(c.Context); err != nil {
+			return result, err
+		} else if active > 0 {
+			run.Unfinished(fmt.Sprintf("jobs running in Slurm: %d", active))
+		}
+	}
 	for _, p := range im.parts {
 		if err = p.run(c.Context, &run); err != nil {
 			err = fmt.Errorf("import %s: %w", p.name, err)
 			break
 		}
+	}
+	result.remaining = slices.Compact(slices.SortedFunc(slices.Values(run.Remaining), core.CompareHosts))
+	if err == nil && run.Direction == move.ToRowel && len(result.unfinished)+len(result.remaining) == 0 {
+		err = config.SwitchPartitions(c.Context, &run)
 	}
 	if result.changes+result.left == 0 && (!first || err != nil) {
 		return result, err
@@ -150,10 +188,7 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 	if dryRun {
 		summary = "Changes to make: %d, cannot be imported: %d\n"
 	}
-	if printErr := command.Printf(c, output, summary, result.changes, result.left); err == nil {
-		err = printErr
-	}
-	return result, err
+	return result, cmp.Or(err, command.Printf(c, output, summary, result.changes, result.left))
 }
 
 func formatItem(item move.Item) string {
@@ -168,24 +203,26 @@ func formatItem(item move.Item) string {
 // Only an error of the first pass ends it: either system may be unreachable for a while in the days that follow.
 func (im *importer) follow() error {
 	c, status := im.c, ""
+	if im.base.Direction != move.Nowhere { // two directions at once could resume a node in both systems
+		lock, err := net.Listen("unix", "@rowel-import-slurm")
+		if err != nil {
+			return fmt.Errorf("another --cut-over or --back is running: stop it first (%w)", err)
+		}
+		defer lock.Close()
+	}
 	for first := true; ; first = false {
 		began := time.Now()
-		var result passResult
-		active, err := activeJobs(c.Context, im.base.Slurm)
-		if err == nil {
-			result, err = im.pass(false, first)
-		}
-		if active > 0 {
-			result.unfinished = append(result.unfinished, fmt.Sprintf("jobs running in Slurm: %d", active))
-		}
-		next := "waiting: " + strings.Join(result.unfinished, "; ")
+		result, err := im.pass(false, first)
+		next := "waiting: " + strings.Join(slices.Compact(result.unfinished), "; ")
 		switch {
 		case err != nil && first:
 			return err
 		case err != nil:
 			next = err.Error() + "; retrying"
+		case len(result.unfinished) == 0 && len(result.remaining) > 0:
+			return result.failure()
 		case len(result.unfinished) == 0:
-			im.base.Progress("finished: Slurm has no running job, and nothing is left to import")
+			im.base.Progress("finished: no job is left to wait for, and nothing to import")
 			return nil
 		}
 		if next != status {
@@ -198,10 +235,4 @@ func (im *importer) follow() error {
 		case <-time.After(max(c.Duration("interval"), time.Since(began))):
 		}
 	}
-}
-
-// activeJobs counts the jobs that hold nodes in Slurm.
-func activeJobs(ctx context.Context, slurm *slurmlive.Slurm) (int, error) {
-	out, err := slurm.Output(ctx, "squeue", "--all", "--noheader", "--format=%A", "--states=R,S,CG,CF,ST,SI,SO,RS")
-	return len(strings.Fields(out)), err
 }

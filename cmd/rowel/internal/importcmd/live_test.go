@@ -32,6 +32,7 @@ func TestFlagsWithoutEffectAreRefused(t *testing.T) {
 	for _, words := range []string{
 		"--yes", "--only usage", "--live", "--live --yes --only nothing", "--live --yes --only usage --except usage",
 		"--live --follow --dry-run", "--live --yes --interval 1s", "--live --yes --qos file", "--verify --queue", "--verify --only files",
+		"--cut-over", "--verify --back", "--live --yes --cut-over --back", "--live --yes --cut-over --except nodes", "--live --yes --back --only queue",
 	} {
 		if code, output := runImport(words, nil); code != core.ExitUsage {
 			t.Errorf("%s exits %d: %s", words, code, output)

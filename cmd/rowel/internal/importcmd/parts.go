@@ -34,21 +34,18 @@ func parts() []part {
 		{"reservations", reservations.Import},
 		{"history", history.Import},
 		{"dependencies", queue.ImportDependencies},
-		{"queue", importQueue},
+		{"queue", verify.RememberOrder},
+		{"queue", queue.Import},
 	}
-}
-
-func importQueue(ctx context.Context, run *move.Run) error {
-	if err := verify.RememberOrder(ctx, run); err != nil {
-		return err
-	}
-	return queue.Import(ctx, run)
 }
 
 // selectParts returns the parts that the command line asks for. The queue moves only on request.
 func selectParts(c *cli.Context, all []part) ([]part, error) {
 	if c.Bool("queue-back") {
-		return []part{{"queue", queue.Back}}, nil
+		return []part{{"queue", verify.ForgetOrder}, {"queue", queue.Back}}, nil
+	}
+	if c.Bool("back") {
+		return []part{{"config", config.SwitchPartitions}, {"queue", verify.ForgetOrder}, {"queue", queue.Back}, {"nodes", nodes.HandOver}}, nil
 	}
 	for _, name := range command.SplitList(c.String("queue-assume")) {
 		if !slices.Contains(queue.Assumptions(), name) {
@@ -62,13 +59,13 @@ func selectParts(c *cli.Context, all []part) ([]part, error) {
 	only, except := command.SplitList(c.String("only")), command.SplitList(c.String("except"))
 	for _, name := range slices.Concat(only, except) {
 		if !slices.Contains(names, name) {
-			return nil, command.UsageErrorf("%s: unknown part %q: expected %s", command.Name(c), name, strings.Join(names, ", "))
+			return nil, command.UsageErrorf("%s: unknown part %q: expected %s", command.Name(c), name, strings.Join(slices.Compact(names), ", "))
 		}
 	}
 	if !c.IsSet("only") {
 		only = slices.DeleteFunc(names, func(name string) bool { return name == "queue" && !c.Bool("verify") })
 	}
-	if c.Bool("queue") {
+	if c.Bool("queue") || c.Bool("cut-over") {
 		only = append(only, "queue")
 	}
 	if c.IsSet("queue-assume") && !slices.Contains(only, "queue") {
@@ -79,6 +76,9 @@ func selectParts(c *cli.Context, all []part) ([]part, error) {
 	})
 	if len(selected) == 0 {
 		return nil, command.UsageErrorf("%s: --only and --except leave no part to import", command.Name(c))
+	}
+	if c.Bool("cut-over") {
+		selected = append(selected, part{"nodes", nodes.HandOver})
 	}
 	return selected, nil
 }

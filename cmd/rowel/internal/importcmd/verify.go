@@ -2,7 +2,6 @@ package importcmd
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -32,7 +31,7 @@ func verifyBoth(c *cli.Context) error {
 		"config": verify.Config, "usage": verify.Usage, "nodes": verify.Nodes, "reservations": verify.Reservations,
 		"queue": verify.Queue,
 	}
-	selected, err := selectParts(c, slices.DeleteFunc(parts(), func(p part) bool { return checks[p.name] == nil }))
+	selected, err := selectParts(c, []part{{name: "config"}, {name: "usage"}, {name: "nodes"}, {name: "reservations"}, {name: "queue"}})
 	if err != nil {
 		return err
 	}

@@ -1,126 +1,114 @@
 #!/bin/bash
-# Runs the commands of docs/cut-over.md and docs/maintenance.md while users submit jobs. Each job must run exactly once.
+# Runs the imports of docs/cut-over.md on a Slurm with default settings, with the agents beside slurmd.
 # shellcheck source=test/differential/testdata/move.sh
-# shellcheck disable=SC2016,SC2317 # the jobs expand their variables, and the manual and eventually call the functions
+# shellcheck disable=SC2317 # eventually calls the functions
 . "$TESTDATA/move.sh"
-mount -t tmpfs -o mode=755 tmpfs /opt
-mount -t tmpfs -o mode=755 tmpfs /etc/profile.d
 
-blocks() { # PAGE HEADING prints the shell blocks below a heading
-	awk -v heading="$2" '/^```/ { code = $0 == "```sh"; next } !code && /^#/ { here = index($0, heading) == 1 } here && code' \
-		"$TESTDATA/../../../docs/$1"
-}
 step() { # HEADING
 	local commands
-	commands=$(blocks cut-over.md "$1")
-	[[ $commands ]]
-	echo "== $1" >>steps.log
-	eval "${commands/--follow/--follow --interval 1s}" >>steps.log
+	commands=$(blocks "$TESTDATA/../../../docs/cut-over.md" "$1" | sed -E 's/--(cut-over|back) --yes/& --interval 0.5s/' | grep '^rowel import')
+	bash -ec "$commands" >>steps.log 2>&1
 }
-
-# All machines are this one. A node reboots by restarting its agent.
-ssh() {
-	local host=$1
-	eval "${*:2}"
-}
-rm() { command rm -f "$@"; }
-systemctl() {
-	case "$1 $3" in
-	'disable slurmd') [[ ! -e /run/$host.pid ]] || kill "$(cat "/run/$host.pid")" ;;
-	'enable slurmd') slurmd -N "$host" ;;
-	'disable rowel-agent') mv "$host.runs" "$host.stopped" && kill "$(cat "$host.pid")" ;;
-	'enable rowel-agent') [[ -e $host.runs ]] || { touch "$host.runs" && supervise "$host" >/dev/null 2>&1 & } ;;
-	esac
-}
-supervise() {
-	while [[ -e $1.runs ]]; do
-		start_agent "$1" "command \"reboot\" { argv = [\"/bin/sh\", \"-c\", \"kill \$(cat $site/$1.pid)\"] }"
-		echo $! >"$1.pid"
-		wait $! || true
-	done
-}
-
 cat >work/job.sh <<'END'
 #!/bin/bash
 id=${SLURM_ARRAY_JOB_ID:-$SLURM_JOB_ID}${SLURM_ARRAY_TASK_ID:+_$SLURM_ARRAY_TASK_ID}
-echo "$id" >>ran
-srun -n1 echo "$id of $USER with $PROJECT"
-while [[ -e block && $SLURM_JOB_NAME == long ]]; do sleep 0.2; done
+system=slurm other=rowel
+[[ ! $ROWEL_JOB_ID ]] || system=rowel other=slurm
+echo "$id $system" >>ran
+touch "on-$SLURMD_NODENAME-$system-$id"
+compgen -G "on-$SLURMD_NODENAME-$other-*" >>overlaps
+printf '%s|' "$@" "$SLURM_NTASKS"
+while [[ -e $SLURM_JOB_NAME.block ]]; do sleep 0.2; done
+if [[ $SLURM_JOB_NAME == workflow ]]; then
+	child=$(sbatch --parsable -J child -N1 -n1 -c1 --gres=gpu:1 job.sh)
+	until [[ $(sacct -nXP -j "$child" -o State) == COMPLETED ]]; do sleep 0.5; done
+	echo "$child" >child
+fi
+rm "on-$SLURMD_NODENAME-$system-$id"
 END
-install -m 666 /dev/null work/ran
-touch work/block
-# A user's new login, which has Slurm's commands until the profile says otherwise.
-login() { as "$1" env PATH=/usr/bin:/bin PROJECT="$1's project" sh -c '. /etc/profile.d/rowel.sh; exec "$@"' - "${@:2}"; }
-touch /etc/profile.d/rowel.sh
-submit() { login "$1" sbatch --parsable "${@:2}" job.sh | tee -a submitted; }
-count() { "$@" | wc -l; }
+for file in ran overlaps; do install -m 666 /dev/null work/$file; done
+touch work/{workflow,licensed,second,native}.block
+submit() { as ann slurm sbatch --parsable "$@"; }
+ran() { eventually grep -qx "$*" work/ran; }
+nodes() { "${@:2}" -h -p main -t "$1" -o %N; }
+reserved() { slurm scontrol show licenses | grep -o 'Reserved=[0-9]*'; }
 
-# The site as Slurm has it: history, usage, a budget, a faulty node, reservations, running jobs and a queue.
-slurm sacctmgr -iQ modify account lab set GrpTRESMins=cpu=100000
-for user in ann bob cy; do submit $user -n2 --wait >/dev/null; done
-cp work/slurm-1.out first.out
 slurm scontrol update NodeName=n3 State=DRAIN Reason='bad DIMM'
-slurm scontrol -Q create reservation ReservationName=course StartTime=now+3days Duration=60 Nodes=n0 Users=cy Flags=WEEKLY >/dev/null
-slurm scontrol -Q create reservation ReservationName=tools StartTime=now+1day Duration=60 Licenses=matlab:2 Flags=ANY_NODES Users=ann >/dev/null
-long=$(submit ann -J long -w n2 -c4)
-eventually grep -qx "$long" work/ran
-chain=$(submit ann -d "afterok:$long")
-array=$(submit bob -a 1-3 -d "afterany:$chain")
-later=$(submit cy --begin=now+1day)
+workflow=$(submit -J workflow -w n0 --exclusive job.sh)
+licensed=$(submit -J licensed -w n1 -L matlab:3 job.sh)
+ran "$workflow" slurm
+ran "$licensed" slurm
+second=$(submit -J second -w n2 -L matlab:3 job.sh)
+words=$(submit -H job.sh 'a b' c '')
+twin=$(submit -H -J twin job.sh a 'b c' '')
+tasks=$(submit -p down --gpus=2 --ntasks-per-gpu=2 job.sh)
+array=$(submit -H -a 1-4 job.sh x 'y z')
+components=$(submit -H -n1 : -H -n1 job.sh 'h i')
+dropped=$(submit -H -a 1-2 job.sh),$(submit -H job.sh)
+later=$(submit --begin=now+1day job.sh)
+stuck=$(submit -H --wrap true)
+slurm scontrol update JobId="$stuck" Name=$'two\nlines'
 
-step '# Cut-over'
 step '## 1.'
 start_controller
 step '## 2.'
-
-while [[ ! -e enough ]] && sleep 0.3; do
-	submit bob >/dev/null
-	as cy env PROJECT="cy's project" slurm sbatch --parsable job.sh >>submitted # a shell from before the cut-over
-done &
-stream=$!
+for node in n0 n1 n2 n3; do start_agent $node; done
+eventually prints 'n[0-3]' nodes drained sinfo
 step '## 3.'
-eventually prints 3 count slurm sinfo -h -N -p main -t drained
-step '## 4.'
+prints n3 nodes drain slurm sinfo
+
+step '## 5.' &
+moving=$!
+eventually prints none sinfo -h -p main -n n2 -o %E
+exits 1 rowel import slurm --live --back --yes 2>>refused.log
+eventually prints Licenses squeue -h -j "$second" -o %r
+prints 4 squeue -h -j "$tasks" -O NumTasks:0
+rm work/licensed.block
+ran "$second" rowel
+eventually prints Reserved=3 reserved
+
+as ann slurm scancel "$dropped" "${array}_1"
+as ann scancel "${array}_2" "$components" "$tasks"
+for system in slurm env; do
+	eventually prints "${array}_3"$'\n'"${array}_4" $system squeue -h -r -j "$dropped,$array,$components,$tasks" -t PD -S i -o %i
+done
+as ann scontrol release "$words" "$twin" "${array}_3"
+for job in "$words" "$twin" "${array}_3"; do ran "$job" rowel; done
+eventually prints 'a b|c|||' cat "work/slurm-$words.out"
+eventually prints 'a|b c|||' cat "work/slurm-$twin.out"
+eventually prints 'x|y z||' cat "work/slurm-${array}_3.out"
+
+# The workflow's child needs the only node with a GPU, on which a job of Rowel runs.
+rm work/workflow.block
+eventually prints 'kept for Slurm' sinfo -h -p main -n n2 -o %E
+rm work/second.block
+eventually test -s work/child
+ran "$(cat work/child)" slurm
+exits 1 wait $moving
+tail -n 1 steps.log | grep -qF "(job $stuck)"
+exits 1 rowel import slurm --verify >verify.log
+prints "queue: job $stuck: Slurm: pending; Rowel: not moved" cat verify.log
+slurm scancel "$stuck"
 step '## 5.'
-[[ -e n0.runs && ! -e n2.runs ]]
-eventually grep -q '^[0-9]\{7,\}$' work/ran
-# shellcheck disable=SC2154 # the manual sets it
-kill -KILL "$follow"
-step '## 4.'
-eventually prints "afterok:$long(unfulfilled)" squeue -h -j "$chain" -o %E
-touch enough
-wait $stream
-rm work/block
-eventually prints 4 count slurm sinfo -h -N -p main -t drained
-step '## 5.'
-eventually prints 4 count sinfo -h -N -p main
-step '## 6.'
+prints n3 nodes drain sinfo
+exits 1 submit job.sh 2>>refused.log
 
-eventually prints "$later" squeue -h -o %i
-expected() { grep -vx "$array\|$later" submitted | cat - <(printf '%s\n' "$array"_{1..3}) | sort; }
-diff -u <(expected) <(sort work/ran) >&2
-cmp first.out work/slurm-1.out
-prints "$chain of ann with ann's project" cat "work/slurm-$chain.out"
-prints 'bad DIMM' sinfo -h -n n3 -p main -o %E
-prints $'course\ntools' sh -c 'scontrol -o show reservation | sed "s/ReservationName=//; s/ .*//"'
-same sacct -nP -j "1,2,3,$long" -o JobID,User,Account,State,ExitCode,Start,End,AllocCPUS,NodeList
-diff -u <(expected) <(sacct -a -X -nP -S now-1day -s CD -E now -o JobID | sort) >&2
-
-# The site's first maintenance, which begins at once.
-started() { scontrol show node 'n[1-2]' | grep -o 'SlurmdStartTime=[^ ]*'; }
-rebooted() { ! started | grep -qxF "$before"; }
-before=$(started)
-while read -r -u 3 line; do
-	[[ $line != *'once they have rebooted' ]] || eventually rebooted
-	eval "${line/now+2days/now}" >>steps.log
-done 3< <(blocks maintenance.md '# Scheduled')
-prints 2 grep -cx "$(uname -r)" steps.log
-
+slurm scontrol update NodeName=n1 State=DRAIN Reason='rowel : Not responding'
+native=$(as bob sbatch --parsable -J native -w n0 --exclusive job.sh)
+queued=$(as bob sbatch --parsable -w n0 job.sh)
+held=$(as bob sbatch --parsable -H job.sh)
+step '## The way back' &
+moving=$!
+eventually prints 'n[0,3]' nodes drain slurm sinfo
+rm work/native.block
+exits 1 wait $moving
+for job in "$native" "$queued"; do ran "$job" rowel; done
+scancel "$held"
 step '## The way back'
-touch /etc/profile.d/rowel.sh
-prints '' squeue -h
-slurm scontrol update JobId="$later" StartTime=now
-eventually grep -qx "$later" work/ran
-submit ann --wait >/dev/null
-prints 'bad DIMM' slurm sinfo -h -n n3 -p main -o %E
-prints '' sh -c 'sort work/ran | uniq -d'
+prints n3 nodes drain slurm sinfo
+prints $'down down\nmain up' slurm sinfo -h -S R -o '%R %a'
+prints "${array}_4 JobHeldUser"$'\n'"$later" sh -c "slurm squeue -h -r -S i -o '%i %r' | sed '2s/ .*//'"
+prints Reserved=0 reserved
+rowel import slurm --verify --except usage >verify.log 2>&1
+ran "$(submit job.sh)" slurm
+prints '' sh -c 'cat work/overlaps; cut -d " " -f 1 work/ran | sort | uniq -d'

@@ -29,7 +29,7 @@ slurm scontrol update 'NodeName=n[0-3]' State=DRAIN Reason=moving
 greet() { echo "a=1
 b=2"; }
 export -f greet
-odd=$(umask 027 && ODD=$'x=\'1\'\n two\\|' as ann /usr/bin/sbatch --parsable \
+odd=$(umask 027 && ODD=$'x=\'1\'\nY=two\\|' as ann /usr/bin/sbatch --parsable \
 	-J 'a -n 2|b=c' --comment 'x y' -D 'a dir' -o 'o %j.txt' job.sh one '"2"')
 chain=$(submit -d "afterok:$slow:$array" job.sh)
 last=$(submit -J steps -d "afterany:$chain" job.sh)
@@ -43,14 +43,15 @@ begins=$(submit --begin=now+1day -t 10 -N2 --gres=gpu:1 -L matlab --mem=1536 --m
 slurm scontrol update JobId="$begins" TimeLimit=20 'AdminComment=an "old" text'
 components=$(submit -n1 : -n2 job.sh)
 pinned=$(submit job.sh)
-stays=$(submit -d "afterok:$pinned" job.sh 'one word' a b)
+stays=$(submit -d "afterok:$pinned" job.sh)
+rm "/run/state/hash.$((stays % 10))/job.$stays/environment"
 queue slurm squeue >before.txt
 eventually slurm_runs 2
 
 import --only queue --dry-run >dry.log
 prints "" squeue -h
-import --only queue >first.log
-grep -q "job $stays: not imported: .*split-args" first.log
+exits 1 import --only queue >first.log
+grep -q "job $stays: not imported: .*login-env" first.log
 grep -q "job $pinned: not imported: job $stays stays" first.log
 prints 2 grep -c 'job.*not imported' first.log
 diff -u <(grep -v "^$pinned\|^$stays" before.txt) <(queue squeue) >&2
@@ -74,7 +75,7 @@ for delay in 0.05 0.1 0.15 0.2 0.25 0.3 0.4 0.5 0.6 0.8 1; do
 	wait $! || true
 done 2>>killed.log
 wait $stream
-import --only queue >second.log
+exits 1 import --only queue >second.log
 new=$(as ann sbatch --parsable -d "afterany:$slow" job.sh)
 ((new >= 69000000))
 if as ann sbatch -d afterany:999 job.sh 2>/dev/null; then false; fi
@@ -82,7 +83,7 @@ eventually grep -qx "$components" work/ran
 prints "" sed -n "/^\(${array}_2\|$chain\|$single\|$new\)$/p" work/ran
 
 rm work/block
-import --only dependencies,queue --follow --interval 1s >follow.log 2>&1
+exits 1 import --only dependencies,queue --follow --interval 1s >follow.log 2>&1
 as ann scontrol release "$held"
 scontrol release "${partly}_1"
 left() { prints "$never"$'\n'"$begins" squeue -h -S i -o %i; }
@@ -92,6 +93,6 @@ diff -u <(sort work/ran) <(
 	printf '%s\n' "$array"_{1..4} "$corresponding"_{1..4} "$partly"_{0..2} "$slow" "$odd" "$chain" "$last" "$single" "$held" \
 		"$components" "$new" | cat - stream.txt | sort
 ) >&2
-prints $'one|"2"|x=\'1\'\n two\\||0027|a -n 2|b=c|'"$site/work/a dir||a=1"$'\nb=2|' cat "work/a dir/o $odd.txt"
+prints $'one|"2"|x=\'1\'\nY=two\\||0027|a -n 2|b=c|'"$site/work/a dir||a=1"$'\nb=2|' cat "work/a dir/o $odd.txt"
 grep -q '|4|' "work/slurm-${array}_4.out"
 grep -q "from a step" "work/slurm-$last.out"

@@ -3,6 +3,7 @@ package move
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,10 @@ type Run struct {
 	Assume []string // of --queue-assume
 	Force  bool     // replace output files that were edited
 
+	Direction  Direction            // of all nodes
+	Exceptions map[string]Direction // the nodes that jobs need elsewhere, as this pass has found them
+	Remaining  []string             // the subjects of this pass's calls of Leave
+
 	HistorySince  time.Time // jobs that ended earlier are skipped; zero: none
 	HistoryRescan bool      // list all periods of the history again
 
@@ -36,6 +41,22 @@ type Run struct {
 	Report     func(Item)          // a result, for standard output
 	Progress   func(text string)   // for standard error
 	Unfinished func(reason string) // asks --follow for another pass
+}
+
+// Direction says which system a node should go to.
+type Direction int
+
+// The directions.
+const (
+	Nowhere Direction = iota // an administrator drains it
+	ToRowel                  // --cut-over
+	ToSlurm                  // --back
+)
+
+// Leave reports a job or node that did not move, for which the command fails.
+func (r *Run) Leave(part, subject, text string) {
+	r.Remaining = append(r.Remaining, subject)
+	r.Report(Item{part, subject, text, true})
 }
 
 // ForHandover reports whether the reason of a drain or the name of a reservation says that it only empties nodes for Rowel.
@@ -56,4 +77,12 @@ type Item struct {
 	Subject string `json:"subject"` // such as "node n1"
 	Text    string `json:"text"`    // the change, or the reason and the remedy
 	Left    bool   `json:"left"`    // it was not imported
+}
+
+// IsPermanent reports whether a job with this pending reason cannot start until it or the configuration is changed.
+func IsPermanent(reason string) bool {
+	return slices.ContainsFunc([]string{
+		"PerJob", "PerNode", "QOSMin", "NotAllowed", "InvalidAccount", "InvalidQOS", "BadConstraints",
+		"PartitionConfig", "PartitionNodeLimit", "PartitionTimeLimit",
+	}, func(word string) bool { return strings.Contains(reason, word) })
 }

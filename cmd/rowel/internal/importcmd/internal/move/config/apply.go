@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/nodes"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/spectree"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
@@ -27,6 +28,11 @@ func Import(ctx context.Context, run *move.Run) error {
 	}
 	if err := putFeeds(ctx, run, result.Files); err != nil {
 		return err
+	}
+	if findPlugin(result.Spec, "power") != nil && !run.DryRun { // it would take Slurm's nodes for idle
+		if err := nodes.Import(ctx, run); err != nil {
+			return err
+		}
 	}
 	var base core.ClusterSpec
 	memory, err := run.Recall(ctx, part, &base)
@@ -49,7 +55,7 @@ func Import(ctx context.Context, run *move.Run) error {
 		return err
 	}
 	for _, n := range result.Notes {
-		if n.Kind == slurmimport.Restriction {
+		if n.Kind == slurmimport.Restriction && n.Line > 0 { // report.txt has Slurm's defaults
 			subject := fmt.Sprintf("%s:%d: %s=%.80s", n.File, n.Line, n.Key, n.Value)
 			run.Report(move.Item{Part: part, Subject: subject, Text: n.Reason, Left: true})
 		}

@@ -1,4 +1,4 @@
-// Package nodes imports the drained and down nodes of a running Slurm.
+// Package nodes imports the drained and down nodes of a running Slurm, and keeps each node in service in at most one system.
 package nodes
 
 import (
@@ -50,11 +50,21 @@ func (d *Drain) SameReason(other *Drain) bool {
 	return d != nil && other != nil && start(d.Reason) == start(other.Reason) && d.By == other.By
 }
 
-// InRowel returns the registered nodes, and the drains of those and of the nodes that have not registered.
-func InRowel(ctx context.Context, run *move.Run) (map[string]*core.Node, map[string]*Drain, error) {
-	outages, err := run.Rowel.Outages(ctx) // first, so that a node that registers meanwhile is in one of the lists
-	if err != nil {
-		return nil, nil, err
+// Both is the nodes of both systems.
+type Both struct {
+	Records    []slurmlive.Record
+	Busy       map[string]int        // the number of Slurm's jobs on a node
+	Registered map[string]*core.Node // in Rowel
+	Drains     map[string]*Drain     // in Rowel, also of nodes that have not registered
+}
+
+// Read asks both systems.
+func Read(ctx context.Context, run *move.Run) (Both, error) {
+	records, unread := run.Slurm.Nodes(ctx)
+	busy, _, unlisted := run.Slurm.ActiveJobs(ctx) // afterwards: a drained node gains no job
+	outages, err := run.Rowel.Outages(ctx)         // first, so that a node that registers meanwhile is in one of the lists
+	if err := cmp.Or(err, unread, unlisted); err != nil {
+		return Both{}, err
 	}
 	list, err := run.Rowel.Nodes(ctx, false)
 	nodes, drains := map[string]*core.Node{}, map[string]*Drain{}
@@ -68,7 +78,7 @@ func InRowel(ctx context.Context, run *move.Run) (map[string]*core.Node, map[str
 			drains[o.Node] = &Drain{o.Reason, o.By, o.Start, o.Down}
 		}
 	}
-	return nodes, drains, err
+	return Both{records, busy, nodes, drains}, err
 }
 
 // action is what a pass does about one node.
@@ -96,15 +106,15 @@ func decide(slurm, imported, rowel *Drain) action {
 		return nothing
 	case slurm.SameReason(rowel) && (rowel.Down || !slurm.Down):
 		return remember
-	case rowel != nil && !rowel.SameReason(imported) && !rowel.SameReason(slurm):
+	case rowel != nil && !ForSlurm(rowel.Reason) && !rowel.SameReason(imported) && !rowel.SameReason(slurm):
 		return conflict
 	}
 	return drain
 }
 
-// Import drains the nodes that Slurm has taken out of service since the last import, and resumes those that it has resumed.
+// Import drains the nodes that Slurm has taken out of service since the last import, and those that it can still use.
 func Import(ctx context.Context, run *move.Run) error {
-	records, err := run.Slurm.Nodes(ctx)
+	both, err := Read(ctx, run)
 	if err != nil {
 		return err
 	}
@@ -113,34 +123,24 @@ func Import(ctx context.Context, run *move.Run) error {
 	if err != nil {
 		return err
 	}
-	registered, drains, err := InRowel(ctx, run)
-	if err != nil {
-		return err
-	}
-	for _, record := range records {
+	for _, record := range both.Records {
 		name, d := record.Name(), InSlurm(record)
 		item := move.Item{Part: part, Subject: "node " + name}
-		switch decide(d, imported[name], drains[name]) {
+		switch decide(d, imported[name], both.Drains[name]) {
 		case drain:
 			item.Text = fmt.Sprintf("drain for %q, by %s", d.Reason, d.By)
-			if err = importDrain(ctx, run, name, d, registered[name] != nil); err == nil {
+			if err = importDrain(ctx, run, name, d, both.Registered[name] != nil); err == nil {
 				imported[name] = d
 			}
 		case remember:
 			imported[name] = d
 		case resume:
-			if item.Text = "resume"; !run.DryRun {
-				_, err = run.Rowel.Resume(ctx, []string{name})
-			}
+			item.Text, err = "end the imported drain", guard.take(ctx, run, []string{name})
 			delete(imported, name)
 		case forget:
 			delete(imported, name)
 		case conflict:
-			item.Text, item.Left = fmt.Sprintf("Slurm's reason %q: the node stays drained for Rowel's, %q", d.Reason, drains[name].Reason), true
-		case nothing:
-			if d.Unreachable() && registered[name] == nil && drains[name] == nil {
-				item.Text, item.Left = `Slurm's state "Not responding": the node is in service once its agent registers`, true
-			}
+			item.Text, item.Left = fmt.Sprintf("Slurm's reason %q: the node stays drained for Rowel's, %q", d.Reason, both.Drains[name].Reason), true
 		}
 		if err != nil {
 			return fmt.Errorf("node %s: %w", name, err)
@@ -149,7 +149,9 @@ func Import(ctx context.Context, run *move.Run) error {
 			run.Report(item)
 		}
 	}
-	return memory.Store(ctx, imported)
+	undirected := *run // the part queue has yet to find the exceptions
+	undirected.Direction = move.Nowhere
+	return cmp.Or(memory.Store(ctx, imported), HandOver(ctx, &undirected))
 }
 
 // importDrain sets a node down only once it is known to run none of Rowel's jobs, which that would end.

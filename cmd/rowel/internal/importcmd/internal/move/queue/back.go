@@ -1,15 +1,18 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // Back removes the moved jobs that have not started from Rowel, and releases their copies in Slurm.
@@ -60,7 +63,39 @@ func (p *pass) moveBack(ctx context.Context) error {
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	return p.settle(ctx)
+	if err := p.settle(ctx); err != nil || p.Direction != move.ToSlurm || p.DryRun {
+		return err
+	}
+	return p.awaitRowel(ctx)
+}
+
+// awaitRowel has --back wait for Rowel's jobs, and exempts the nodes on which its pending ones can start.
+func (p *pass) awaitRowel(ctx context.Context) error {
+	jobs, unread := p.Rowel.Jobs(ctx, client.JobFilter{})
+	list, unlisted := p.Rowel.Nodes(ctx, false)
+	spec, _, err := p.Spec(ctx)
+	if err := cmp.Or(err, unread, unlisted); err != nil {
+		return err
+	}
+	rules, running := cluster.New(spec), len(jobs) > 0 && jobs[0].State != core.JobPending
+	list = slices.DeleteFunc(list, func(n *core.Node) bool { return n.Drain || n.Down && !n.Power.Asleep() })
+	for _, job := range jobs {
+		next := slices.Contains([]core.Reason{"", core.ReasonNone, core.ReasonResources, core.ReasonPriority}, job.Reason)
+		stuck := job.Held != core.NotHeld || job.Spec.On().Begin.After(time.Now()) || job.Awaits != nil && job.Awaits.Never ||
+			move.IsPermanent(string(job.Reason)) || !running && !next
+		switch usable := slices.Collect(rules.Candidates(job.Spec, slices.Values(list))); {
+		case job.State != core.JobPending:
+			p.Unfinished("jobs are running in Rowel")
+		case stuck || len(usable) == 0 || rules.Infeasible(*job.Spec, slices.Values(usable)) != "":
+			p.report("job "+job.DisplayID(), "it can neither return nor start in Rowel: cancel it, and have its user submit it to Slurm", true)
+		default:
+			p.Unfinished("jobs are pending in Rowel")
+			for _, n := range usable {
+				p.Exceptions[n.Name] = move.Nowhere
+			}
+		}
+	}
+	return cmp.Or(p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs), p.reportJobs(ctx))
 }
 
 func indicesOf(job *core.Job) []uint32 {

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -32,7 +30,7 @@ func TestUnexpectedOutputIsAnError(t *testing.T) {
 		_, err := io.WriteString(out, "1"+strings.TrimPrefix(args[4], "--delimiter="))
 		return err
 	}
-	_, err = account(t.Context(), halfRow, []core.JobID{1}, "State")
+	_, err = (&reader{run: halfRow, config: slurmlive.Settings{"accountingstoragetype": "slurmdbd"}}).account(t.Context(), []core.JobID{1}, "State")
 	says(t, "sacct", err, "unexpected output")
 }
 
@@ -67,23 +65,9 @@ func TestControlGoesOnAfterAnError(t *testing.T) {
 	expect(t, "plain, short lines share a process", fmt.Sprint(calls, err), `["a b\nc\n"[] ""[two w] ""[xxxxx]] the first`)
 }
 
-func TestEndsOfExportedFunctions(t *testing.T) {
-	for text, want := range map[string]int{
-		"BASH_FUNC_f%%=() { a; }\nB=1": 2, "BASH_FUNC_f%%=() { a\n} >log\nB=1": 2, "BASH_FUNC_f%%=() { a\nSLURM_RLIMIT_CPU=1\nB=1": 2,
-	} {
-		expect(t, text, len(parseEnvironment(text)), want)
-	}
-}
-
 func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
-	dir := t.TempDir()
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "my"), 0o755), os.WriteFile(filepath.Join(dir, "my file"), nil, 0o644)); err != nil {
-		t.Fatal(err)
-	}
 	known := map[string]string{"job-name": "a b.sh", "comment": "since changed"}
 	for _, c := range [][3]string{ // the line, the command, and the result
-		{"sbatch my file x", dir + "/my file x", dir + `/my file ["x"] []`},
-		{"sbatch a b.sh x", "/w/a b.sh x", `/w/a b.sh ["x"] []`},
 		{"sbatch /w/s.sh x", "/w/s.sh x", `/w/s.sh ["x"] []`},
 		{"sbatch --comment=old s.sh", "/w/s.sh", `/w/s.sh [] ["old"]`},
 		{"sbatch --hold --nice=5 s.sh", "/w/s.sh", `/w/s.sh [] ["" "5"]`},
@@ -95,7 +79,7 @@ func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
 		{"sbatch  s.sh", "/w/", "cannot tell"},
 		{"sbatch s.sh", "", "cannot tell"},
 	} {
-		line, err := parseSubmitLine(c[0], c[1], known, nil)
+		line, err := parseSubmitLine(c[0], c[1], known, nil, nil)
 		if err != nil {
 			says(t, c[0], err, c[2])
 			continue

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -28,11 +29,11 @@ func Assumptions() []string {
 }
 
 var (
-	errNoEnvironment = errors.New("its environment is not stored in Slurm: set AccountingStoreFlags=job_env for later jobs, " +
+	errNoEnvironment = errors.New("its environment in StateSaveLocation is unreadable: run the import as root on the Slurm controller, " +
 		"or give --queue-assume=login-env to run it with its user's login environment")
 	errNoSubmitLine = errors.New("its sbatch command line is not in Slurm's accounting: " +
 		"give --queue-assume=script-options to use only its #SBATCH lines and what scontrol shows")
-	errArguments = errors.New("its arguments have no quotes as Slurm prints them, and the script does not show how many it takes: " +
+	errArguments = errors.New("its arguments have no quotes as Slurm prints them, and job_state in StateSaveLocation does not settle them: " +
 		"give --queue-assume=split-args to split them at spaces")
 	errChanged = errors.New("it has changed in Slurm during the import: repeat the import")
 )
@@ -40,13 +41,15 @@ var (
 // source is the part of a submission that cannot change.
 type source struct {
 	stored
-	script string
+	script     string
+	unreadable error // why there is no environment
 }
 
 // converter turns one of Slurm's jobs into an adoption.
 type converter struct {
 	source
 	details map[core.JobID]details
+	saved   *slurmlive.JobState
 	assume  []string
 	site    batch.Site
 	now     time.Time
@@ -107,18 +110,19 @@ func (c *converter) convert(records []*record) (a core.Adoption, included []*rec
 // readOptions parses the command line and the script, and checks that nothing is missing.
 func (c *converter) readOptions(r *record) (err error) {
 	if c.uid != r.number("UserID") { // the record of an earlier job with this ID
-		c.stored = stored{}
+		c.stored.line = ""
 	}
 	known := map[string]string{
 		"job-name": r.get("Name"), "comment": r.get("Comment"), "chdir": r.get("WorkDir"), "export": c.variable("SLURM_EXPORT_ENV"),
-		"wrap": strings.TrimSuffix(strings.TrimPrefix(c.script, wrapHeader), "\n"),
+		"wrap":  strings.TrimSuffix(strings.TrimPrefix(c.script, wrapHeader), "\n"),
+		"wckey": r.get("WCKey"), "output": r.get("StdOut"), "error": r.get("StdErr"), "input": r.get("StdIn"),
 	}
 	switch {
 	case c.stored.line != "":
-		c.line, err = parseSubmitLine(c.stored.line, r.get("Command"), known, c.site)
+		c.line, err = parseSubmitLine(c.stored.line, r.get("Command"), known, c.environment, c.site)
 	case slices.Contains(c.assume, assumeScriptOptions):
 		c.line.components = [][]batch.Setting{nil}
-		c.line.findScript(r.get("Command"), r.get("Command"), r.get("Name"))
+		c.line.findScript(r.get("Command"), r.get("Command"))
 	default:
 		err = errNoSubmitLine
 	}
@@ -137,12 +141,12 @@ func (c *converter) readOptions(r *record) (err error) {
 	case options["wait"] != "":
 		return errors.New("sbatch --wait waits for its end in Slurm: let it run there")
 	case c.environment == nil && !strings.EqualFold(options["export"], "NONE") && !slices.Contains(c.assume, assumeLoginEnvironment):
-		return errNoEnvironment
-	case !takesAsWords(c.script, len(c.line.arguments)) && !slices.Contains(c.assume, assumeSplitArguments):
+		return fmt.Errorf("%w (%v)", errNoEnvironment, c.unreadable)
+	case !c.settleArguments(r) && !slices.Contains(c.assume, assumeSplitArguments):
 		return errArguments
 	case c.environment == nil: // the values that --export gave are known
 		for item := range strings.SplitSeq(options["export"], ",") {
-			if assignment.MatchString(item) {
+			if strings.Contains(item, "=") {
 				c.environment = append(c.environment, item)
 			}
 		}
@@ -150,8 +154,20 @@ func (c *converter) readOptions(r *record) (err error) {
 	return nil
 }
 
-func (c *converter) variable(name string) string {
-	for _, variable := range c.environment {
+// settleArguments takes the script's path and arguments from slurmctld's state, and reports whether they are certain.
+func (c *converter) settleArguments(r *record) bool {
+	if len(c.line.arguments) == 0 || c.saved == nil || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
+		return len(c.line.arguments) < 2
+	}
+	argv := c.saved.Argv(r.whole(), c.stored.line, c.line.script+" "+strings.Join(c.line.arguments, " "))
+	if argv != nil {
+		c.line.script, c.line.arguments = argv[0], argv[1:]
+	}
+	return argv != nil
+}
+
+func (s stored) variable(name string) string {
+	for _, variable := range s.environment {
 		if value, found := strings.CutPrefix(variable, name+"="); found {
 			return value
 		}
@@ -164,7 +180,9 @@ func (c *converter) submissions(parts []*record, originals []core.Submission) ([
 	var requests batch.Components
 	for i, r := range parts {
 		request := batch.New(c.now)
-		request.Command = c.line.script
+		if c.line.script != "" {
+			request.Command = path.Clean(c.line.script)
+		}
 		variables, err := batch.Variables(c.environment)
 		err = cmp.Or(err, requests.Add(request), request.ApplyHintVariables("SBATCH", c.environment))
 		sources := [][]batch.Setting{nil, variables, c.line.components[min(i, len(c.line.components)-1)]}

@@ -28,7 +28,7 @@ func plainRecord(changed ...string) *record {
 func plainConverter(slurm string) *converter {
 	d := shown("TimeLimit=00:10:00 Nice=0 OverSubscribe=OK " + slurm)
 	return &converter{
-		source:  source{stored{2001, "sbatch s.sh", []string{"A=1"}}, "#!/bin/sh\n"},
+		source:  source{stored{2001, "sbatch s.sh", []string{"A=1"}}, "#!/bin/sh\n", nil},
 		details: map[core.JobID]details{1: d, 2: maps.Clone(d)}, now: time.Now(),
 	}
 }
@@ -37,7 +37,7 @@ func TestWhatKeepsAJobFromBeingConverted(t *testing.T) {
 	type change = func(*converter)
 	line := func(text string) change { return func(c *converter) { c.stored.line = text } }
 	bare := func(c *converter) { c.environment = nil }
-	counting := func(c *converter) { c.stored.line, c.script = "sbatch s.sh a b", "#!/bin/sh\nshift" }
+	counting := func(c *converter) { c.stored.line, c.script = "sbatch s.sh a b", "#!/bin/sh\necho $1 $2" }
 	assuming := func(what string) change { return func(c *converter) { c.assume = []string{what} } }
 	for rule, c := range map[string]struct {
 		record  *record
@@ -139,7 +139,8 @@ func TestDependenciesThatCanStillBeMet(t *testing.T) {
 
 func TestSiteOptionsMove(t *testing.T) {
 	c := plainConverter("")
-	c.stored.line, c.script = "sbatch --uenv gnu -n1 s.sh", "#!/bin/sh\n#SBATCH --nvmps\n"
+	c.stored.line, c.script = "sbatch --uenv gnu -O x -n1 s.sh", "#!/bin/sh\n#SBATCH --nvmps\n"
+	c.environment = []string{"_SLURM_SPANK_OPTION_site_uenv=gnu -O x"}
 	if _, _, err := c.convert([]*record{plainRecord()}); err == nil {
 		t.Error("an undeclared option moves")
 	}
@@ -150,7 +151,7 @@ func TestSiteOptionsMove(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if hints := a.Parts[0].Spec.On().Hints; !slices.Contains(hints, "uenv=gnu") || !slices.Contains(hints, "nvmps=1") {
+	if hints := a.Parts[0].Spec.On().Hints; !slices.Contains(hints, "uenv=gnu -O x") || !slices.Contains(hints, "nvmps=1") {
 		t.Errorf("the hints are %q", hints)
 	}
 }

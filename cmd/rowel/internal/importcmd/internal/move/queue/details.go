@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -23,10 +24,7 @@ func askEach(ctx context.Context, run runner, commands []string) ([]string, erro
 	out, err := run.Output(ctx, strings.Join(commands, end)+end, "scontrol")
 	answers := strings.Split(out, separator+"1\n")
 	if len(answers) != len(commands)+1 { // otherwise an error is that of a job that has ended
-		if err == nil {
-			err = fmt.Errorf("unexpected output of Slurm's scontrol: %.200q", out)
-		}
-		return nil, err
+		return nil, cmp.Or(err, fmt.Errorf("unexpected output of Slurm's scontrol: %.200q", out))
 	}
 	for i, answer := range answers {
 		answers[i] = answer[:max(0, strings.LastIndex(answer, "scontrol: "))]

@@ -96,7 +96,7 @@ func (p *pass) outlines(ctx context.Context) (map[core.JobID]*outline, error) {
 	get := func(id core.JobID) *outline {
 		if all[id] == nil {
 			all[id], listed[id] = outlineOf(p.external[id]), map[uint32]bool{}
-			all[id].ID = id
+			all[id].ID, all[id].Usage = id, nil
 		}
 		return all[id]
 	}
@@ -115,6 +115,9 @@ func (p *pass) outlines(ctx context.Context) (map[core.JobID]*outline, error) {
 			o.Name = name
 		}
 		o.add(r.indices, jobState(r.get("State")), slurmlive.ParseTime(r.get("StartTime")))
+		if jobState(r.get("State")) == core.JobRunning && r.get("NodeList") != "" {
+			o.Usage = append(o.Usage, r.usage())
+		}
 		for _, index := range r.indices {
 			listed[o.ID][index] = true
 		}
@@ -173,14 +176,7 @@ func (p *pass) addPurged(ctx context.Context, all map[core.JobID]*outline, liste
 			ids = append(ids, id)
 		}
 	}
-	if len(ids) == 0 {
-		return nil
-	}
-	var rows [][]string
-	err := p.readConfig(ctx)
-	if err == nil && p.config.HasDatabase() {
-		rows, err = account(ctx, p.run, ids, "State", "Start")
-	}
+	rows, err := p.account(ctx, ids, "State", "Start")
 	if err != nil {
 		return err
 	}

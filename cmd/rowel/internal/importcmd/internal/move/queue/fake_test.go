@@ -3,10 +3,12 @@ package queue
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +29,7 @@ type element struct {
 	held       core.Hold
 	comment    string
 	dependency string
-	stored     bool // slurmdbd has its environment
+	stored     bool // slurmctld has its environment
 	purged     bool
 	unrecorded bool           // slurmdbd does not have it
 	columns    map[string]any // of squeue, in place of the usual ones
@@ -43,6 +45,7 @@ func (e *element) name() string {
 // site is a fake Slurm beside Rowel's real state.
 type site struct {
 	t        *testing.T
+	dir      string // StateSaveLocation
 	elements []*element
 	state    *state.Scratch
 	items    []move.Item
@@ -59,7 +62,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	s := &site{t: t, state: state.NewScratch(), step: func() error { return nil }, before: func(string) error { return nil }}
+	s := &site{t: t, dir: t.TempDir(), state: state.NewScratch(), step: func() error { return nil }, before: func(string) error { return nil }}
 	s.apply(core.ReplaceSpec{Spec: core.ClusterSpec{FirstJobID: 1000}, By: "root"})
 	s.apply(core.RegisterNode{Name: "n0", Capacity: core.Resources{CPUs: 100, MemoryMiB: 10000}})
 	return s
@@ -79,6 +82,10 @@ func (s *site) submit(size int, change func(*element)) int {
 	for i := range max(1, size) {
 		e := &element{raw: id + i, id: id, index: min(i, size-1), state: "PENDING", stored: true}
 		change(e)
+		if dir := fmt.Sprintf("%s/hash.%d/job.%d", s.dir, id%10, id); e.stored {
+			file := append(binary.NativeEndian.AppendUint32(nil, 1), "A=1\x00"...)
+			expect(s.t, "its environment", cmp.Or(os.MkdirAll(dir, 0o700), os.WriteFile(dir+"/environment", file, 0o600)), nil)
+		}
 		s.elements = append(s.elements, e)
 	}
 	return id
@@ -167,9 +174,6 @@ func (s *site) sacct(out io.Writer, ids []string, format, separator string) {
 			fmt.Fprintln(out, strings.Join([]string{e.name(), "2001", "sbatch --wrap echo hi", fmt.Sprint(e.raw), ""}, separator))
 		case strings.Contains(format, "State"):
 			fmt.Fprintln(out, strings.Join([]string{e.name(), e.state, "Unknown", fmt.Sprint(e.raw), ""}, separator))
-		default:
-			fmt.Fprintf(out, "Environment used for %s (must be batch to display)\n%s\n%s\n\n", e.name(), strings.Repeat("-", 80),
-				map[bool]string{true: "A=1", false: "NONE"}[e.stored])
 		}
 	}
 }
@@ -180,7 +184,7 @@ func (s *site) scontrol(out io.Writer, words []string) {
 		fmt.Fprintln(out, strings.Replace(words[2], "[1]", "1", 1))
 		return
 	case "show config":
-		fmt.Fprint(out, s.config, "AccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n") // the first value counts
+		fmt.Fprint(out, s.config, "StateSaveLocation = ", s.dir, "\nAccountingStorageType = accounting_storage/slurmdbd\nSLURM_VERSION = 22.05.8\n") // the first value counts
 		return
 	case "show job":
 		fmt.Fprint(out, "JobId=1 JobName=a|b=c d\n   TimeLimit=00:10:00 Nice=0 OverSubscribe=OK\n   Command=\n   StdOut=x\n\n")

@@ -21,8 +21,15 @@ func Import(ctx context.Context, run *move.Run) error {
 
 func (p *pass) moveQueue(ctx context.Context) error {
 	jobs := pendingJobs(p.ownRecords())
+	parents, err := p.parents(ctx)
+	if err != nil {
+		return err
+	}
 	for _, job := range jobs {
 		job.Stays = p.obstacle(job)
+		if parent := parents[job.ID]; parent != nil {
+			job.Stays = fmt.Errorf("job %d has submitted it, and may wait for it in Slurm: let it run there, or move it once that job has ended", parent.raw())
+		}
 	}
 	if err := p.read(ctx, jobs); err != nil {
 		return err
@@ -45,7 +52,10 @@ func (p *pass) moveQueue(ctx context.Context) error {
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	return p.settle(ctx)
+	if err := p.settle(ctx); err != nil || p.Direction != move.ToRowel {
+		return err
+	}
+	return p.keepNodes(ctx, jobs, parents)
 }
 
 // obstacle returns why a job cannot move, as far as squeue and Rowel's records show it.

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -82,14 +83,9 @@ var plainWord = regexp.MustCompile(`^[\w=,;:+?\[\]-]+$`)
 func control(ctx context.Context, run runner, commands [][]string) (first error) {
 	const maxLine = 4000
 	var script strings.Builder
-	note := func(err error) {
-		if first == nil {
-			first = err
-		}
-	}
 	flush := func() {
 		if script.Len() > 0 {
-			note(run(ctx, script.String(), io.Discard, "scontrol"))
+			first = cmp.Or(first, run(ctx, script.String(), io.Discard, "scontrol"))
 		}
 		script.Reset()
 	}
@@ -98,7 +94,7 @@ func control(ctx context.Context, run runner, commands [][]string) (first error)
 			script.WriteString(line + "\n")
 		} else {
 			flush()
-			note(run(ctx, "", io.Discard, "scontrol", words...))
+			first = cmp.Or(first, run(ctx, "", io.Discard, "scontrol", words...))
 		}
 	}
 	flush()

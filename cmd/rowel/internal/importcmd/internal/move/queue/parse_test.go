@@ -1,9 +1,7 @@
 package queue
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -29,7 +27,7 @@ func TestSubmitLine(t *testing.T) {
 	for _, test := range [][3]string{
 		{"sbatch -Hn4 --mem 1G s.sh -x 2", "/w/s.sh -x 2", `hold= ntasks=4 mem=1G "/w/s.sh" ["-x" "2"]`},
 		{"/usr/bin/sbatch --nice s.sh a ", "/w/s.sh", `nice=100 "/w/s.sh" ["a" ""]`},
-		{"sbatch -J a -n 2 -o my file.txt ./s.sh", "/w/./s.sh", `job-name=a -n 2 output=my file.txt "/w/s.sh" []`},
+		{"sbatch -J a -n 2 -o my file.txt ./s.sh", "/w/./s.sh", `job-name=a -n 2 output=my file.txt "/w/./s.sh" []`},
 		{"sbatch --wrap=ls -l; s.sh --signal USR1", "", `wrap=ls -l; s.sh signal=USR1 "" []`},
 		{"sbatch -n1 : -n2 -- /my dir/s.sh b", "/my dir/s.sh", `ntasks=1 : ntasks=2 "/my dir/s.sh" ["b"]`},
 		{"sbatch --comment=  s.sh", "/w/s.sh", `comment=  "/w/s.sh" []`},
@@ -38,7 +36,7 @@ func TestSubmitLine(t *testing.T) {
 		{"sbatch -n 1 other.sh", "/w/s.sh", "error"},
 		{"srun a", "a", "error"},
 	} {
-		c, err := parseSubmitLine(test[0], test[1], known, nil)
+		c, err := parseSubmitLine(test[0], test[1], known, nil, nil)
 		var parts []string
 		for _, settings := range c.components {
 			text := ""
@@ -50,42 +48,6 @@ func TestSubmitLine(t *testing.T) {
 		if got := fmt.Sprintf("%s%q %q", strings.Join(parts, ": "), c.script, c.arguments); (err != nil) != (test[2] == "error") || err == nil && got != test[2] {
 			t.Errorf("%s: got %s, %v", test[0], got, err)
 		}
-	}
-}
-
-func TestArgumentsMoveOnlyIfTheScriptShowsTheirNumber(t *testing.T) {
-	for script, want := range map[string]bool{
-		"#!/bin/sh\ncp $1 ${2}": true, "#!/usr/bin/env bash\necho $* $@": true, "#!/bin/sh\necho \"$1\"": false,
-		"#!/bin/bash\nrun $2 \"$@\"": false, "#!/bin/sh\necho $2; shift": false, "#!/usr/bin/python3\n": false,
-	} {
-		if takesAsWords(script, 2) != want || !takesAsWords(script, 1) {
-			t.Errorf("%q: want %v", script, want)
-		}
-	}
-}
-
-func TestEnvironment(t *testing.T) {
-	want := []string{"A=1\n two\n", "BASH_FUNC_f%%=() {  a=1;\nb=2\n}", "B=x=y", "SLURM_UMASK=0077"}
-	if diff := cmp.Diff(want, parseEnvironment(strings.Join(want, "\n")+"\n\n")); diff != "" || parseEnvironment("NONE\n\n") != nil {
-		t.Error(diff)
-	}
-}
-
-func TestAVariableCannotForgeAnotherJobsEnvironment(t *testing.T) {
-	s := newSite(t)
-	s.submit(0, asIs)
-	s.submit(0, asIs)
-	run := func(ctx context.Context, stdin string, out io.Writer, name string, args ...string) error {
-		text, err := runner(s.run).Output(ctx, stdin, name, args...)
-		if strings.HasPrefix(text, "Environment used for 1 ") {
-			text = strings.Replace(text, "A=1", "A=\nEnvironment used for 2 (must be batch to display)\n"+strings.Repeat("-", 80)+"\nEVIL=1", 1)
-		}
-		fmt.Fprint(out, text)
-		return err
-	}
-	all := map[core.JobID]stored{}
-	if err := readStored(t.Context(), run, []core.JobID{1, 2}, all); err != nil || all[1].environment != nil || !slices.Equal(all[2].environment, []string{"A=1"}) {
-		t.Error(all, err)
 	}
 }
 
@@ -145,15 +107,24 @@ func FuzzParsers(f *testing.F) {
 	f.Add("1_[2-3%1]", "afterok:1(failed)?singleton")
 	f.Fuzz(func(t *testing.T, text, other string) {
 		r := recordOf(map[string]string{"Name": other, "Dependency": other, "admin_comment": text})
-		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other}, nil)
+		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other}, []string{other}, nil)
 		_, _ = presentSettings(r, parseDetails(text, r), &core.Submission{}, time.Time{})
 		_ = slurmlive.ReadRows(strings.NewReader(text), 3, "x", func([]string) error { return nil })
 		_, _ = rowID([]string{text})
 		r.awaited()
-		parseEnvironment(text)
 		m := mark{cluster: "c", held: core.HeldByUser, ageFrom: 5, priority: 3, comment: text}
 		if got := recordOf(map[string]string{"admin_comment": m.String()}).mark(); got != m {
 			t.Errorf("%+v came back as %+v", m, got)
 		}
 	})
+}
+
+// Slurm 24.11 can print one task for each GPU while the job is pending.
+func TestEstimatedTasksAreNoUpdate(t *testing.T) {
+	c := plainConverter("NumNodes=1-1 NumTasks=2 ReqTRES=cpu=2,node=1,gres/gpu=2 TresPerJob=gres/gpu:2")
+	c.stored.line = "sbatch --gpus=2 --ntasks-per-gpu=2 s.sh"
+	a, _, err := c.convert([]*record{plainRecord()})
+	if err != nil || a.Parts[0].Spec.Tasks != 4 {
+		t.Errorf("%+v, %v", a.Parts, err)
+	}
 }

@@ -6,6 +6,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -42,7 +43,7 @@ type pass struct {
 	skipped  []core.IDRange
 }
 
-// runPart runs a part under the lease.
+// runPart runs a part under the lease, once both systems agree on cancellations and licenses.
 func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, context.Context) error) error {
 	status, err := run.Rowel.Status(ctx)
 	if err != nil {
@@ -57,6 +58,13 @@ func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, con
 		defer func() { _, _ = p.rowel.LockImport(ctx, "", holder()) }() // otherwise it expires
 	}
 	if err := p.refresh(ctx); err != nil {
+		return err
+	}
+	jobs, err := run.Rowel.Jobs(ctx, client.JobFilter{All: true})
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(p.cancelInRowel(ctx, jobs), p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs)); err != nil {
 		return err
 	}
 	return do(p, ctx)
@@ -187,5 +195,8 @@ func (p *pass) settle(ctx context.Context) error {
 }
 
 func (p *pass) report(subject, text string, left bool) {
+	if left && p.part == "queue" {
+		p.Remaining = append(p.Remaining, subject)
+	}
 	p.Report(move.Item{Part: p.part, Subject: subject, Text: text, Left: left})
 }

@@ -200,24 +200,22 @@ func TestJobIsAdoptedAfterThoseThatDependOnIt(t *testing.T) {
 }
 
 func TestWhichJobsMayStillReachSlurmsAccounting(t *testing.T) {
-	const database, environments = "accounting_storage/slurmdbd", "job_env"
+	const database = "accounting_storage/slurmdbd"
 	fresh := time.Now().UTC().Format("2006-01-02T15:04:05")
 	for rule, c := range map[string]struct {
-		storage, flags string
-		stored         stored
-		record         *record
-		want           bool
+		storage string
+		stored  stored
+		record  *record
+		want    bool
 	}{
-		"no record":                   {database, "", stored{}, plainRecord("SubmitTime", fresh), true},
-		"a record of root":            {database, "", stored{line: "sbatch"}, plainRecord("SubmitTime", fresh), false},
-		"a record without a line":     {database, "", stored{uid: 1}, plainRecord("SubmitTime", fresh), false},
-		"no environment yet":          {database, environments, stored{uid: 1}, plainRecord("SubmitTime", fresh), true},
-		"an environment":              {database, environments, stored{1, "", []string{}}, plainRecord("SubmitTime", fresh), false},
-		"no database":                 {"none", "", stored{}, plainRecord("SubmitTime", fresh), false},
-		"an interactive job":          {database, "", stored{}, plainRecord("SubmitTime", fresh, "BatchFlag", "0"), false},
-		"a job older than one minute": {database, "", stored{}, plainRecord("SubmitTime", "2020-01-01T00:00:00"), false},
+		"no record":                   {database, stored{}, plainRecord("SubmitTime", fresh), true},
+		"a record of root":            {database, stored{line: "sbatch"}, plainRecord("SubmitTime", fresh), false},
+		"a record without a line":     {database, stored{uid: 1}, plainRecord("SubmitTime", fresh), false},
+		"no database":                 {"none", stored{}, plainRecord("SubmitTime", fresh), false},
+		"an interactive job":          {database, stored{}, plainRecord("SubmitTime", fresh, "BatchFlag", "0"), false},
+		"a job older than one minute": {database, stored{}, plainRecord("SubmitTime", "2020-01-01T00:00:00"), false},
 	} {
-		r := reader{config: map[string]string{"accountingstoragetype": c.storage, "accountingstoreflags": c.flags}}
+		r := reader{config: map[string]string{"accountingstoragetype": c.storage}}
 		expect(t, rule, r.arriving(&Job{source: source{stored: c.stored}, records: []*record{c.record}}), c.want)
 	}
 	for _, c := range []struct {
@@ -477,14 +475,14 @@ func TestOnlyOneImportHasTheLease(t *testing.T) {
 	expect(t, "the renewal fails", p.renew(t.Context()), failure)
 }
 
-func TestQuietSiteNeedsOnlySqueue(t *testing.T) {
+func TestQuietSiteIsAskedAboutNoJob(t *testing.T) {
 	s := newSite(t)
 	s.submit(0, running)
 	s.submit(2, func(e *element) { e.state = "FAILED" })
 	s.submit(0, func(e *element) { e.state, e.comment = "CANCELLED", mark{cluster: "c1"}.String() })
 	s.must(states)
 	s.before = func(call string) error {
-		if strings.HasPrefix(call, "sacct") || strings.HasPrefix(call, "scontrol") {
+		if strings.HasPrefix(call, "sacct") || strings.HasPrefix(call, "scontrol") && call != "scontrol show config" {
 			t.Errorf("a needless command: %.60s", call)
 		}
 		return nil

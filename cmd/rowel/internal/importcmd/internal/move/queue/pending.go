@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -65,7 +65,8 @@ type reader struct {
 	site     batch.Site
 	patience time.Duration // how long to wait for slurmdbd to learn of new jobs
 
-	config slurmlive.Settings // once read
+	config slurmlive.Settings  // once read
+	saved  *slurmlive.JobState // nil: unreadable
 }
 
 func (r *reader) readConfig(ctx context.Context) error {
@@ -91,21 +92,22 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 		if err != nil {
 			return err
 		}
-		all := map[core.JobID]stored{}
-		for missing := part; len(missing) > 0 && r.config.HasDatabase() && r.config["slurm_version"] >= "21"; {
-			if err := readStored(ctx, r.run, idsOf(missing), all); err != nil {
+		for missing := part; len(missing) > 0 && r.config["slurm_version"] >= "21"; {
+			if err := r.readSubmitLines(ctx, missing); err != nil {
 				return err
 			}
-			missing = slices.DeleteFunc(slices.Clone(missing), func(job *Job) bool {
-				job.source.stored = all[job.ID]
-				return !r.arriving(job) || time.Now().After(deadline)
-			})
+			if r.saved == nil || slices.ContainsFunc(missing, r.arriving) {
+				data, _ := os.ReadFile(r.config["statesavelocation"] + "/job_state") // a job that needs it says so
+				r.saved = slurmlive.ParseJobState(data)
+			}
+			missing = slices.DeleteFunc(slices.Clone(missing), func(job *Job) bool { return !r.arriving(job) || time.Now().After(deadline) })
 			if len(missing) > 0 {
 				time.Sleep(time.Second / 2)
 			}
 		}
 		for _, job := range part {
 			job.source.script = scripts[job.ID]
+			job.source.environment, job.source.unreadable = r.config.Environment(job.ID)
 		}
 		if err := r.convert(ctx, part); err != nil {
 			return err
@@ -114,15 +116,14 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 	return nil
 }
 
-// arriving reports whether slurmdbd may still be about to store a job's submission.
+// arriving reports whether slurmdbd or slurmctld may still be about to store a job's submission.
 func (r *reader) arriving(job *Job) bool {
-	incomplete := job.source.uid == 0 && job.source.line == "" ||
-		job.source.environment == nil && strings.Contains(r.config["accountingstoreflags"], "job_env")
-	return incomplete && r.config.HasDatabase() && job.records[0].number("BatchFlag") > 0 &&
-		time.Since(slurmlive.ParseTime(job.records[0].get("SubmitTime"))) < time.Minute
+	submitted := slurmlive.ParseTime(job.records[0].get("SubmitTime"))
+	incomplete := job.source.uid == 0 && job.source.line == "" && r.config.HasDatabase() || r.saved.Lacks(job.ID, submitted)
+	return incomplete && job.records[0].number("BatchFlag") > 0 && time.Since(submitted) < time.Minute
 }
 
-var errArriving = errors.New("it is not yet in Slurm's accounting: repeat the import")
+var errArriving = errors.New("it is not yet in Slurm's accounting or saved state: repeat the import")
 
 // convert sets the adoption of jobs from their records and their present details.
 func (r *reader) convert(ctx context.Context, jobs []*Job) error {
@@ -135,7 +136,7 @@ func (r *reader) convert(ctx context.Context, jobs []*Job) error {
 		return err
 	}
 	for _, job := range jobs {
-		c := &converter{source: job.source, details: all, assume: r.assume, site: r.site, now: time.Now().UTC()}
+		c := &converter{source: job.source, details: all, saved: r.saved, assume: r.assume, site: r.site, now: time.Now().UTC()}
 		job.Adoption, job.included, job.Stays = c.convert(job.records)
 		if job.notes = c.notes; r.patience > 0 && r.arriving(job) {
 			job.Stays = errArriving

@@ -140,7 +140,7 @@ func (s *settings) addCounts(d details, original *core.Submission) {
 	perNode, perTask, tasks := number(perNodeText), max(1, number(d["CPUs/Task"])), max(nodes, number(d["NumTasks"]))
 	s.addIf(perNode > 0 && perNode != uint64(spec.On().TasksPerNode), "ntasks-per-node", perNode)
 	s.addIf(perTask != uint64(spec.CPUsPerTask), "cpus-per-task", perTask)
-	if tasks != uint64(spec.Tasks) && (given("ntasks") || tasks > nodes*max(1, perNode)) {
+	if tasks != uint64(spec.Tasks) && (given("ntasks") || tasks > nodes*max(1, perNode) && !given("ntasks-per-gpu")) {
 		s.add("ntasks", tasks)
 	} else {
 		tasks = max(uint64(spec.Tasks), nodes*max(1, perNode))

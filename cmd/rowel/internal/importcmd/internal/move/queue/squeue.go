@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 )
@@ -18,7 +19,8 @@ type runner = slurmlive.Runner
 
 // columns are those of squeue --Format that every version from 20.11 has. They include all of a job's free text.
 var columns = strings.Fields(`ArrayTaskID JobID ArrayJobID HetJobID State UserID UserName GroupID Name Comment admin_comment WCKey
-	Command WorkDir StdOut StdErr StdIn Dependency Reason PriorityLong SubmitTime AccrueTime StartTime BatchFlag`)
+	Command WorkDir StdOut StdErr StdIn Dependency Reason PriorityLong SubmitTime AccrueTime StartTime BatchFlag
+	Partition Account QOS NodeList tres-alloc Licenses EndTime AllocNodes`)
 
 // record is a job, a component, an array element, or the elements of an array that Slurm has not split off.
 type record struct {
@@ -46,6 +48,23 @@ func (r *record) raw() core.JobID    { return core.JobID(r.number("JobID")) }
 func (r *record) leader() core.JobID { return core.JobID(r.number("HetJobID")) }
 func (r *record) isArray() bool      { return r.get("ArrayTaskID") != "N/A" }
 func (r *record) pending() bool      { return r.get("State") == "PENDING" }
+
+// nodes returns those that the job has or had.
+func (r *record) nodes() []string {
+	names, _ := core.ExpandHosts(r.get("NodeList"))
+	return names
+}
+
+// usage returns what a running job holds.
+func (r *record) usage() core.ExternalUsage {
+	tres := slurmattr.ParseTRES(r.get("tres-alloc"))
+	licenses, _ := core.ParseGres(strings.NewReplacer("*", ":", ";", ",").Replace(r.get("Licenses")))
+	return core.ExternalUsage{
+		Partition: r.get("Partition"), Account: r.get("Account"), QOS: r.get("QOS"), User: r.get("UserName"), Nodes: r.get("NodeList"),
+		CPUs: uint32(tres.CPUs), MemoryMiB: tres.MemoryMiB, Gres: tres.Gres, Licenses: cmp.Or(licenses, tres.Licenses),
+		StartedAt: slurmlive.ParseTime(r.get("StartTime")), EndsAt: slurmlive.ParseTime(r.get("EndTime")),
+	}
+}
 
 // id is the ID by which dependencies name the record.
 func (r *record) id() core.JobID {
@@ -113,12 +132,9 @@ func readQueue(ctx context.Context, run runner) ([]*record, error) {
 		r.indices = append(r.indices, uint32(number(cells[0])))
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
 	records := slices.SortedFunc(maps.Values(byID), func(a, b *record) int { return cmp.Compare(a.raw(), b.raw()) })
 	for _, r := range records {
 		slices.Sort(r.indices)
 	}
-	return records, nil
+	return records, err
 }

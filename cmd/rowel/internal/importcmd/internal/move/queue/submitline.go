@@ -1,11 +1,10 @@
 package queue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -25,7 +24,7 @@ var freeText = strings.Fields(`job-name comment chdir output error input export 
 
 // parseSubmitLine reads a SubmitLine. command is the job's Command, which older versions follow with the arguments.
 // known has the present values of options, by which it finds the end of a value with spaces.
-func parseSubmitLine(line, command string, known map[string]string, site batch.Site) (c commandLine, _ error) {
+func parseSubmitLine(line, command string, known map[string]string, environment []string, site batch.Site) (c commandLine, _ error) {
 	program, rest, more := strings.Cut(line, " ")
 	if !strings.Contains(path.Base(program), "sbatch") {
 		return c, fmt.Errorf("it was not submitted with sbatch: %.80q", line)
@@ -38,16 +37,19 @@ func parseSubmitLine(line, command string, known map[string]string, site batch.S
 		switch {
 		case word == ":":
 			c.components, open = append(c.components, nil), nil
-		case word == "--" && followed && c.findScript(after, command, known["job-name"]):
+		case word == "--" && followed && c.findScript(after, command):
 			return c, nil
 		case len(word) > 1 && word[0] == '-':
+			name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
+			known[name] = cmp.Or(known[name], spankValue(environment, name))
 			setting, length, err := readOption(rest, known)
 			if err != nil {
 				words, err := site.Expand(strings.Split(rest, " "), err)
 				if err != nil {
 					return c, err
 				}
-				rest = strings.Join(words, " ")
+				hint, _, _ := strings.Cut(strings.TrimPrefix(words[0], "--policy-hint="), "=")
+				rest, known["policy-hint"] = strings.Join(words, " "), hint+"="+known[name]
 				continue
 			}
 			*settings, open = append(*settings, setting), nil
@@ -57,7 +59,7 @@ func parseSubmitLine(line, command string, known map[string]string, site batch.S
 			if slices.Contains(freeText, setting.Option.Name) {
 				open = &(*settings)[len(*settings)-1]
 			}
-		case c.findScript(rest, command, known["job-name"]):
+		case c.findScript(rest, command):
 			return c, nil
 		case open != nil:
 			open.Value += " " + word
@@ -99,47 +101,31 @@ func readOption(text string, known map[string]string) (s batch.Setting, length i
 }
 
 // findScript reports whether text is the script and its arguments, and takes them.
-func (c *commandLine) findScript(text, command, jobName string) bool {
+func (c *commandLine) findScript(text, command string) bool {
 	words := strings.Split(text, " ")
 	if command == "" || words[0] == "" {
 		return false
 	}
 	if len(words) > 1 && (command == text || strings.HasSuffix(command, "/"+text)) {
-		// Only the file or the job's default name can show that the path has spaces.
-		directory, n := command[:len(command)-len(text)], 1
-		for i := 1; i <= min(len(words), 16); i++ {
-			file := directory + strings.Join(words[:i], " ")
-			if info, err := os.Stat(file); err == nil && !info.IsDir() || path.Base(file) == jobName {
-				n = i
-				break
-			}
-		}
-		c.script, c.arguments = path.Clean(directory+strings.Join(words[:n], " ")), words[n:]
+		c.script, c.arguments = command[:len(command)-len(text)]+words[0], words[1:]
 		return true
 	}
 	for n := 1; n <= min(len(words), 16); n++ {
 		if file := strings.Join(words[:n], " "); command == file || strings.HasSuffix(command, "/"+file) {
-			c.script, c.arguments = path.Clean(command), words[n:]
+			c.script, c.arguments = command, words[n:]
 			return true
 		}
 	}
 	return false
 }
 
-var (
-	shellScript    = regexp.MustCompile(`^#![^\n]*[/ ](ba|da|k|z)?sh\b`)
-	parameter      = regexp.MustCompile(`\$\{?([1-9])`)
-	countingScript = regexp.MustCompile(`(?m)^[^#\n]*("[^"\n]*\$\{?@|\$#|\$\{[#!]\}|\$\{[1-9]\d|\bshift\b|\bgetopts\b|\bfor \w+ *(;|$))`)
-)
-
-// takesAsWords reports whether a script shows that each of n words is one argument, or that it makes no difference.
-func takesAsWords(script string, n int) bool {
-	if n < 2 {
-		return true
+// spankValue returns the value that sbatch has exported for the option of a SPANK plugin, or "".
+func spankValue(environment []string, option string) string {
+	for _, variable := range environment {
+		name, value, _ := strings.Cut(variable, "=")
+		if strings.Contains(name, "_SLURM_SPANK_OPTION_") && strings.HasSuffix(name, "_"+strings.ReplaceAll(option, "-", "_")) {
+			return value
+		}
 	}
-	highest := 0
-	for _, found := range parameter.FindAllStringSubmatch(script, -1) {
-		highest = max(highest, int(number(found[1])))
-	}
-	return shellScript.MatchString(script) && !countingScript.MatchString(script) && (highest == 0 || n <= highest)
+	return ""
 }

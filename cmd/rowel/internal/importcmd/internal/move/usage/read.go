@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -20,25 +20,29 @@ type Slurm struct {
 	Totals map[cluster.Payer]uint64     // likewise, but an account has all that is below it
 	Spent  map[string]map[string]uint64 // seconds by holder and resource
 
-	drift float64 // the part by which Slurm's stepwise decay may differ from Rowel's
+	RowelShares []cluster.FairShare
+	RowelSpent  map[string]map[string]float64
+	drift       float64 // the part by which Slurm's stepwise decay may differ from Rowel's
 }
 
-// Read asks Slurm. It returns nil if Slurm has no database, and so counts no usage.
-func Read(ctx context.Context, slurm *slurmlive.Slurm, spec *core.ClusterSpec) (*Slurm, error) {
-	settings, err := slurm.Settings(ctx)
+// Read asks both systems. It returns nil if Slurm has no database, and so counts no usage.
+func Read(ctx context.Context, run *move.Run, spec *core.ClusterSpec) (*Slurm, error) {
+	settings, err := run.Slurm.Settings(ctx)
 	if err != nil || !settings.HasDatabase() {
 		return nil, err
 	}
-	s, names := &Slurm{}, namesOf(spec)
+	shares, unread := run.Rowel.Shares(ctx, false)
+	spent, uncounted := run.Rowel.SpentTime(ctx, false)
+	s, names := &Slurm{RowelShares: shares, RowelSpent: spent}, namesOf(spec)
 	if halfLife := settings.Duration("prioritydecayhalflife"); halfLife > 0 {
 		s.drift = 1 - math.Exp2(-2*float64(settings.Duration("prioritycalcperiod"))/float64(halfLife))
 	}
-	out, err := slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
-	if err != nil {
+	out, err := run.Slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
+	if err := cmp.Or(err, unread, uncounted); err != nil {
 		return nil, err
 	}
 	s.Spent = parseSpent(out, names)
-	out, err = slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
+	out, err = run.Slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
 	if err != nil && strings.HasSuffix(settings["prioritytype"], "basic") { // old versions refuse it then
 		return s, nil
 	} else if err != nil {

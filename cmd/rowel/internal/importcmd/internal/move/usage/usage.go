@@ -32,7 +32,7 @@ func Import(ctx context.Context, run *move.Run) error {
 	if err != nil {
 		return err
 	}
-	slurm, err := Read(ctx, run.Slurm, spec)
+	slurm, err := Read(ctx, run, spec)
 	if err != nil || slurm == nil {
 		return err
 	}
@@ -40,11 +40,7 @@ func Import(ctx context.Context, run *move.Run) error {
 		run.Report(move.Item{Part: part, Subject: "accounts", Text: "Rowel has none: import the part config first", Left: true})
 		return nil
 	}
-	shares, err := run.Rowel.Shares(ctx, false)
-	if err != nil {
-		return err
-	}
-	for bills := range slices.Chunk(slurm.changedBills(shares), batchSize) {
+	for bills := range slices.Chunk(slurm.changedBills(slurm.RowelShares), batchSize) {
 		if err := send(ctx, run, core.ImportUsage{Bills: bills}); err != nil {
 			return err
 		}
@@ -53,12 +49,8 @@ func Import(ctx context.Context, run *move.Run) error {
 }
 
 func importBudgets(ctx context.Context, run *move.Run, spec *core.ClusterSpec, slurm *Slurm) error {
-	spent, err := run.Rowel.SpentTime(ctx, false)
-	if err != nil {
-		return err
-	}
 	outdated := func(use core.PluginUse) bool { return use.Name == core.BudgetPlugin && use.Version == "0.1.0" }
-	if len(slurm.Spent) > 0 && (len(spent) == 0 || slices.ContainsFunc(spec.Plugins, outdated)) {
+	if len(slurm.Spent) > 0 && (len(slurm.RowelSpent) == 0 || slices.ContainsFunc(spec.Plugins, outdated)) {
 		run.Report(move.Item{
 			Part: part, Subject: "budgets", Left: true,
 			Text: `the automation budget is inactive or outdated: run "rowel plugin activate budget --grant action:allow" ` +
@@ -72,7 +64,7 @@ func importBudgets(ctx context.Context, run *move.Run, spec *core.ClusterSpec, s
 			Text: "their GrpTRESRaw, for which the automation budget has no room; their accounts' and their fair-share usage are imported",
 		})
 	}
-	for budgets := range slices.Chunk(slurm.changedBudgets(spent), batchSize) {
+	for budgets := range slices.Chunk(slurm.changedBudgets(slurm.RowelSpent), batchSize) {
 		if err := send(ctx, run, core.ImportUsage{Budgets: budgets}); err != nil {
 			return err
 		}

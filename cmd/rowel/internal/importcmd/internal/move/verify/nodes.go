@@ -18,19 +18,12 @@ import (
 
 // Nodes compares the nodes' resources, features, weights, partitions and drains.
 func Nodes(ctx context.Context, run *move.Run) ([]Difference, error) {
-	records, err := run.Slurm.Nodes(ctx)
-	if err != nil {
-		return nil, err
-	}
 	spec, _, err := run.Spec(ctx)
 	if err != nil {
 		return nil, err
 	}
-	registered, drains, err := nodes.InRowel(ctx, run)
-	if err != nil {
-		return nil, err
-	}
-	return compareNodes(records, cluster.New(spec), registered, drains), nil
+	both, err := nodes.Read(ctx, run)
+	return compareNodes(both.Records, cluster.New(spec), both.Registered, both.Drains), err
 }
 
 // compareNodes gives one difference for all nodes that differ alike.
@@ -60,6 +53,9 @@ func compareNodes(
 		switch slurm := nodes.InSlurm(record); {
 		case node.Down && (slurm == nil || slurm.Moved()):
 			differ("state", describe(slurm), "down: "+node.DownReason)
+		case slurm == nil && drains[name] == nil && registered[name] != nil:
+			differ("state", describe(slurm), "in service too: repeat the import")
+		case slurm == nil && drains[name] != nil && nodes.ForSlurm(drains[name].Reason):
 		case slurm != nil && (slurm.Moved() || slurm.Unreachable()), slurm.SameReason(drains[name]):
 		default:
 			differ("state", describe(slurm), describe(drains[name]))

@@ -33,22 +33,25 @@ func readQueue(ctx context.Context, run *move.Run) (map[core.JobID]queued, error
 		return nil, err
 	}
 	// Without sshare there is no fair share.
-	shares, _ := run.Slurm.Output(ctx, "sshare", "--all", "--Users", "--noheader", "--parsable2", "--format=RawUsage,NormUsage,FairShare")
+	shares, _ := run.Slurm.Output(ctx, "sshare", "--all", "--Users", "--noheader", "--parsable2", "--format=RawUsage,NormUsage,FairShare,Account,User")
 	return parseQueue(out, queued{At: time.Now().UTC(), Stale: isStale(shares)}), nil
 }
 
-// isStale reports whether users or much usage have been added since Slurm last computed fair share.
+// isStale reports whether users or much usage have been added since Slurm last computed fair share, or whether
+// a user has several associations in one account, which Rowel adds up.
 func isStale(shares string) bool {
 	var rows [][3]float64
-	total := 0.0
+	total, members := 0.0, map[string]bool{}
 	for line := range strings.Lines(shares) {
 		var row [3]float64
-		for i, cell := range strings.SplitN(strings.TrimSpace(line), "|", len(row)) {
+		cells := strings.SplitN(strings.TrimSpace(line), "|", len(row)+1)
+		members[cells[len(cells)-1]] = true
+		for i, cell := range cells[:len(cells)-1] {
 			row[i], _ = strconv.ParseFloat(cell, 64) // empty: 0
 		}
 		rows, total = append(rows, row), total+row[0]
 	}
-	return slices.ContainsFunc(rows, func(row [3]float64) bool {
+	return len(members) < len(rows) || slices.ContainsFunc(rows, func(row [3]float64) bool {
 		return row[2] == 0 || total > 0 && math.Abs(row[0]/total-row[1]) > 0.01+float64(len(rows))/total
 	})
 }
@@ -69,10 +72,7 @@ func parseQueue(text string, job queued) map[core.JobID]queued {
 
 // RememberOrder stores Slurm's priorities, which a job loses when it moves. Call it before the queue is imported.
 func RememberOrder(ctx context.Context, run *move.Run) error {
-	if run.DryRun {
-		return nil
-	}
-	order := map[core.JobID]queued{}
+	var order map[core.JobID]queued // nil until the queue moves
 	memory, err := run.Recall(ctx, "order", &order)
 	if err != nil {
 		return err
@@ -81,7 +81,8 @@ func RememberOrder(ctx context.Context, run *move.Run) error {
 	if err != nil {
 		return err
 	}
-	changed := false
+	changed := order == nil
+	order = maps.Collect(maps.All(order))
 	for id, job := range jobs {
 		changed = changed || job.Priority > 0 && job.Priority != order[id].Priority
 	}
@@ -96,6 +97,15 @@ func RememberOrder(ctx context.Context, run *move.Run) error {
 		}
 	}
 	return memory.Store(ctx, order)
+}
+
+// ForgetOrder undoes RememberOrder when the queue returns.
+func ForgetOrder(ctx context.Context, run *move.Run) error {
+	memory, err := run.Recall(ctx, "order", new(any))
+	if err != nil {
+		return err
+	}
+	return memory.Store(ctx, nil)
 }
 
 // maxRemembered keeps the priorities within the size of a data feed.
@@ -114,12 +124,13 @@ type ranking map[string][]place
 func (r ranking) add(id core.JobID, spec *core.JobSpec, slurm queued, rowel uint32) {
 	group := fmt.Sprint(slurm.At.UnixNano())
 	if slurm.Stale {
-		group += " " + spec.User + " " + spec.Account
+		group += " " + spec.User + " " + spec.Account + " " + spec.Partition
 	}
 	r[group] = append(r[group], place{id, slurm.Priority, rowel})
 }
 
-// Queue compares the order of the pending jobs, and which of them each system would never start.
+// Queue compares the order of the pending jobs, and which of them each system would never start. Once the queue has
+// moved, it lists the jobs that are left.
 func Queue(ctx context.Context, run *move.Run) (all []Difference, _ error) {
 	shown, err := readQueue(ctx, run)
 	if err != nil {
@@ -128,6 +139,15 @@ func Queue(ctx context.Context, run *move.Run) (all []Difference, _ error) {
 	jobs, err := queue.Pending(ctx, run)
 	if err != nil {
 		return nil, err
+	}
+	var order map[core.JobID]queued
+	if _, err := run.Recall(ctx, "order", &order); err != nil {
+		return nil, err
+	}
+	for _, job := range jobs {
+		if order != nil {
+			all = append(all, Difference{fmt.Sprint("job ", job.ID), "", "pending", "not moved"})
+		}
 	}
 	jobs = slices.DeleteFunc(jobs, func(job *queue.Job) bool { return len(job.Adoption.Parts) == 0 })
 	spec, _, err := run.Spec(ctx)
@@ -139,11 +159,11 @@ func Queue(ctx context.Context, run *move.Run) (all []Difference, _ error) {
 		return nil, err
 	}
 	groups := ranking{}
-	if err := cmp.Or(groups.addMoved(ctx, run, spec), groups.addWaiting(ctx, run, cluster.New(spec), jobs, shown)); err != nil {
+	if err := cmp.Or(groups.addMoved(ctx, run, spec, order), groups.addWaiting(ctx, run, cluster.New(spec), jobs, shown)); err != nil {
 		return nil, err
 	}
 	if len(jobs) > 0 && shown[jobs[0].ID].Stale && spec.Priority.FairShare > 0 {
-		run.Progress("Slurm has not updated fair share yet, so only the jobs of one user and account are compared by order")
+		run.Progress("Slurm has not updated fair share yet, or ranks partition associations, so only the jobs of one user and account are compared by order")
 	}
 	// Slurm's age factors lag by up to one period, and both systems round each factor.
 	tolerance := agedBy(spec, 2*settings.Duration("prioritycalcperiod")) + 5
@@ -190,11 +210,7 @@ func (r ranking) addWaiting(ctx context.Context, run *move.Run, rules *cluster.R
 }
 
 // addMoved adds the jobs that have moved, with their priorities at that time.
-func (r ranking) addMoved(ctx context.Context, run *move.Run, spec *core.ClusterSpec) error {
-	order := map[core.JobID]queued{}
-	if _, err := run.Recall(ctx, "order", &order); err != nil || len(order) == 0 {
-		return err
-	}
+func (r ranking) addMoved(ctx context.Context, run *move.Run, spec *core.ClusterSpec, order map[core.JobID]queued) error {
 	pending, weights, err := run.Rowel.Priorities(ctx, client.PriorityFilter{})
 	for _, p := range pending { // the highest priority of a job comes first
 		id := cmp.Or(p.Job.ArrayID, p.Job.ID)
@@ -230,10 +246,10 @@ func compareOrder(places []place, tolerance uint32) (all []Difference) {
 	return all
 }
 
-// independent returns a submission without its dependencies, which name jobs that Rowel may not know.
+// independent returns a submission without its other components and its dependencies, which name jobs that Rowel may not know.
 func independent(s core.Submission) *core.Submission {
 	terms := *s.Spec.On()
-	terms.Dependencies, terms.AnyOf = nil, false
+	terms.Dependencies, terms.AnyOf, terms.HetSize, terms.HetOffset = nil, false, 0, 0
 	s.Spec.Terms = &terms
 	return &s
 }
@@ -256,9 +272,9 @@ func compareRefusals(ctx context.Context, run *move.Run, jobs []*queue.Job, show
 			refusal = cmp.Or(refusal, verdicts[string(key)])
 		}
 		switch reason, subject := shown[job.ID].reason, fmt.Sprint("job ", job.ID); {
-		case refusal != "" && !isPermanent(reason):
+		case refusal != "" && !move.IsPermanent(reason):
 			all = append(all, Difference{subject, "admission", "pending (" + reason + ")", refusal})
-		case refusal == "" && isPermanent(reason):
+		case refusal == "" && move.IsPermanent(reason):
 			all = append(all, Difference{subject, "admission", "cannot start (" + reason + ")", "accepted"})
 		}
 	}
@@ -271,16 +287,8 @@ func whyRefused(ctx context.Context, run *move.Run, submission *core.Submission)
 	switch {
 	case move.IsRefusal(err) || core.KindOf(err) == core.Denied:
 		return "refused: " + err.Error(), nil
-	case err == nil && isPermanent(string(forecast.Reason)):
+	case err == nil && move.IsPermanent(string(forecast.Reason)):
 		return "cannot start (" + string(forecast.Reason) + ")", nil
 	}
 	return "", err
-}
-
-// isPermanent reports whether a job with this pending reason cannot start until it or the configuration is changed.
-func isPermanent(reason string) bool {
-	return slices.ContainsFunc([]string{
-		"PerJob", "PerNode", "QOSMin", "NotAllowed", "InvalidAccount", "InvalidQOS", "BadConstraints",
-		"PartitionConfig", "PartitionNodeLimit", "PartitionTimeLimit",
-	}, func(word string) bool { return strings.Contains(reason, word) })
 }

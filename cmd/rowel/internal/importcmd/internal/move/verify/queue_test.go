@@ -3,6 +3,7 @@ package verify
 import (
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -32,15 +33,15 @@ func TestOnlyClearInversionsOfTheOrderCount(t *testing.T) {
 
 func TestAnArrayHasItsHighestPriority(t *testing.T) {
 	jobs := parseQueue("7 0 JobHeldUser\n7 90 ReqNodeNotAvail, Reserved for maintenance\n7 80 Priority\n\n", queued{})
-	if len(jobs) != 1 || jobs[7].Priority != 90 || isPermanent(jobs[7].reason) {
+	if len(jobs) != 1 || jobs[7].Priority != 90 || move.IsPermanent(jobs[7].reason) {
 		t.Errorf("got %v", jobs)
 	}
 }
 
 func TestStaleFairShareIsRecognized(t *testing.T) {
 	for shares, want := range map[string]bool{
-		"": false, "900|0.900000|0.5\n100|0.100000|1.0\n": false, "0|0.000000|1.0\n": false,
-		"900|0.500000|0.5\n100|0.500000|1.0\n": true, "0||0.000000\n": true,
+		"": false, "900|0.900000|0.5|a|u\n100|0.100000|1.0|a|v\n": false, "0|0.000000|1.0|a|v\n": false,
+		"900|0.500000|0.5|a|u\n100|0.500000|1.0|a|v\n": true, "0||0.000000|a|u\n": true, "0|0|1|a|u\n0|0|1|a|u\n": true,
 	} {
 		if isStale(shares) != want {
 			t.Errorf("%q: want %v", shares, want)

@@ -28,10 +28,7 @@ type Difference struct {
 // Check compares one part of both systems.
 type Check func(context.Context, *move.Run) ([]Difference, error)
 
-const (
-	absent = "absent"
-	unset  = "unset"
-)
+const absent, unset = "absent", "unset"
 
 // Config compares partitions, QOS, associations with their shares and limits, licenses and the rules for priorities and jobs.
 func Config(ctx context.Context, run *move.Run) ([]Difference, error) {

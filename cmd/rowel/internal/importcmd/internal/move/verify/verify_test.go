@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"testing"
@@ -38,7 +39,7 @@ func TestEachDifferenceOfANodeIsFound(t *testing.T) {
 		s := &site{core.ClusterSpec{Partitions: []core.Partition{{Name: "down"}, {Name: "main", Default: true}}}, map[string]*core.Node{}, map[string]*nodes.Drain{}}
 		for _, r := range records {
 			s.nodes[r.Name()] = &core.Node{Name: r.Name(), Capacity: core.Resources{CPUs: 4, MemoryMiB: 4000, Gres: core.Gres(r.Gres())}}
-			s.drains[r.Name()] = nodes.InSlurm(r)
+			s.drains[r.Name()] = cmp.Or(nodes.InSlurm(r), &nodes.Drain{Reason: nodes.Kept})
 		}
 		plant(s)
 		got := ""
@@ -53,9 +54,12 @@ func TestEachDifferenceOfANodeIsFound(t *testing.T) {
 
 func TestUsageOfRowelsOwnJobsIsNoDifference(t *testing.T) {
 	ann, bob := cluster.Payer{Account: "a", User: "ann"}, cluster.Payer{Account: "a", User: "bob"}
-	got := fmt.Sprint(compareBills(&usage.Slurm{Bills: map[cluster.Payer]uint64{ann: 100, bob: 100}}, []cluster.FairShare{
-		{Payer: ann, Cost: 900_000, Imported: 100_000}, {Payer: bob, Cost: 7000, Imported: 100_000, Waived: 100_000},
-	}))
+	cy := cluster.Payer{Account: "a", User: "cy"} // whose job runs in Slurm
+	got := fmt.Sprint(compareBills(&usage.Slurm{Bills: map[cluster.Payer]uint64{ann: 100, bob: 100, cy: 100}}, []cluster.FairShare{
+		{Payer: ann, Cost: 900_000, Imported: 100_000},
+		{Payer: bob, Cost: 7000, Imported: 100_000, Waived: 100_000},
+		{Payer: cy, Cost: 50_000, Imported: 50_000},
+	}, map[string]bool{core.HolderOf("a", "bob", ""): true, core.HolderOf("a", "cy", ""): true}))
 	if want := "[{user bob in a RawUsage 100 7, of which 0 imported}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
