@@ -79,6 +79,7 @@ reservations and queue.`,
 						"split-args (split arguments at spaces), script-options (do without sbatch's command line) (default: none)",
 				},
 				&cli.BoolFlag{Name: "queue-back", Usage: "only return the moved jobs that have not started to Slurm"},
+				&cli.BoolFlag{Name: "shared-nodes", Usage: "from now on, keep nodes drained in Rowel while Slurm can use them; implied by --cut-over and --back"},
 				&cli.BoolFlag{Name: "cut-over", Usage: "as --queue --follow, and also move each node once it is empty, then close Slurm's partitions"},
 				&cli.BoolFlag{Name: "back", Usage: "undo --cut-over: return jobs and nodes to Slurm, until Rowel's last job has ended"},
 				&cli.StringFlag{Name: "history-since", Usage: "`TIME` skip jobs that ended earlier, such as 2025-01-01 (default: import all)"},
@@ -128,10 +129,10 @@ func checkFlags(c *cli.Context) error {
 		broken         bool
 		flags, problem string
 	}{
-		{c.Bool("verify"), "queue queue-assume queue-back cut-over back follow dry-run yes force accounts qos", "conflicts with --verify"},
+		{c.Bool("verify"), "queue queue-assume queue-back cut-over back shared-nodes follow dry-run yes force accounts qos", "conflicts with --verify"},
 		{!c.Bool("live") && !c.Bool("verify"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
-		{!c.Bool("live"), "queue-assume queue-back cut-over back history-since history-rescan", "requires --live"},
+		{!c.Bool("live"), "queue-assume queue-back cut-over back shared-nodes history-since history-rescan", "requires --live"},
 		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
 		{c.Bool("back"), "only except queue queue-assume queue-back cut-over history-since history-rescan", "conflicts with --back"},
 		{c.Bool("cut-over"), "only queue-back", "conflicts with --cut-over"},

@@ -55,7 +55,8 @@ func (r passResult) failure() error {
 	if len(r.remaining) == 0 {
 		return nil
 	}
-	return fmt.Errorf("move incomplete: %d left (%.400s); resolve the reasons above, and repeat the command", len(r.remaining), strings.Join(r.remaining, ", "))
+	left := slices.Compact(slices.SortedFunc(slices.Values(r.remaining), core.CompareHosts))
+	return fmt.Errorf("move incomplete: %d left (%.400s); resolve the reasons above, and repeat the command", len(left), strings.Join(left, ", "))
 }
 
 func importLive(c *cli.Context) error {
@@ -64,7 +65,7 @@ func importLive(c *cli.Context) error {
 		return err
 	}
 	ask := !c.Bool("yes") && !c.Bool("dry-run")
-	usesCluster := slices.ContainsFunc(selected, func(p part) bool { return p.name != "files" })
+	usesCluster := c.Bool("shared-nodes") || slices.ContainsFunc(selected, func(p part) bool { return p.name != "files" })
 	if ask && usesCluster && (c.Bool("json") || !view.IsTerminal(c.App.Reader) || !view.IsTerminal(c.App.Writer)) {
 		return command.UsageErrorf("%s: confirmation needs a terminal: give --yes, or --dry-run to see what would change",
 			command.Name(c))
@@ -147,6 +148,9 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 	run.Exceptions = map[string]move.Direction{}
 	run.Unfinished = func(reason string) { result.unfinished = append(result.unfinished, reason) }
 	run.Report = func(item move.Item) {
+		if item.Left && (item.Part == "queue" || item.Part == "handover") {
+			result.remaining = append(result.remaining, item.Subject)
+		}
 		switch {
 		case !item.Left && !first && (item.Part == "usage" || item.Subject == "Slurm's jobs"): // these change all the time
 			return
@@ -164,6 +168,16 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 			fmt.Fprintln(c.App.Writer, formatItem(item))
 		}
 	}
+	if run.Rowel != nil { // the cluster remembers --shared-nodes
+		memory, err := run.Recall(c.Context, "shared-nodes", &run.SharedNodes)
+		run.SharedNodes = run.SharedNodes || c.Bool("shared-nodes") || run.Direction != move.Nowhere
+		if err == nil {
+			err = memory.Store(c.Context, run.SharedNodes)
+		}
+		if err != nil {
+			return result, err
+		}
+	}
 	if follows(c) && run.Direction != move.ToSlurm {
 		if _, active, err := run.Slurm.ActiveJobs(c.Context); err != nil {
 			return result, err
@@ -177,7 +191,6 @@ func (im *importer) pass(dryRun, first bool) (result passResult, err error) {
 			break
 		}
 	}
-	result.remaining = slices.Compact(slices.SortedFunc(slices.Values(run.Remaining), core.CompareHosts))
 	if err == nil && run.Direction == move.ToRowel && len(result.unfinished)+len(result.remaining) == 0 {
 		err = config.SwitchPartitions(c.Context, &run)
 	}

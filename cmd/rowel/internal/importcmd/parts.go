@@ -42,10 +42,10 @@ func parts() []part {
 // selectParts returns the parts that the command line asks for. The queue moves only on request.
 func selectParts(c *cli.Context, all []part) ([]part, error) {
 	if c.Bool("queue-back") {
-		return []part{{"queue", verify.ForgetOrder}, {"queue", queue.Back}}, nil
+		return []part{{"queue", queue.Back}}, nil
 	}
 	if c.Bool("back") {
-		return []part{{"config", config.SwitchPartitions}, {"queue", verify.ForgetOrder}, {"queue", queue.Back}, {"nodes", nodes.HandOver}}, nil
+		return []part{{"config", config.SwitchPartitions}, {"queue", queue.Back}, {"nodes", nodes.HandOver}}, nil
 	}
 	for _, name := range command.SplitList(c.String("queue-assume")) {
 		if !slices.Contains(queue.Assumptions(), name) {

@@ -43,7 +43,7 @@ func ParseJobState(data []byte) *JobState {
 		return nil
 	}
 	s := &JobState{data[14:], int64(binary.BigEndian.Uint64(data[2:])), core.JobID(binary.BigEndian.Uint32(data[10:])), map[string][]int{}}
-	for at := range s.data {
+	for at := range len(s.data) - 4 {
 		if key := strings.Join(unpackStrings(s.data[at:]), " "); key != "" {
 			s.offsets[key] = append(s.offsets[key], at)
 		}
@@ -53,9 +53,6 @@ func ParseJobState(data []byte) *JobState {
 
 // unpackStrings returns the array at the start of data, or nil: a count, and then each string's size, bytes and NUL.
 func unpackStrings(data []byte) (words []string) {
-	if len(data) < 4 {
-		return nil
-	}
 	for count, rest := int(binary.BigEndian.Uint32(data)), data[4:]; len(words) < count; {
 		size := bytes.IndexByte(rest[min(4, len(rest)):], 0) + 1
 		if size == 0 || size != int(binary.BigEndian.Uint32(rest)) {

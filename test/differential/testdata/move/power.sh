@@ -8,6 +8,12 @@ daemon ctl controller < <(echo 'api { listen = "127.0.0.1:7817" }' && sed -n '/^
 start_agent n0
 eventually prints idle sinfo -h -o %T
 
+import --only config,nodes
+prints idle sinfo -h -p main -o %T
+exits 1 grep -q '^SuspendExcStates *= DRAIN' <(scontrol show config)
+
+import --only config --shared-nodes
+scontrol update NodeName=n0 State=RESUME
 import --only config
 prints 'in use by Slurm' sinfo -h -p main -o %E
 scontrol show config | grep -q '^SuspendExcStates *= DRAIN'

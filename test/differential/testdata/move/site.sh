@@ -65,7 +65,7 @@ near "$(used sshare)" $(($(used slurm sshare) + own))
 prints '7|00:30:00' sacctmgr -nP show association user=bob account=film format=MaxJobs,MaxWall
 prints 9 sacctmgr -nP show association user=cy account=biology format=MaxSubmitJobs
 prints '' sacctmgr -nP show association user=ann account=music format=User
-prints $'in use by Slurm\nnone' sinfo -h -N -p main -n n0,n1 -o %E
+prints none sinfo -h -p main -n n0,n1 -o %E
 prints 'cores counted course own service' eval 'scontrol -o show reservation | grep -oP "ReservationName=\K\S+" | xargs'
 scontrol show reservation service | grep -q Duration=02:00:00
 rowel export | grep -q login1

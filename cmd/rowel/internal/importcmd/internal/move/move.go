@@ -24,9 +24,9 @@ type Run struct {
 	Assume []string // of --queue-assume
 	Force  bool     // replace output files that were edited
 
-	Direction  Direction            // of all nodes
-	Exceptions map[string]Direction // the nodes that jobs need elsewhere, as this pass has found them
-	Remaining  []string             // the subjects of this pass's calls of Leave
+	Direction   Direction            // of all nodes
+	Exceptions  map[string]Direction // the nodes that jobs need elsewhere, as this pass has found them
+	SharedNodes bool                 // agents run beside slurmd
 
 	HistorySince  time.Time // jobs that ended earlier are skipped; zero: none
 	HistoryRescan bool      // list all periods of the history again
@@ -52,12 +52,6 @@ const (
 	ToRowel                  // --cut-over
 	ToSlurm                  // --back
 )
-
-// Leave reports a job or node that did not move, for which the command fails.
-func (r *Run) Leave(part, subject, text string) {
-	r.Remaining = append(r.Remaining, subject)
-	r.Report(Item{part, subject, text, true})
-}
 
 // ForHandover reports whether the reason of a drain or the name of a reservation says that it only empties nodes for Rowel.
 func ForHandover(text string) bool { return strings.HasPrefix(strings.ToLower(text), "rowel") }

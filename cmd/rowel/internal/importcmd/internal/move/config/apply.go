@@ -29,7 +29,7 @@ func Import(ctx context.Context, run *move.Run) error {
 	if err := putFeeds(ctx, run, result.Files); err != nil {
 		return err
 	}
-	if findPlugin(result.Spec, "power") != nil && !run.DryRun { // it would take Slurm's nodes for idle
+	if findPlugin(result.Spec, "power") != nil && run.SharedNodes && !run.DryRun { // it would take Slurm's nodes for idle
 		if err := nodes.Import(ctx, run); err != nil {
 			return err
 		}

@@ -102,7 +102,7 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	if live.Nodes, err = run.Slurm.Nodes(ctx); err != nil {
 		return in, nil, err
 	}
-	if settings.SuspendsDrained() {
+	if run.SharedNodes && settings.SuspendsDrained() {
 		settings["suspendexcstates"] = strings.TrimPrefix(settings["suspendexcstates"]+",DRAIN", ",") // Slurm's nodes are drained in Rowel
 	}
 	if live.Partitions, err = readPartitions(ctx, run); err != nil {

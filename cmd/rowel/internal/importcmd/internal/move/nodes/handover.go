@@ -25,7 +25,7 @@ type step string
 const (
 	guard       step = "drain in Rowel while Slurm can use it"
 	keep        step = "drain in Rowel, for Slurm's jobs"
-	resumeRowel step = "resume in Rowel"
+	resumeRowel step = "resume"
 	drainSlurm  step = "drain in Slurm"
 	resumeSlurm step = "resume in Slurm"
 )
@@ -60,7 +60,7 @@ func (s sides) next(to move.Direction) step {
 // HandOver takes each node one step in the run's direction, or in that of its exception.
 func HandOver(ctx context.Context, run *move.Run) error {
 	both, err := Read(ctx, run)
-	if err != nil {
+	if err != nil || !run.SharedNodes {
 		return err
 	}
 	steps := map[step][]string{}
@@ -75,9 +75,9 @@ func HandOver(ctx context.Context, run *move.Run) error {
 		steps[s.next(to)] = append(steps[s.next(to)], name)
 		switch faulty := s.rowel != nil && !ForSlurm(s.rowel.Reason); {
 		case to == move.ToRowel && !faulty && node.Down && !node.Power.Asleep():
-			run.Leave(part, "node "+name, `it has no agent: run "rowel join" there, or drain it in Slurm with a reason`)
+			run.Report(move.Item{Part: "handover", Subject: "node " + name, Left: true, Text: `it is down in Rowel: start its agent, or drain it in Slurm with a reason`})
 		case to == move.ToSlurm && faulty && s.slurm != nil && s.slurm.Moved():
-			run.Leave(part, "node "+name, fmt.Sprintf("it is drained in Rowel for %q: resume it there, or set that reason in Slurm", s.rowel.Reason))
+			run.Report(move.Item{Part: "handover", Subject: "node " + name, Left: true, Text: fmt.Sprintf("it is drained in Rowel for %q: resume it there, or set that reason in Slurm", s.rowel.Reason)})
 		}
 	}
 	for _, s := range []step{guard, keep, drainSlurm, resumeRowel, resumeSlurm} {

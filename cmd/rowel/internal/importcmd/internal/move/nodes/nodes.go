@@ -112,7 +112,7 @@ func decide(slurm, imported, rowel *Drain) action {
 	return drain
 }
 
-// Import drains the nodes that Slurm has taken out of service since the last import, and those that it can still use.
+// Import drains the nodes that Slurm has taken out of service since the last import, and ends the drains that it has ended.
 func Import(ctx context.Context, run *move.Run) error {
 	both, err := Read(ctx, run)
 	if err != nil {
@@ -135,10 +135,15 @@ func Import(ctx context.Context, run *move.Run) error {
 		case remember:
 			imported[name] = d
 		case resume:
-			item.Text, err = "end the imported drain", guard.take(ctx, run, []string{name})
+			next := map[bool]step{false: resumeRowel, true: guard}[run.SharedNodes]
+			item.Text, err = string(next), next.take(ctx, run, []string{name})
 			delete(imported, name)
 		case forget:
 			delete(imported, name)
+		case nothing:
+			if d.Unreachable() && !run.SharedNodes && both.Registered[name] == nil && both.Drains[name] == nil {
+				item.Text, item.Left = `Slurm's state "Not responding": the node is in service once its agent registers`, true
+			}
 		case conflict:
 			item.Text, item.Left = fmt.Sprintf("Slurm's reason %q: the node stays drained for Rowel's, %q", d.Reason, both.Drains[name].Reason), true
 		}

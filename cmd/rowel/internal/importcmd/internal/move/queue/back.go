@@ -17,6 +17,9 @@ import (
 
 // Back removes the moved jobs that have not started from Rowel, and releases their copies in Slurm.
 func Back(ctx context.Context, run *move.Run) error {
+	if !run.DryRun { // while this feed exists, --verify lists Slurm's pending jobs
+		_ = run.Rowel.RemoveFeed(ctx, "slurm-import-order") // it may be gone already
+	}
 	return runPart(ctx, run, "queue", (*pass).moveBack)
 }
 

@@ -195,8 +195,5 @@ func (p *pass) settle(ctx context.Context) error {
 }
 
 func (p *pass) report(subject, text string, left bool) {
-	if left && p.part == "queue" {
-		p.Remaining = append(p.Remaining, subject)
-	}
 	p.Report(move.Item{Part: p.part, Subject: subject, Text: text, Left: left})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -44,7 +45,6 @@ func (p *pass) parents(ctx context.Context) (map[core.JobID]*record, error) {
 
 // keepNodes exempts nodes from --cut-over: those of running jobs' children, and enough for each job that stays and can start.
 func (p *pass) keepNodes(ctx context.Context, jobs []*Job, parents map[core.JobID]*record) error {
-	const last = 1 << 30 // a parent may fill its node until its children have ended
 	cost := map[string]int{}
 	for _, r := range p.records {
 		if parent := parents[r.whole()]; parent != nil {
@@ -52,7 +52,7 @@ func (p *pass) keepNodes(ctx context.Context, jobs []*Job, parents map[core.JobI
 				p.Exceptions[name] = move.ToSlurm
 			}
 			for _, name := range parent.nodes() {
-				cost[name] = last
+				cost[name] = math.MaxInt32 / 2 // a parent may fill its node until its children have ended
 			}
 		}
 	}

@@ -53,8 +53,6 @@ func compareNodes(
 		switch slurm := nodes.InSlurm(record); {
 		case node.Down && (slurm == nil || slurm.Moved()):
 			differ("state", describe(slurm), "down: "+node.DownReason)
-		case slurm == nil && drains[name] == nil && registered[name] != nil:
-			differ("state", describe(slurm), "in service too: repeat the import")
 		case slurm == nil && drains[name] != nil && nodes.ForSlurm(drains[name].Reason):
 		case slurm != nil && (slurm.Moved() || slurm.Unreachable()), slurm.SameReason(drains[name]):
 		default:

@@ -99,15 +99,6 @@ func RememberOrder(ctx context.Context, run *move.Run) error {
 	return memory.Store(ctx, order)
 }
 
-// ForgetOrder undoes RememberOrder when the queue returns.
-func ForgetOrder(ctx context.Context, run *move.Run) error {
-	memory, err := run.Recall(ctx, "order", new(any))
-	if err != nil {
-		return err
-	}
-	return memory.Store(ctx, nil)
-}
-
 // maxRemembered keeps the priorities within the size of a data feed.
 const maxRemembered = 100_000
 

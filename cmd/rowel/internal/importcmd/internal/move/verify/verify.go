@@ -28,7 +28,10 @@ type Difference struct {
 // Check compares one part of both systems.
 type Check func(context.Context, *move.Run) ([]Difference, error)
 
-const absent, unset = "absent", "unset"
+const (
+	absent = "absent"
+	unset  = "unset"
+)
 
 // Config compares partitions, QOS, associations with their shares and limits, licenses and the rules for priorities and jobs.
 func Config(ctx context.Context, run *move.Run) ([]Difference, error) {
