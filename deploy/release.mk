@@ -30,23 +30,28 @@ image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=
 COMMIT_TIME     = $(shell test -e .git && git log -1 --format=%ct || stat -c %Y go.mod)
 PACKAGE_VERSION = $(shell deploy/package/version.sh '$(VERSION)' $(COMMIT_TIME))
 
-# $(call share,ROWEL) writes that program's manual pages and completions to bin/share. If it does not run on this
-# machine, one is built that does.
+# $(call share,ROWEL) writes that program's manual pages, completions and Slurm links, and the manual, to bin/share. If it
+# does not run on this machine, one is built that does.
 share = rm -rf bin/share && rowel=$(1) && export GOOS= GOARCH= && \
 	{ $$rowel version >/dev/null 2>&1 || { rowel=bin/share/rowel && CC= go build -o $$rowel ./cmd/rowel; }; } && \
 	go run ./core/internal/mangen -version '$(PACKAGE_VERSION)' -time $(COMMIT_TIME) $$rowel bin/share/man1 && \
+	deploy/package/stage.sh $$rowel bin/share $(COMMIT_TIME) && \
 	for shell in bash zsh fish; do $$rowel completion $$shell >bin/share/$$shell || exit; done
 
+nfpm = VERSION='$(PACKAGE_VERSION)' SOURCE_DATE_EPOCH=$(COMMIT_TIME) GOOS= GOARCH= go run $(NFPM) package
+
 # $(call package,FORMAT,ARCH,PROGRAMS,TARGET) packs the programs of one directory, and writes the package to another.
-package = ARCH=$(2) PROGRAMS=$(3) VERSION='$(PACKAGE_VERSION)' SOURCE_DATE_EPOCH=$(COMMIT_TIME) GOOS= GOARCH= \
+# It also writes rowel-slurm, which is the same for all architectures.
+package = ARCH=$(2) PROGRAMS=$(3) \
 	GLIBC=$$({ echo 2; grep -aohE 'GLIBC_2\.[0-9]+' $(3)/rowel $(3)/rowel-lite | cut -d_ -f2; } | sort -V | tail -n 1) \
-	go run $(NFPM) package --config deploy/package/nfpm.yaml --packager $(1) --target $(4)/
+	$(nfpm) --config deploy/package/nfpm.yaml --packager $(1) --target $(4)/ && \
+	$(nfpm) --config deploy/package/slurm/nfpm.yaml --packager $(1) --target $(4)/
 
 native-share: build
 	@$(call share,bin/rowel)
 
-deb: ## build a Debian package for this machine's glibc, bin/rowel_VERSION_ARCH.deb
-rpm: ## build an RPM for this machine's glibc, bin/rowel-VERSION-1.ARCH.rpm
+deb: ## build Debian packages for this machine's glibc, bin/rowel_VERSION_ARCH.deb and bin/rowel-slurm_VERSION_all.deb
+rpm: ## build RPMs for this machine's glibc, bin/rowel-VERSION-1.ARCH.rpm and bin/rowel-slurm-VERSION-1.noarch.rpm
 deb rpm: native-share
 	@arch=$$(go env GOARCH) && $(call package,$@,$$arch,bin,bin)
 
@@ -77,11 +82,11 @@ test-systemd: deb ## run the manual's examples with the Debian package and a rea
 
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999
-test-release: packages ## inspect the four packages, run them on glibc 2.28, and install the RPM; requires Debian on amd64 and root
+test-release: packages ## inspect the packages, run them on glibc 2.28, and install the RPM; requires Debian on amd64 and root
 	bash -c '. test/tools.sh && install_debian rpm=rpm secilc=secilc gcc=gcc libc6-dev ip=iproute2 busybox-static && install_qemu && "$$@"' - \
 		env CI=true go $(GOTEST) $(TAGS),install ./test/install/release -packages "$$PWD/bin/packages"
 	@$(call package,rpm,amd64,bin/packages/amd64,bin/share)
-	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/packages/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.rpm
+	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/packages/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.x86_64.rpm
 
 # The vulnerability database is a Go module too, so the scan needs only the module proxy.
 VULNDB = golang.org/x/vulndb

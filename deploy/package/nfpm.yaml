@@ -42,6 +42,7 @@ contents:
   - {src: "${PROGRAMS}/rowel-lite", dst: /usr/bin/rowel-lite, expand: true, file_info: {mode: 0755}}
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: &file {mode: 0644}}
   - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/, file_info: *file}
+  - {src: deploy/systemd/*.timer, dst: /usr/lib/systemd/system/, file_info: *file}
   - {src: deploy/systemd/sudo.conf, dst: /usr/share/rowel/sudo.conf, file_info: *file}
   - {src: deploy/package/apparmor, dst: /usr/share/rowel/apparmor, file_info: *file}
   - {src: deploy/package/config.hcl, dst: /etc/rowel/config.hcl, type: config|noreplace, file_info: *file}
@@ -49,6 +50,12 @@ contents:
   - {src: config.hcl.example, dst: /usr/share/doc/rowel/examples/config.hcl, file_info: *file}
   - {src: spec.hcl.example, dst: /usr/share/doc/rowel/examples/spec.hcl, file_info: *file}
   - {src: deploy/prometheus/alerts.yaml, dst: /usr/share/doc/rowel/examples/alerts.yaml, file_info: *file}
+  - {src: deploy/grafana/rowel.json, dst: /usr/share/doc/rowel/examples/dashboard.json, file_info: *file}
+  # Help texts and the manual's links name these by their paths in the source tree.
+  - {src: bin/share/docs, dst: /usr/share/doc/rowel/docs, type: tree}
+  - {src: CHANGELOG.md, dst: /usr/share/doc/rowel/CHANGELOG.md, file_info: *file}
+  - {src: examples/config.hcl, dst: /usr/share/doc/rowel/config.hcl.example, type: symlink}
+  - {src: examples/spec.hcl, dst: /usr/share/doc/rowel/spec.hcl.example, type: symlink}
   - {src: bin/share/man1/*, dst: /usr/share/man/man1/, file_info: *file}
   - {src: bin/share/bash, dst: /usr/share/bash-completion/completions/rowel, file_info: *file}
   - {src: bin/share/fish, dst: /usr/share/fish/vendor_completions.d/rowel.fish, file_info: *file}

@@ -53,7 +53,7 @@ func contains(t *testing.T, text string, wanted ...string) {
 	}
 }
 
-// filesOf returns the two packages of an architecture.
+// filesOf returns the two main packages of an architecture.
 func filesOf(t *testing.T, arch string) (deb, rpm string) {
 	if *packages == "" {
 		testenv.Missing(t, "-packages: run make test-release")
