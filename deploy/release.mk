@@ -3,7 +3,7 @@
 NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
-.PHONY: operator image native-share deb rpm packages test-install test-release test-systemd vuln
+.PHONY: operator image native-share deb rpm packages test-install test-release test-systemd test-journeys vuln
 
 # A release is built and scanned with the Go that go.mod names, whichever is installed.
 deb rpm packages image vuln: export GOTOOLCHAIN = auto
@@ -76,9 +76,13 @@ test-install: ## test `go install` and the Debian package
 	go $(GOTEST) $(TAGS),install ./test/install
 
 SYSTEMD_TEST = root=$$(test/install/systemd/testdata/debian.sh) && CI=true go $(GOTEST) $(TAGS),install ./test/install/systemd -root "$$root"
+NEWEST_DEB   = -deb "$$PWD/$$(ls -t bin/rowel_*.deb | head -n 1)"
 
 test-systemd: deb ## run the manual's examples with the Debian package and a real systemd, in namespaces; requires root
-	$(SYSTEMD_TEST) -skip '^TestRPM$$' -deb "$$PWD/$$(ls -t bin/rowel_*.deb | head -n 1)"
+	$(SYSTEMD_TEST) -skip '^Test(RPM|Journey)' $(NEWEST_DEB)
+
+test-journeys: deb ## the same for long procedures, such as the upgrade from the last release; requires root and the git history
+	$(SYSTEMD_TEST) -run '^TestJourney' $(NEWEST_DEB) $(TESTFLAGS)
 
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999

@@ -93,7 +93,7 @@ test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; re
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
 
-SUITES ?= test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd test-release test-kubelet fuzz torture
+SUITES ?= test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd test-journeys test-release test-kubelet fuzz torture
 
 test-release-candidate: ## run the longer suites of SUITES for several hours, and print one table; requires what each of them does
 	@MAKE='$(MAKE)' test/run-suites.sh bin/suites $(SUITES)

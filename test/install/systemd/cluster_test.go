@@ -3,58 +3,26 @@
 package systemd
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 	"testing"
 )
 
-// site is the machines of deployment.md. The administrator works on login1, which also holds the network's bridge.
-type site struct {
-	login    *machine
-	machines map[string]*machine
-}
-
-var hosts = []string{"login1", "ctl-1", "ctl-2", "ctl-3", "n001", "n002", "ctl-4"}
-
-// addressOf returns an address of TEST-NET-1, which exists only between the machines.
-func addressOf(name string) string { return fmt.Sprintf("192.0.2.%d", slices.Index(hosts, name)+1) }
-
-func newSite(t *testing.T) site {
-	dir, s := unpackDebian(t), site{machines: map[string]*machine{}}
-	s.login = newMachine(t, dir, hosts[0])
-	s.login.sh(t, "ip link add switch up address 02:00:00:00:00:01 type bridge; ip address add "+addressOf(hosts[0])+"/24 dev switch")
-	s.login.sh(t, asUser("mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; echo StrictHostKeyChecking accept-new >.ssh/config"))
-	key, err := s.login.run("cat /home/ada/.ssh/id_ed25519.pub", "")
-	must(t, err)
-	names := "127.0.0.1 localhost\n"
-	for _, name := range hosts {
-		names += fmt.Sprintf("%s %s %[2]s.example.org\n", addressOf(name), name)
-	}
-	s.login.write(t, "/etc/hosts", names)
-	for _, name := range hosts[1:] {
-		m := newMachine(t, dir, name)
-		m.plug(t, s.login, addressOf(name))
-		m.write(t, "/etc/hosts", names)
-		m.write(t, "/root/.ssh/authorized_keys", key)
-		m.write(t, "/home/ada/.ssh/authorized_keys", key)
-		m.until(t, "systemctl is-active ssh")
-		s.machines[name] = m
-	}
-	return s
-}
-
-func TestThreeControllers(t *testing.T) {
+// installByHand follows "Three controllers" with a package.
+func (s site) installByHand(t *testing.T, deb string) {
 	const page = "deployment.md"
-	s := newSite(t)
-	controller := s.machines["ctl-1"]
-	defer controller.logOnFailure(t)
-	s.login.write(t, "/home/ada/bin/rowel_test.deb", readFile(t, *debFile))
+	s.login.write(t, "/home/ada/bin/rowel_test.deb", readFile(t, deb))
 	s.login.write(t, "/home/ada/config.hcl", block(t, page, `cluster = "prod"`))
 	s.login.sh(t, "dpkg -i /home/ada/bin/rowel_test.deb")
 	s.login.sh(t, asUser(block(t, page, "rowel tls init")))
 	s.login.sh(t, asUser(block(t, page, "for host in")), "n001\n", "n002\n")
-	controller.sh(t, span(t, page, "rowel slurm-links /"))
+	s.machines["ctl-1"].sh(t, span(t, page, "rowel slurm-links /"))
+}
+
+func TestThreeControllers(t *testing.T) {
+	s := newSite(t, unpackDebian(t))
+	s.add(t, "ctl-4")
+	defer s.machines["ctl-1"].logOnFailure(t)
+	s.installByHand(t, *debFile)
 	for _, name := range []string{"n001", "n002"} {
 		s.machines[name].write(t, "reboot.hcl", block(t, "nodes.md", `command "reboot"`))
 		s.machines[name].sh(t, "cat reboot.hcl >>/etc/rowel/config.hcl; systemctl restart rowel-agent")
@@ -169,11 +137,8 @@ func joinAndRenew(t *testing.T, s site) {
 			ssh root@$host systemctl restart rowel-controller
 		done
 		scp bin/rowel_test.deb root@ctl-4:; ssh root@ctl-4 dpkg -i rowel_test.deb`))
-	controller.sh(t, "mkdir -p .ssh; echo StrictHostKeyChecking accept-new >.ssh/config")
-	key, err := s.login.run("cat /home/ada/.ssh/id_ed25519", "")
-	must(t, err)
-	controller.write(t, ".ssh/id_ed25519", key)
-	printed, err := controller.run("chmod 600 .ssh/id_ed25519; exec 2>errors\n"+block(t, "security.md", "rowel join ctl-1"), "")
+	s.giveSSHKey(t, controller)
+	printed, err := controller.run("exec 2>errors\n"+block(t, "security.md", "rowel join ctl-1"), "")
 	must(t, err)
 	added.write(t, "/etc/rowel/config.hcl", printed+span(t, "membership.md", "join_only = true")+"\n")
 	added.sh(t, "systemctl enable --now --no-block rowel-controller")

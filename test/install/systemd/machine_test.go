@@ -28,7 +28,7 @@ import (
 
 var (
 	rootArchive = flag.String("root", "", "the archive that testdata/debian.sh builds")
-	debFile     = flag.String("deb", "", "the package to test")
+	debFile     = flag.String("deb", "", "the package to test; rowel-slurm must be beside it")
 )
 
 const (
@@ -77,22 +77,25 @@ func inUserNamespace(dir, script string, args ...string) *exec.Cmd {
 }
 
 // unpackDebian returns a directory for machines, with their shared root file system.
-func unpackDebian(t *testing.T) string {
+func unpackDebian(t *testing.T) string { return unpackRoot(t, *rootArchive) }
+
+func unpackRoot(t *testing.T, path string) string {
 	testenv.Root(t, "create namespaces")
-	if *rootArchive == "" {
-		testenv.Missing(t, "-root and -deb: run make test-systemd")
+	if path == "" {
+		testenv.Missing(t, "a root file system and a package: run make test-systemd test-journeys")
 	}
 	dir, err := os.MkdirTemp("", "rowel-systemd-")
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
 	must(t, os.Chown(dir, rootID, rootID))
-	archive, err := os.Open(*rootArchive)
+	archive, err := os.Open(path)
 	must(t, err)
 	defer archive.Close()
 	unpack := inUserNamespace(dir, `mkdir debian && cd debian && tar -x --numeric-owner --exclude='./dev/*'
 		: >etc/machine-id
 		: >etc/resolv.conf
-		rm etc/systemd/system/*.wants/*.timer etc/systemd/system/*.wants/postfix* etc/systemd/system/*.wants/getty*`)
+		cd etc/systemd/system
+		rm -f *.wants/*.timer *.wants/postfix* *.wants/getty* *.wants/slurm* *.wants/munge* *.wants/mariadb*`)
 	unpack.Stdin = archive
 	must(t, unpack.Run())
 	return dir
@@ -227,6 +230,20 @@ func (m *machine) sh(t *testing.T, script string, wanted ...string) {
 	must(t, m.check(script, wanted...))
 }
 
+// output returns the output of a script, which must succeed.
+func (m *machine) output(t *testing.T, script string) string {
+	t.Helper()
+	out, err := m.run(script, "")
+	must(t, err)
+	return out
+}
+
+// fails runs a script, which must exit with the status and print all the wanted texts.
+func (m *machine) fails(t *testing.T, status int, script string, wanted ...string) {
+	t.Helper()
+	m.sh(t, fmt.Sprintf("set +e\n(set -e\n%s\n)\necho \"exit status $?.\"", script), append(wanted, fmt.Sprintf("exit status %d.", status))...)
+}
+
 func (m *machine) until(t *testing.T, script string, wanted ...string) {
 	t.Helper()
 	eventually(t, func() error { return m.check(script, wanted...) })
@@ -248,7 +265,7 @@ func (m *machine) program(t *testing.T, path, script string) {
 // logOnFailure adds the end of the daemons' logs to a failed test.
 func (m *machine) logOnFailure(t *testing.T) {
 	if t.Failed() {
-		out, _ := m.run("journalctl --no-pager --lines 12 --output cat --unit 'rowel-*'; rowel nodes; rowel queue; rowel plugin runs", "")
+		out, _ := m.run("journalctl --no-pager --lines 12 --output cat --unit 'rowel-*' --unit 'slurm*'; rowel nodes; rowel queue; rowel plugin runs", "")
 		t.Logf("%s:\n%s", m.name, out)
 	}
 }

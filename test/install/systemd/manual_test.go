@@ -45,8 +45,8 @@ func asUser(script string) string {
 
 // install follows the installation of deployment.md on a single machine.
 func (m *machine) install(t *testing.T) {
-	m.write(t, "bin/rowel_test.deb", readFile(t, *debFile))
-	m.sh(t, block(t, "deployment.md", "apt install"), "\n"+m.name+"\n")
+	m.copyPackages(t)
+	m.sh(t, block(t, "deployment.md", "enable --now rowel-controller rowel-agent"), "\n"+m.name+"\n")
 	m.sh(t, span(t, "deployment.md", "rowel slurm-links /"))
 }
 

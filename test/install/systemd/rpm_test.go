@@ -44,7 +44,10 @@ func TestRPM(t *testing.T) {
 	m.write(t, "rowel.rpm", readFile(t, *rpmFile))
 	m.write(t, "newer.rpm", readFile(t, *newerRPMFile))
 	m.sh(t, "echo 127.0.0.1 n1 >>/etc/hosts; rpm --install --nodeps rowel.rpm; id rowel", "postdrop")
-	m.sh(t, "rpm --verify --nodeps rowel; systemctl enable --now rowel-controller rowel-agent; rowel slurm-links /usr/local/bin")
+	m.write(t, "slurm.rpm", readFile(t, slurmPackage(*rpmFile)))
+	m.sh(t, "rpm --install --nodeps slurm.rpm; rpm --query --conflicts rowel-slurm", "slurm\nslurm-contribs\n")
+	m.sh(t, sameLinks)
+	m.sh(t, "rpm --verify --nodeps rowel rowel-slurm; systemctl enable --now rowel-controller rowel-agent rowel-backup.timer")
 	m.startJob(t, "long", jobCgroups)
 
 	const daemons = "systemctl show --property MainPID --property UnitFileState rowel-controller rowel-agent"
@@ -61,6 +64,7 @@ func TestRPM(t *testing.T) {
 	m.finishJob(t, "long")
 	m.sh(t, asUser("ssh n1 true || echo refused"), "no running job", "refused")
 
+	m.sh(t, "rpm --erase rowel-slurm; "+noLinks)
 	m.sh(t, "rpm --erase rowel || systemctl is-active rowel-agent", "includes rowel-ssh", "\nactive")
 	m.sh(t, "sed -i /rowel-ssh/d /etc/pam.d/sshd; rm /etc/rowel/ssh-groups; rpm --erase rowel")
 	m.until(t, `test -z "$(pgrep rowel; find /usr /etc/systemd /sys/fs/cgroup -name 'rowel*')"`)

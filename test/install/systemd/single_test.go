@@ -32,6 +32,8 @@ func TestSingleMachine(t *testing.T) {
 		{"lua", luaScripts},
 		{"operating plugins", operatingPlugins},
 		{"backup", backup},
+		{"daily backup", dailyBackup},
+		{"packages", packages}, // it removes them
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			defer m.logOnFailure(t)
