@@ -82,7 +82,8 @@ test-systemd: deb ## run the manual's examples with the Debian package and a rea
 	$(SYSTEMD_TEST) -skip '^Test(RPM|Journey)' $(NEWEST_DEB)
 
 test-journeys: deb ## the same for long procedures, such as the upgrade from the last release; requires root and the git history
-	$(SYSTEMD_TEST) -run '^TestJourney' $(NEWEST_DEB) $(TESTFLAGS)
+	slurm=$$(test/install/systemd/testdata/debian.sh slurm) && \
+	$(SYSTEMD_TEST) -run '^TestJourney' -slurm-root "$$slurm" $(NEWEST_DEB) $(TESTFLAGS)
 
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999
