@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"math"
 	"slices"
 	"sort"
 	"time"
@@ -52,7 +51,7 @@ func (p *pass) keepNodes(ctx context.Context, jobs []*Job, parents map[core.JobI
 				p.Exceptions[name] = move.ToSlurm
 			}
 			for _, name := range parent.nodes() {
-				cost[name] = math.MaxInt32 / 2 // a parent may fill its node until its children have ended
+				cost[name] = 1 << 30 // a parent may fill its node until its children have ended
 			}
 		}
 	}
