@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
@@ -13,7 +14,7 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	if !files.Enabled() {
 		return nil
 	}
-	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: c.config.ControllerTLSState()}
+	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
 	if err := c.recoverCertificate(own.Recover); err != nil {
 		c.log.Named("tls").Warn("invalid certificate cannot be replaced", "error", err)
 	}

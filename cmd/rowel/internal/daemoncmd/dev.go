@@ -20,7 +20,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/discovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -156,8 +155,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 	shareSocket := func() (func(), error) {
 		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())
 	}
-	controllers := discovery.Open(&config.Config{Agent: config.Agent{Controllers: []string{address}}}, logger)
-	node, err := newAgent(loaded, c.App.Version, controllers, true, shareSocket, logger)
+	node, err := newAgent(loaded, c.App.Version, []string{address}, true, shareSocket, logger)
 	if err != nil {
 		return agentError(err)
 	}

@@ -82,7 +82,7 @@ func (u *upstream) post(
 	switch {
 	case rpc.IsDialError(err):
 		return nil, core.Errorf(core.Unavailable, "the agent of node %s cannot reach a controller at %s: %v",
-			u.config.Node, strings.Join(u.controllers(), ", "), err)
+			u.config.Node, strings.Join(u.config.Controllers, ", "), err)
 	case err != nil && conn.RequiresTLS(ctx):
 		return nil, core.Errorf(core.Denied,
 			"not authenticated: controller %s requires TLS; configure a certificate for the agent of node %s",
@@ -101,17 +101,10 @@ func (u *upstream) post(
 	return response, nil
 }
 
-func (u *upstream) controllers() []string {
-	if u.config.Discovered != nil {
-		return u.config.Discovered()
-	}
-	return u.config.Controllers
-}
-
 func (u *upstream) addresses() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return append([]string{u.current}, u.controllers()...)
+	return append([]string{u.current}, u.config.Controllers...)
 }
 
 func (u *upstream) prefer(address string) {
@@ -122,7 +115,7 @@ func (u *upstream) prefer(address string) {
 
 // after returns the configured controller that follows an address.
 func (u *upstream) after(address string) string {
-	all := u.controllers()
+	all := u.config.Controllers
 	return all[(slices.Index(all, address)+1)%len(all)]
 }
 
