@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
-
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
@@ -46,7 +44,10 @@ func (c *Client) NewStepWay() *StepWay {
 
 // Post queues a message without blocking. It drops the message if the queue is full.
 func (w *StepWay) Post(m *wire.StepMessage) {
-	chans.Offer(w.queue, m)
+	select {
+	case w.queue <- m:
+	default:
+	}
 }
 
 // Follow sends posted messages, and passes the messages addressed to caller to each, from one goroutine. It

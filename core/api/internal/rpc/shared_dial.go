@@ -5,8 +5,6 @@ import (
 	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
-
-	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // sharedDial makes concurrent first requests use one HTTP/2 connection, where http.Transport would dial for each. It is
@@ -24,7 +22,10 @@ func newSharedDial(t *http.Transport) *sharedDial {
 // RoundTrip implements http.RoundTripper.
 func (t *sharedDial) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.begun.Swap(true) {
-		chans.Await(r.Context(), t.dialed)
+		select {
+		case <-t.dialed:
+		case <-r.Context().Done():
+		}
 		return t.Transport.RoundTrip(r)
 	}
 	release := sync.OnceFunc(func() { close(t.dialed) })
