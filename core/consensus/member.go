@@ -115,6 +115,7 @@ func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
 	m := &Member{cfg: cfg, parts: parts, cancel: cancel, progress: raftstate.NewProgress(), level: fsm.NewLevel(cfg.Level)}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
+	m.contacts.Heartbeats.Silence = cfg.Timing.Heartbeat / 5 // as raft's longest pause between heartbeats
 	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.isolate), m.progress)
 	m.client = &local.Client{
 		Server: m.server, Committed: &m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,

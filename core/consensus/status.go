@@ -183,6 +183,9 @@ const (
 // Ready returns the readiness state, and whether this member can serve requests. It never blocks.
 func (m *Member) Ready() (word string, ok bool) { return m.server.Ready() }
 
+// ReadyChanged delivers a value, to one receiver, after Ready has changed in a running member.
+func (m *Member) ReadyChanged() <-chan struct{} { return m.monitor.ReadyChanged }
+
 // Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
 func (m *Member) Fenced() error { return m.server.Fenced() }

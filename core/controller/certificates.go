@@ -32,7 +32,7 @@ func (c *Controller) watchOwnCertificate(ctx context.Context) error {
 		if before && !valid {
 			c.log.Named("tls").Error("this controller's certificate is invalid", "error", err)
 		}
-		if !retry.Sleep(ctx, time.Second) {
+		if !retry.Tick(ctx, time.Second) {
 			return nil
 		}
 	}

@@ -23,7 +23,7 @@ func newClocks() clocks {
 
 // watchClock logs steps until ctx is done. It also reads the clocks often enough for them to tell when a step began.
 func (c *Controller) watchClock(ctx context.Context) error {
-	for stepped := false; retry.Sleep(ctx, time.Second); {
+	for stepped := false; retry.Tick(ctx, time.Second); {
 		c.clocks.cluster.Step()
 		before, step := stepped, c.clocks.strict.Step()
 		if stepped = step != 0; stepped && !before {

@@ -116,7 +116,7 @@ func (c *Controller) awaitRemoval(ctx context.Context) bool {
 	if !chans.Await(ctx, c.member.Removed()) {
 		return false
 	}
-	ticks := time.Tick(readinessEvery)
+	ticks := time.Tick(20 * time.Millisecond)
 	for !c.isRemoved() { // as its state has it, which trails the news
 		if !chans.Await(ctx, ticks) {
 			return false

@@ -10,10 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
-
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -63,8 +62,7 @@ const judgeEvery = time.Second
 // run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
 // is done. It ignores expiry: all certificates may expire on one day, and the cluster would stop.
 func (p *peers) run(ctx context.Context) error {
-	ticks := time.Tick(judgeEvery)
-	for judged := p.credentials.Trust(); chans.Await(ctx, ticks); {
+	for judged := p.credentials.Trust(); retry.Tick(ctx, judgeEvery); {
 		if trust := p.credentials.Trust(); trust != judged {
 			judged = trust
 			p.judge(trust)

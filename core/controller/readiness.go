@@ -57,17 +57,12 @@ func (t *turns) counts() map[string]float64 {
 	return counts
 }
 
-// readinessEvery is how often the member's word is looked at. It is kept in atomics, so
-// that a look costs nothing whatever the rest is doing.
-const readinessEvery = 20 * time.Millisecond
-
 // followReadiness carries the member's word to the probe.
 func (c *Controller) followReadiness(ctx context.Context) error {
-	ticks := time.Tick(readinessEvery)
 	for {
 		word, _ := c.member.Ready()
 		c.checks.raft.Set(probe.Word(word))
-		if !chans.Await(ctx, ticks) {
+		if !chans.Await(ctx, c.member.ReadyChanged()) {
 			return nil
 		}
 	}

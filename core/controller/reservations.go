@@ -26,7 +26,7 @@ func (c *Controller) replaceReservedNodes(ctx context.Context) error {
 				log.Info("reserved nodes replaced", "reservation", edit.Blocks.Reservations[i].Name, "nodes", edit.Blocks.Reservations[i].Nodes)
 			}
 		}
-		if !retry.Sleep(ctx, replaceInterval) {
+		if !retry.Tick(ctx, replaceInterval) {
 			return nil
 		}
 		select {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // space watches the room under the data directory. Below the reserve no job is taken in,
@@ -35,8 +36,6 @@ func newSpace(directory string, reserve config.Size, log hclog.Logger) *space {
 // run looks again and again until ctx is done, and logs when the reserve is reached or
 // left.
 func (s *space) run(ctx context.Context) error {
-	ticker := time.NewTicker(spaceEvery)
-	defer ticker.Stop()
 	low := false
 	for {
 		if now := s.low(); now != low {
@@ -47,12 +46,10 @@ func (s *space) run(ctx context.Context) error {
 				s.log.Info("disk space recovered, accepting submissions", "path", s.directory, "free", s.size().String())
 			}
 		}
-		select {
-		case <-ticker.C:
-			s.look()
-		case <-ctx.Done():
+		if !retry.Tick(ctx, spaceEvery) {
 			return nil
 		}
+		s.look()
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 // controller does better.
 func (c *Controller) makeRoom(ctx context.Context) error {
 	for pause := time.Duration(0); retry.Sleep(ctx, pause); {
-		pause = storageEvery
+		pause = retry.UntilTick(storageEvery)
 		if !c.space.low() && c.history.WriteErr() == nil {
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // examineEvery is how often it is looked whether a check on the leader is due.
@@ -15,8 +15,7 @@ const examineEvery = time.Second
 // RunChecks asks the checks that are active on the leader about every node, each at its
 // interval, until ctx is done, and then returns nil. It is a task of the leader, beside Run.
 func (m *Monitor) RunChecks(ctx context.Context) error {
-	ticks := time.Tick(examineEvery)
-	for chans.Await(ctx, ticks) {
+	for retry.Tick(ctx, examineEvery) {
 		view := m.view()
 		for _, slot := range view.PluginSlots(core.PluginCheck) {
 			if slot.Active != nil && slot.Active.Routine.On == core.CheckOnLeader {

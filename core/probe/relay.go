@@ -9,10 +9,12 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
-	beatEvery    = 100 * time.Millisecond
+	beatEvery    = 250 * time.Millisecond
 	stalledAfter = time.Second // of silence
 	deadAfter    = 5 * time.Second
 )
@@ -20,8 +22,6 @@ const (
 // Report writes the checks for a Relay, at each change and now and then to say that this
 // process runs, until ctx is done.
 func (p *Probe) Report(ctx context.Context, to io.Writer) error {
-	beat := time.NewTicker(beatEvery)
-	defer beat.Stop()
 	reports := json.NewEncoder(to)
 	for {
 		if err := reports.Encode(p.answers.Load().checks); err != nil {
@@ -29,7 +29,7 @@ func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 		}
 		select {
 		case <-p.news:
-		case <-beat.C:
+		case <-time.After(retry.UntilTick(beatEvery)):
 		case <-ctx.Done():
 			return nil
 		}

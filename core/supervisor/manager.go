@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"strconv"
@@ -8,11 +9,11 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // managerEvery is how often the words for the service manager are looked at.
-const managerEvery = 100 * time.Millisecond
+const managerEvery = 250 * time.Millisecond
 
 // TellManager tells systemd how this process does until ctx is done: that it is ready once
 // ready says "ok", in its status why it is not, and, while live says "ok", what the watchdog
@@ -20,8 +21,8 @@ const managerEvery = 100 * time.Millisecond
 //
 // The process may be a guarded child: its unit needs NotifyAccess=all.
 func TellManager(ctx context.Context, live, ready func() string) error {
-	ticks := time.Tick(managerEvery)
 	patience := watchdogPatience()
+	every := min(managerEvery, cmp.Or(patience/4, managerEvery))
 	var said string
 	var fed time.Time
 	for {
@@ -40,7 +41,7 @@ func TellManager(ctx context.Context, live, ready func() string) error {
 			fed = time.Now()
 			tell(daemon.SdNotifyWatchdog)
 		}
-		if !chans.Await(ctx, ticks) {
+		if !retry.Tick(ctx, every) {
 			return nil
 		}
 	}

@@ -57,3 +57,12 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 		return false
 	}
 }
+
+// UntilTick returns the time until the clock is at the next multiple of a period. Periodic work that waits for it shares
+// one wake-up, which costs an idle process more than the work does.
+func UntilTick(period time.Duration) time.Duration {
+	return period - time.Duration(time.Now().UnixNano())%period
+}
+
+// Tick is Sleep until then.
+func Tick(ctx context.Context, period time.Duration) bool { return Sleep(ctx, UntilTick(period)) }

@@ -96,7 +96,7 @@ func (n *neighbors) unverified(addresses []string, period time.Duration) []strin
 // calls an empty server learns that this cluster expects it, and both sides learn of a second cluster.
 func (m *Manager) CallNeighbors(ctx context.Context) {
 	var logged bool
-	for ; ctx.Err() == nil; retry.Sleep(ctx, m.PollInterval) {
+	for ; ctx.Err() == nil; retry.Tick(ctx, m.PollInterval) {
 		r := m.Server.Raft.Load()
 		if r == nil || m.Server.Usable() != nil || m.IsRemoved() {
 			continue
@@ -123,7 +123,7 @@ func (m *Manager) CallNeighbors(ctx context.Context) {
 func (m *Manager) callNeighbor(address string) {
 	h := m.Client.Hello(address)
 	h.Expects = true
-	a, err := m.Client.Stream.Call(address, transport.PurposeIdentity, h)
+	a, err := m.Client.Stream.Poll(address, h)
 	switch {
 	case err != nil:
 	case a.Cluster == h.Cluster:

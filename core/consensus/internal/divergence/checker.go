@@ -60,7 +60,7 @@ type Checker struct {
 func (c *Checker) Run(ctx context.Context) {
 	c.since = time.Now()
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, compareEvery)
+		retry.Tick(ctx, compareEvery)
 		if _, err := c.Server.Leading(); err != nil {
 			c.since, c.open = time.Now(), false
 			continue

@@ -86,7 +86,7 @@ func (w *CommitWatchdog) Check(r *raft.Raft) {
 	if applied > w.applied && (leading || committed > w.committed) {
 		w.committed, w.applied = committed, applied
 		w.gaps = [2]time.Duration{w.gaps[1], w.Idle()}
-		w.advanced.Store(&now)
+		w.advanced.Store(new(now.Add(-w.Stalls.rest))) // the earliest that it may have happened
 	}
 	if term := r.CurrentTerm(); !leading || term != w.term || w.Stalls.Ops.IsRestoring() {
 		w.term, w.leadingSince = term, now

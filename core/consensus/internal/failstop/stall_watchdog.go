@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	pingEvery = 200 * time.Millisecond // of the main loop
+	pingEvery = 250 * time.Millisecond // of the main loop
 	fileEvery = 250 * time.Millisecond // between checks of the store's files
 )
 
@@ -24,14 +24,15 @@ type StallWatchdog struct {
 	Ops      *Operations
 	Timeout  time.Duration // a longer stall is fatal
 	Notice   time.Duration // a longer stall makes the member unready
-	Tick     time.Duration // between two calls of Check
+	Tick     time.Duration // between two calls of Check, unless NextCheck allows more
 	Stopping func() bool
 
 	pinged atomic.Pointer[time.Time] // when the unanswered ping was sent, nil for none
 
 	// The remaining fields belong to the goroutine that calls Check and IsStalled.
-	checked    time.Time // the last call of Check
-	awake      time.Time // since when this process has not been stopped
+	checked    time.Time     // the last call of Check
+	rest       time.Duration // by which NextCheck has delayed the next one
+	awake      time.Time     // since when this process has not been stopped
 	starvation starvation
 }
 
@@ -55,11 +56,24 @@ func (w *StallWatchdog) Check(r *raft.Raft) {
 	}
 }
 
+// NextCheck returns the time until Check is due. A steady member in which nothing is slow checks rarely, but sees any
+// stall well before it counts.
+func (w *StallWatchdog) NextCheck(steady bool) time.Duration {
+	op, running := w.Ops.Oldest()
+	sent := w.pinged.Load()
+	slow := running && time.Since(op.since) > w.Tick || sent != nil && time.Since(*sent) > w.Tick
+	w.rest = 0
+	if steady && !slow && w.starvation.since(time.Now().Add(-w.Notice)) == 0 {
+		w.rest = max(0, retry.UntilTick(min(pingEvery, w.Notice/3))-w.Tick)
+	}
+	return w.Tick + w.rest
+}
+
 // noticePause detects that the process itself was stopped or starved of CPU. That time does not count as a stall.
 func (w *StallWatchdog) noticePause(now time.Time) {
 	if now.Sub(w.checked) > w.Notice {
 		w.awake = now
-	} else if late := now.Sub(w.checked) - 2*w.Tick; late > 0 {
+	} else if late := now.Sub(w.checked) - w.rest - 2*w.Tick; late > 0 {
 		w.starvation.add(now, late)
 	}
 	w.checked = now
@@ -105,7 +119,7 @@ func (w *StallWatchdog) Ping(ctx context.Context, r *raft.Raft) {
 			return
 		}
 		w.pinged.Store(nil)
-		retry.Sleep(ctx, pingEvery)
+		retry.Tick(ctx, pingEvery)
 	}
 }
 
@@ -116,7 +130,7 @@ func (w *StallWatchdog) WatchFile(ctx context.Context, replaced func() error) {
 			w.Ops.Failure.Fail(DeathStoreGone, fmt.Errorf("log store: %w", err), time.Now())
 			return
 		}
-		retry.Sleep(ctx, fileEvery)
+		retry.Tick(ctx, fileEvery)
 	}
 }
 
@@ -126,7 +140,7 @@ func (w *StallWatchdog) WatchSnapshot(ctx context.Context, repair func() error) 
 		if err := repair(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			w.Ops.Failure.Fail(DeathSnapshotStore, err, time.Now())
 		}
-		retry.Sleep(ctx, fileEvery)
+		retry.Tick(ctx, fileEvery)
 	}
 }
 

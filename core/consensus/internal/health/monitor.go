@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // Config configures a Monitor.
@@ -36,7 +37,8 @@ type Config struct {
 // machine, so that it notices when one of them hangs.
 type Monitor struct {
 	Config
-	Wake chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
+	Wake         chan raft.Observation // Raft changed state or leader; may overflow, ticks make up for it
+	ReadyChanged chan struct{}         // holds a token after a change of readiness
 
 	mu      sync.Mutex
 	current Leadership    // guarded by mu
@@ -50,7 +52,7 @@ type Monitor struct {
 
 // NewMonitor returns a monitor. The caller starts Run.
 func NewMonitor(cfg Config) *Monitor {
-	return &Monitor{Config: cfg, changed: make(chan struct{}), Wake: make(chan raft.Observation, 16)}
+	return &Monitor{Config: cfg, changed: make(chan struct{}), Wake: make(chan raft.Observation, 16), ReadyChanged: make(chan struct{}, 1)}
 }
 
 // Attach subscribes to raft's changes of state and leader, without ever blocking it.
@@ -66,12 +68,10 @@ func (mon *Monitor) Attach(r *raft.Raft) {
 
 // Run checks the member at each tick and each change of Raft, until it fails or closes.
 func (mon *Monitor) Run() {
-	ticker := time.NewTicker(mon.Stalls.Tick)
-	defer ticker.Stop()
 	for {
 		mon.check()
 		select {
-		case <-ticker.C:
+		case <-time.After(mon.Stalls.NextCheck(mon.isSteady())):
 		case <-mon.Wake:
 		case <-mon.Server.Failure.Done:
 			mon.publish(Leadership{})
@@ -82,6 +82,13 @@ func (mon *Monitor) Run() {
 			return
 		}
 	}
+}
+
+// isSteady reports whether the member is ready, and no timeout is near that would change that.
+func (mon *Monitor) isSteady() bool {
+	_, ready := mon.Server.Ready()
+	leadership, _ := mon.Leadership()
+	return ready && leadership.LeaderID != "" && mon.Commits.Idle() < mon.Commits.MinTimeout/2
 }
 
 func (mon *Monitor) check() {
@@ -98,6 +105,7 @@ func (mon *Monitor) check() {
 	}
 	if state := mon.readiness(r, l); state != *mon.Server.Readiness.Swap(&state) {
 		mon.Logger.Info("readiness changed", "ready", state)
+		chans.Notify(mon.ReadyChanged)
 	}
 }
 

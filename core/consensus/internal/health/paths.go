@@ -116,7 +116,7 @@ func (p *Paths) ProbeRaft(s raft.Server) error {
 	address := raftstate.AddressOf(s)
 	h := p.Client.Hello(address)
 	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
-	reply, err := p.Client.Stream.Call(address, transport.PurposeIdentity, h)
+	reply, err := p.Client.Stream.Poll(address, h)
 	switch {
 	case err != nil:
 		return err

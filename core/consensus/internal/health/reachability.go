@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
@@ -52,20 +53,14 @@ type Reachability struct {
 func (m *Reachability) Watch(ctx context.Context, cfg ReachabilityConfig) error {
 	w := &watcher{Reachability: m, cfg: cfg}
 	defer w.background.Wait()
-	ticker := time.NewTicker(pathTick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return nil
-		}
+	for retry.Tick(ctx, pathTick) {
 		var verdict reach.Verdict
 		if r := m.Server.Raft.Load(); r != nil && m.Server.Usable() == nil && !m.IsRemoved() {
 			verdict = w.check(ctx, raftstate.Latest(r))
 		}
 		cfg.Publish(verdict)
 	}
+	return nil
 }
 
 // watcher is the state of one call of Watch.

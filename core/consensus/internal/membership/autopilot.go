@@ -22,14 +22,14 @@ type autopilot struct {
 	logged string    // the last error
 }
 
-const autopilotEvery = 100 * time.Millisecond
+const autopilotEvery = 250 * time.Millisecond
 
 // Run maintains the configuration while this member leads, until ctx is done. It corrects its own address, repeats lost
 // invitations, raises the feature level, promotes stable servers, and removes dead ones if that is configured.
 func (m *Manager) Run(ctx context.Context) {
 	a := &autopilot{Manager: m}
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, autopilotEvery)
+		retry.Tick(ctx, autopilotEvery)
 		r, err := m.Server.Leading()
 		if err != nil {
 			a.term = 0

@@ -31,7 +31,7 @@ type Discovery struct {
 // Run searches whenever that is needed, until ctx is done.
 func (d *Discovery) Run(ctx context.Context) {
 	for ctx.Err() == nil {
-		pause := d.PollInterval
+		pause := retry.UntilTick(d.PollInterval)
 		if r := d.Server.Raft.Load(); r != nil && d.needed(r) {
 			d.search(r)
 			pause = d.Pause

@@ -131,7 +131,7 @@ func unknown(cause error) error {
 
 const (
 	ProbeInterval = 2 * time.Second        // time without a commit after which a leader proposes a probe
-	probeRetry    = 250 * time.Millisecond // pause between attempts
+	probeRetry    = 300 * time.Millisecond // pause between attempts, in which the watchdog sees a commit
 )
 
 // ProbeCommits makes an idle leader commit an entry without commands every ProbeInterval, until ctx is done. It takes

@@ -87,7 +87,10 @@ func (r *Reader) confirm() (commit uint64, err error) {
 		return 0, err
 	}
 	commit = node.CommitIndex()
-	for began := time.Now(); ; {
+	began := time.Now()
+	r.Contacts.Heartbeats.Hurry(true)
+	defer r.Contacts.Heartbeats.Hurry(false)
+	for {
 		if err := node.VerifyLeader().Error(); errors.Is(err, raft.ErrRaftShutdown) {
 			return 0, r.Server.Unavailable()
 		} else if err != nil {

@@ -28,6 +28,7 @@ type Contacts struct {
 	Gap            time.Duration // silence that ends an unbroken contact
 	ReplicationGap time.Duration // see IsReplicating
 	StableAfter    time.Duration // see IsStable
+	Heartbeats     Heartbeats
 
 	mu sync.Mutex
 	of map[string]Contact // guarded by mu; by server ID
@@ -98,6 +99,7 @@ func (c *Contacts) Replicating(id string) (end func(accepted bool)) {
 			known.Sending, known.Sent = max(0, known.Sending-1), time.Now()
 			if accepted {
 				known.Replicated = began
+				c.Heartbeats.Postpone(id, began)
 			}
 		})
 	}

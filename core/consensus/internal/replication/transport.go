@@ -60,6 +60,7 @@ func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (ra
 // AppendEntries sends entries or a heartbeat, and records the reply.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if raftstate.IsHeartbeat(args) {
+		t.Contacts.Heartbeats.Hold(string(id), t.Contacts.Get(string(id)).Replicated)
 		return t.send(id, target, args, resp)
 	}
 	end := t.Contacts.Replicating(string(id))

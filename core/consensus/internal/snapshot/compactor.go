@@ -79,7 +79,7 @@ func (c *Compactor) Run(ctx context.Context) {
 	c.grown = c.taken
 	every := max(c.Limits.SnapshotInterval/checksPerInterval, c.Tick)
 	for ctx.Err() == nil {
-		retry.Sleep(ctx, every)
+		retry.Tick(ctx, every)
 		r := c.Server.Raft.Load()
 		if r == nil || c.Server.Failure.Failed() {
 			continue

@@ -91,6 +91,14 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	if !ok {
 		return nil, reply, net.ErrClosed
 	}
+	if reply, err = s.exchange(conn, address, p, h, timeout); err != nil {
+		return nil, reply, err
+	}
+	return conn, reply, nil
+}
+
+// exchange sends a request on a tracked connection, which it closes after an error.
+func (s *Stream) exchange(conn net.Conn, address string, p Purpose, h Hello, timeout time.Duration) (reply Reply, err error) {
 	end := s.load.begin(address)
 	_ = conn.SetDeadline(time.Now().Add(timeout))
 	err = writeFrame(conn, p, h)
@@ -99,7 +107,7 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	}
 	end(err == nil)
 	if err == nil && reply.ServerID != "" {
-		err = s.checkName(raw, reply.ServerID)
+		err = s.checkName(conn.(*trackedConn).Conn, reply.ServerID)
 	}
 	if err == nil {
 		s.Peers.recordReply(reply)
@@ -110,10 +118,10 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, reply, fmt.Errorf("handshake with %s: %w", address, err)
+		return reply, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	_ = conn.SetDeadline(time.Time{})
-	return conn, reply, nil
+	return reply, nil
 }
 
 // Identify performs a PurposeIdentity handshake on conn within ctx's deadline, for callers that have no Stream.

@@ -8,7 +8,7 @@ import (
 // Purpose is the request type of a handshake.
 type Purpose byte
 
-// The values are part of the wire format. Only PurposeRaft keeps the connection open after the reply.
+// The values are part of the wire format. Only PurposeRaft and Hello.Keep keep the connection open after the reply.
 const (
 	PurposeRaft     Purpose = 1 // carry Raft RPCs
 	PurposeIdentity Purpose = 2 // ask for the peer's identity and status
@@ -48,6 +48,7 @@ type Hello struct {
 
 	Padding string        `json:"padding,omitempty"` // makes the handshake a probe for large packets; the reply repeats it
 	Reach   *reach.Report `json:"reach,omitempty"`   // in a probe
+	Keep    bool          `json:"keep,omitempty"`    // another request will follow on this connection
 }
 
 // Reply is the handshake response and describes the responder. Fields shared with Hello have the same meaning.

@@ -1,5 +1,5 @@
 // Package transport implements the Raft port. Every connection starts with a handshake that names the cluster, the
-// sender and the intended recipient. It then carries Raft RPCs, or closes after the reply.
+// sender and the intended recipient. It then carries Raft RPCs or further polls, or closes after the reply.
 //
 // Package consensus supplies the admission rules, and the listener and dialer that add TLS, through Config.
 package transport
@@ -54,6 +54,7 @@ type Stream struct {
 	listener *lobby.Listener
 	cfg      Config
 	load     handshakeLoad
+	kept     sync.Map // connections for Poll, by pollKey
 
 	accepted chan net.Conn // admitted connections for Accept
 	ctx      context.Context
@@ -121,30 +122,11 @@ func isTemporary(err error) bool {
 
 // handleConn answers an incoming handshake and passes an admitted Raft connection to Accept.
 func (s *Stream) handleConn(pending *lobby.Guest) {
-	raw := pending.Conn
 	conn, ok := s.track(pending)
 	if !ok {
 		return
 	}
-	_ = conn.SetDeadline(time.Now().Add(s.cfg.Timeout))
-	var h Hello
-	p, err := readFrame(conn, &h)
-	if err != nil {
-		s.cfg.Logger.Debug("closing connection without a valid handshake",
-			"addr", raw.RemoteAddr().String(), "error", err)
-		_ = conn.Close()
-		return
-	}
-	reply := Reply{}
-	if err := s.checkName(raw, h.SenderID); err != nil {
-		reply.Refusal = err.Error()
-	} else {
-		reply = s.cfg.Admit(p, h)
-	}
-	if reply.Refusal != "" {
-		s.logRefusal(raw, h, reply.Refusal)
-	}
-	if err := writeFrame(conn, purposeReply, reply); err != nil || reply.Refusal != "" || p != PurposeRaft {
+	if !s.answer(conn, pending.Conn) {
 		_ = conn.Close()
 		return
 	}
@@ -158,6 +140,32 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 		_ = conn.Close()
 	case <-s.ctx.Done():
 		_ = conn.Close()
+	}
+}
+
+// answer replies to the requests on a connection, and reports whether it is admitted for Raft.
+func (s *Stream) answer(conn, raw net.Conn) bool {
+	for timeout := s.cfg.Timeout; ; timeout = s.cfg.Timeout + keptIdle {
+		_ = conn.SetDeadline(time.Now().Add(timeout))
+		var h Hello
+		p, err := readFrame(conn, &h)
+		if err != nil {
+			s.cfg.Logger.Debug("closing connection without a valid handshake", "addr", raw.RemoteAddr().String(), "error", err)
+			return false
+		}
+		reply := Reply{}
+		if err := s.checkName(raw, h.SenderID); err != nil {
+			reply.Refusal = err.Error()
+		} else {
+			reply = s.cfg.Admit(p, h)
+		}
+		if reply.Refusal != "" {
+			s.logRefusal(raw, h, reply.Refusal)
+		}
+		accepted := writeFrame(conn, purposeReply, reply) == nil && reply.Refusal == ""
+		if !accepted || !h.Keep || p != PurposeIdentity {
+			return accepted && p == PurposeRaft
+		}
 	}
 }
 

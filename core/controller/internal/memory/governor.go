@@ -12,10 +12,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 const (
 	tick        = 100 * time.Millisecond
+	idleTick    = 250 * time.Millisecond
 	systemTicks = 10 // between readings of /proc and the cgroup
 
 	// Go collects when the heap has doubled. That wastes gigabytes with a long queue, and a busy controller with few
@@ -76,8 +78,7 @@ func (g *Governor) Usage() Usage { return *g.usage.Load() }
 // Run follows the process's memory until ctx is done. It calls changed when the memory becomes full, and when it is
 // clearly below that again.
 func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
-	ticks := time.Tick(tick)
-	for n, full := 1, false; chans.Await(ctx, ticks); n++ {
+	for n, full := 1, false; retry.Tick(ctx, g.interval()); n++ {
 		h := readHeap()
 		collect := g.due(h, g.Usage().Full(), time.Now())
 		if collect {
@@ -92,6 +93,13 @@ func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
 			changed(usage)
 		}
 	}
+}
+
+func (g *Governor) interval() time.Duration {
+	if g.idle > idleTicks {
+		return idleTick
+	}
+	return tick
 }
 
 // pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
