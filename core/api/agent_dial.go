@@ -36,7 +36,7 @@ func AgentDialer(options ...Option) agent.Dialer {
 		var refusal *agentconn.Refusal
 		switch {
 		case err == nil:
-			return upgradedStream{stream}, nil
+			return upgradedStream{Client: stream}, nil
 		case errors.Is(err, agentconn.ErrUnsupported):
 			return dialHTTP2(ctx, address, o)
 		case !errors.As(err, &refusal):
@@ -59,10 +59,18 @@ func connectionFailed(err error) failedStream {
 }
 
 // upgradedStream reports the end of a leadership as a Connect stream does.
-type upgradedStream struct{ *agentconn.Client }
+type upgradedStream struct {
+	*agentconn.Client
+	successor func() *invitation // waits for an election; nil: the agent has no standby connections
+}
 
 func (s upgradedStream) Receive() (*wire.ControllerMessage, error) {
 	message, err := s.Client.Receive()
+	if kind := core.KindOf(err); err != nil && s.successor != nil && (kind == core.NotLeader || kind == core.Unavailable) {
+		if next := s.successor(); next != nil {
+			return nil, fmt.Errorf("%w; %w", err, &agent.NotLeaderError{Leader: next.address})
+		}
+	}
 	if err != nil && core.KindOf(err) == core.NotLeader {
 		return nil, &agent.NotLeaderError{}
 	}

@@ -36,12 +36,15 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		if err := s.redirect(r.Context()); err != nil {
-			guard.answered(procedure, time.Time{}, &err)
-			_ = refusals.Write(w, r, err) // the agent may be gone
-			return
+		standby := r.Header.Get(agentconn.StandbyHeader) != ""
+		if !standby {
+			if err := s.redirect(r.Context()); err != nil {
+				guard.answered(procedure, time.Time{}, &err)
+				_ = refusals.Write(w, r, err) // the agent may be gone
+				return
+			}
 		}
-		stream, err := agentconn.Accept(w, r, func() int { return s.server.config.View().NodeCount() })
+		stream, err := agentconn.Accept(w, r, func() int { return s.server.config.View().NodeCount() }, s.server.listedFollowers)
 		if err != nil {
 			s.server.log.Debug("agent connection not upgraded", "addr", conn.address, "error", err)
 			return
@@ -50,10 +53,18 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 		header, id := r.Header, callerOf(r.Context())
 		if !s.server.upgraded.start(func(serving context.Context) {
 			ctx := context.WithValue(context.WithValue(serving, connectionKey{}, conn), callerKey{}, id)
+			if standby {
+				if err := s.server.standBy(ctx, stream, header); err != nil {
+					stream.End(err)
+					return
+				}
+			}
+			stream.Start()
 			stream.End(rpc.FromStatus(guard.stream(ctx, procedure, header, func(ctx context.Context) error {
 				return s.serve(ctx, conn.address, stream, stream.Abort)
 			})))
 		}) {
+			stream.Start()
 			stream.End(core.Refuse(core.Unavailable, "controller_stopping", s.server.config.Name))
 		}
 	})

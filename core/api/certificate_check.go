@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/retry"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
@@ -122,14 +122,23 @@ func (w *revocationWatch) notify() {
 	}
 }
 
-// watchRevocations polls the state, which changes far more often than the list, until ctx is done.
+// watchRevocations has the streams checked when the list changes or this controller becomes the leader, until ctx is
+// done. It polls the state, which changes far more often than the list.
 func (s *Server) watchRevocations(ctx context.Context) error {
-	ticks := time.Tick(time.Second / 2)
-	for seen := s.config.View().RevocationsEdition(); chans.Await(ctx, ticks); {
-		if edition := s.config.View().RevocationsEdition(); edition != seen {
-			seen = edition
+	for seen, led := s.config.View().RevocationsEdition(), false; ; {
+		edition, leader := s.config.View().RevocationsEdition(), s.config.Leader()
+		if leader.Self {
+			s.listFollowers()
+		}
+		if edition != seen || leader.Self && !led {
 			s.revocations.notify()
 		}
+		seen, led = edition, leader.Self
+		select {
+		case <-leader.Changed:
+		case <-time.After(retry.UntilTick(time.Second / 2)):
+		case <-ctx.Done():
+			return nil
+		}
 	}
-	return nil
 }

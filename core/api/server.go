@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -171,6 +172,7 @@ type Server struct {
 	refusals    refusalLog
 	revocations revocationWatch
 	upgraded    upgradedStreams
+	followers   atomic.Value // a string, see listFollowers
 
 	limiter     ratelimit.Limiter
 	submissions ratelimit.Budget

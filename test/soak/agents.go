@@ -34,7 +34,7 @@ const (
 type fleet struct {
 	ledger     *ledger
 	handshakes *semaphore.Weighted
-	connected  atomic.Int64
+	sessions   map[string]*atomic.Int64 // by address; a lost one counts until its agent knows the next leader
 	dials      atomic.Int64
 	failure    atomic.Pointer[error] // of the last attempt to connect
 }
@@ -47,6 +47,7 @@ type node struct {
 	ended chan struct{} // holds a token while a job's end may be unsent
 
 	connecting bool // it holds one of the fleet's handshakes; only converse
+	invited    bool // its next session is on a standby connection, and needs none; only converse
 
 	mu   sync.Mutex
 	jobs map[core.JobID]*attempt // guarded by mu; until the end is acknowledged
@@ -73,6 +74,10 @@ func startFleet(ctx context.Context, c *cluster, l *ledger) (*fleet, error) {
 		return nil, err
 	}
 	f := &fleet{ledger: l, handshakes: semaphore.NewWeighted(int64(cmp.Or(c.Handshakes, c.Nodes)))}
+	f.sessions = map[string]*atomic.Int64{}
+	for _, address := range c.addresses() {
+		f.sessions[address] = new(atomic.Int64)
+	}
 	nodes := make([]*node, c.Nodes)
 	for i := range nodes {
 		n := &node{fleet: f, name: fmt.Sprintf("n%05d", i), ended: make(chan struct{}, 1), jobs: map[core.JobID]*attempt{}}
@@ -80,7 +85,7 @@ func startFleet(ctx context.Context, c *cluster, l *ledger) (*fleet, error) {
 		if err != nil {
 			return nil, err
 		}
-		n.dial = api.AgentDialer(api.WithTLS(trust.Client(func() *tls.Certificate { return &certificate })))
+		n.dial = api.StandbyDialer(ctx, api.WithTLS(trust.Client(func() *tls.Certificate { return &certificate })))
 		nodes[i] = n
 	}
 	for _, n := range nodes {
@@ -89,15 +94,19 @@ func startFleet(ctx context.Context, c *cluster, l *ledger) (*fleet, error) {
 	return f, nil
 }
 
-// await waits until all agents have a session, and logs its progress every ten seconds.
+// await waits until all agents have a session with one controller, and logs its progress every ten seconds.
 func (f *fleet) await(ctx context.Context, nodes int) error {
 	logged := time.Now()
 	return await(ctx, "all agents to connect", func() bool {
+		var connected int64
+		for _, count := range f.sessions {
+			connected = max(connected, count.Load())
+		}
 		if failure := f.failure.Load(); failure != nil && time.Since(logged) > 10*time.Second {
 			logged = time.Now()
-			progress("%d agents connected after %d attempts; last failure: %v", f.connected.Load(), f.dials.Load(), *failure)
+			progress("%d agents connected after %d attempts; last failure: %v", connected, f.dials.Load(), *failure)
 		}
-		return f.connected.Load() == int64(nodes)
+		return connected == int64(nodes)
 	})
 }
 
@@ -116,16 +125,18 @@ func issue(authority *pki.Authority, name string) (tls.Certificate, error) {
 
 // converse holds one session with a controller.
 func (n *node) converse(ctx context.Context, address string) (welcomed bool, err error) {
-	if !n.connecting {
+	if !n.connecting && !n.invited {
 		if err := n.fleet.handshakes.Acquire(ctx, 1); err != nil {
 			return false, err
 		}
 		n.connecting = true
 	}
 	defer func() { // a redirected agent keeps its turn, or all would ask a follower before the first asks the leader
-		if redirect := new(agent.NotLeaderError); !errors.As(err, &redirect) || redirect.Leader == "" {
+		redirect := new(agent.NotLeaderError)
+		if !errors.As(err, &redirect) || redirect.Leader == "" {
 			n.endTurn()
 		}
+		n.invited = welcomed && redirect.Leader != ""
 	}()
 	n.fleet.dials.Add(1)
 	defer func() { n.fleet.failure.Store(&err) }()
@@ -146,8 +157,8 @@ func (n *node) converse(ctx context.Context, address string) (welcomed bool, err
 		return false, errors.New("no welcome")
 	}
 	n.endTurn()
-	n.fleet.connected.Add(1)
-	defer n.fleet.connected.Add(-1)
+	n.fleet.sessions[address].Add(1)
+	defer n.fleet.sessions[address].Add(-1)
 	var sender sync.WaitGroup
 	sender.Go(func() { n.send(ctx, stream, time.Duration(first.GetWelcome().GetHeartbeatSeconds())*time.Second) })
 	defer func() { hangUp(); sender.Wait() }()

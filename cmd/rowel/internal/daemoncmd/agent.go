@@ -82,7 +82,7 @@ func runAgent(c *cli.Context) error {
 	if loaded.Agent.LoginOnly {
 		return serveLoginNode(ctx, socket)
 	}
-	node, err := newAgent(loaded, c.App.Version, loaded.Agent.Controllers, false, startSocket(socket), logger, options...)
+	node, err := newAgent(ctx, loaded, c.App.Version, loaded.Agent.Controllers, false, startSocket(socket), logger, options...)
 	if err != nil {
 		return agentError(err)
 	}
@@ -106,7 +106,7 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 // newAgent builds an agent from the configuration. With endJobs its jobs are killed when it stops; otherwise the next
 // agent adopts them.
 func newAgent(
-	c *config.Config, version string, controllers []string, endJobs bool, startSocket func() (func(), error),
+	ctx context.Context, c *config.Config, version string, controllers []string, endJobs bool, startSocket func() (func(), error),
 	logger hclog.Logger, options ...api.Option,
 ) (*agent.Agent, error) {
 	capacity, err := capacityOf(c)
@@ -160,7 +160,7 @@ func newAgent(
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
 		Hardware:          hardwareOf(c),
 		Containers:        new(containerSettings(c.Containers)),
-	}, api.AgentDialer(options...), logger.Named("agent"))
+	}, api.StandbyDialer(ctx, options...), logger.Named("agent"))
 	if err != nil {
 		return nil, err
 	}

@@ -155,7 +155,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 	shareSocket := func() (func(), error) {
 		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())
 	}
-	node, err := newAgent(loaded, c.App.Version, []string{address}, true, shareSocket, logger)
+	node, err := newAgent(ctx, loaded, c.App.Version, []string{address}, true, shareSocket, logger)
 	if err != nil {
 		return agentError(err)
 	}

@@ -47,10 +47,11 @@ func dial(t *testing.T, answer func(hijacker)) (*Client, error) {
 func connect(t *testing.T, nodes func() int) (*Client, *Server) {
 	accepted := make(chan *Server)
 	client, err := dial(t, func(w hijacker) {
-		server, err := Accept(w, new(http.Request), nodes)
+		server, err := Accept(w, new(http.Request), nodes, func() string { return "" })
 		if err != nil {
 			t.Error(err)
 		}
+		server.Start()
 		accepted <- server
 	})
 	if err != nil {

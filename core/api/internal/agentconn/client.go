@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -41,20 +42,24 @@ func (r *Refusal) Error() string { return r.Message }
 
 // Client is the agent's end of a stream. One goroutine may send while another receives.
 type Client struct {
+	// OnStandbys is called by Receive, unless it is nil.
+	OnStandbys func(Standbys)
+
+	unbind   func() bool // from the context that closes it
 	conn     net.Conn
 	in       *bufio.Reader
-	patience time.Duration // of each read; only Receive
+	patience time.Duration // of each read, 0 once one has timed out; only Receive
 	echoing  atomic.Bool   // a padded keepalive is being sent back
 }
 
 // Upgrade sends the request on a new connection, which it closes after an error or when ctx is done. The error is
-// ErrUnsupported, a *Refusal, or that of the connection.
+// ErrUnsupported, a *Refusal, or that of the connection. With StandbyHeader it returns only once the controller leads.
 func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Client, err error) {
 	c := &Client{conn: conn, patience: upgradeTimeout}
 	c.in = bufio.NewReaderSize(readerFunc(c.read), bufferBytes)
-	stop := context.AfterFunc(ctx, func() { _ = c.CloseResponse() })
+	c.Bind(ctx)
 	defer func() {
-		if err != nil && stop() {
+		if err != nil && c.unbind() {
 			_ = c.CloseResponse()
 		}
 	}()
@@ -69,7 +74,10 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 		return nil, err
 	}
 	if response.StatusCode == http.StatusSwitchingProtocols && response.Header.Get("Upgrade") == Protocol {
-		// The first keepalive is padded. An agent that cannot receive it must not register.
+		if request.Header.Get(StandbyHeader) != "" {
+			c.patience = math.MaxInt64 // TCP's keepalives find a lost controller
+		}
+		// The response or the first keepalive is padded. An agent that cannot receive it must not register.
 		kind, body, err := readFrame(c.in)
 		if err != nil {
 			return nil, err
@@ -88,6 +96,17 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 	return nil, &Refusal{kind, status.Message, response.Header.Get(rpc.LeaderHeader)}
 }
 
+// Bind closes the connection when ctx is done, instead of when the previous context is.
+func (c *Client) Bind(ctx context.Context) {
+	if c.unbind != nil {
+		c.unbind()
+	}
+	c.unbind = context.AfterFunc(ctx, func() { _ = c.CloseResponse() })
+}
+
+// ElectionWait returns how long an election may still take after Receive has failed.
+func (c *Client) ElectionWait() time.Duration { return c.patience / 2 }
+
 type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
@@ -99,6 +118,7 @@ func (c *Client) read(p []byte) (n int, err error) {
 			return n, err
 		}
 	}
+	defer func() { c.patience = 0 }()
 	return 0, core.Errorf(core.Unavailable, "timed out: the controller sent nothing for %v", c.patience)
 }
 
@@ -130,6 +150,8 @@ func (c *Client) Receive() (*wire.ControllerMessage, error) {
 			return message, decodeMessage(body, message)
 		case kind == keepaliveFrame:
 			c.keepalive(body)
+		case kind == standbyFrame && len(body) >= 4 && c.OnStandbys != nil:
+			c.OnStandbys(Standbys{strings.Fields(string(body[4:])), time.Duration(binary.BigEndian.Uint32(body)) * time.Millisecond})
 		case kind == endFrame:
 			return nil, decodeEnding(body)
 		}

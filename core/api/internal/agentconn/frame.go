@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,6 +27,7 @@ const (
 	messageFrame   = 0 // an AgentMessage or a ControllerMessage
 	keepaliveFrame = 1 // four bytes: the milliseconds within which the controller's next frame follows; then any padding
 	endFrame       = 2 // an ending, as JSON
+	standbyFrame   = 3 // four bytes: Standbys.Within in milliseconds; then its addresses, separated by spaces
 
 	headerBytes = 5
 	bufferBytes = 256 // holds a heartbeat; larger bodies bypass the buffer
@@ -37,6 +39,15 @@ const (
 	paddingHeader = "Rowel-Padding"
 	paddingBytes  = 4000
 )
+
+// StandbyHeader asks a follower to upgrade the connection, and to send its first frame once it leads.
+const StandbyHeader = "Rowel-Standby"
+
+// Standbys names the controllers to which the leader wants its agents to have standby connections.
+type Standbys struct {
+	Addresses []string
+	Within    time.Duration // each agent connects at a random time within it
+}
 
 // ending says why the controller ended a stream.
 type ending struct {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,7 +22,8 @@ const (
 	maxKeepalive     = 15 * time.Second
 	keepalivePerNode = 500 * time.Microsecond
 
-	paddedPerInterval = 64 // keepalives of all streams together, on average
+	standbyPerNode    = 5 * time.Millisecond // spreads the handshakes of standby connections
+	paddedPerInterval = 64                   // keepalives of all streams together, on average
 
 	writeTimeout = time.Second // of the response to the upgrade, and of the end frame
 )
@@ -37,42 +39,61 @@ func Requested(r *http.Request) bool { return r.ProtoMajor == 1 && r.Header.Get(
 
 // Server is the controller's end of a stream. One goroutine may send while another receives.
 type Server struct {
-	conn  net.Conn
-	in    *bufio.Reader
-	nodes func() int
+	conn      net.Conn
+	in        *bufio.Reader
+	nodes     func() int
+	followers func() string // their API addresses, separated by spaces
 
 	mu        sync.Mutex    // held while a frame is written
-	timer     *time.Timer   // guarded by mu; of the next keepalive
+	timer     *time.Timer   // guarded by mu; of the next keepalive, nil before Start
 	announced time.Duration // guarded by mu; the interval in the last keepalive
+	told      string        // guarded by mu; the followers in the last standby frame, "?" before the first
 	broken    bool          // guarded by mu; no further frame can be written
 }
 
-// Accept takes over a request's connection and sends a keepalive after each interval of silence, which depends on the
-// number of nodes. The caller must call End.
-func Accept(w http.ResponseWriter, r *http.Request, nodes func() int) (*Server, error) {
+// Accept takes over a request's connection. It sends nothing more until Start. The caller must call End.
+func Accept(w http.ResponseWriter, r *http.Request, nodes func() int, followers func() string) (*Server, error) {
+	response := "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + Protocol + "\r\n" +
+		paddingHeader + ": " + strings.Repeat("x", paddingBytes) + "\r\n\r\n"
 	clear(r.Header[paddingHeader]) // the values of all headers share one array
 	r.Header.Del(paddingHeader)    // the session keeps the headers
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{conn: conn, in: bufio.NewReaderSize(conn, bufferBytes), nodes: nodes, announced: KeepaliveInterval(nodes())}
 	if buffered.Reader.Buffered() > 0 {
 		_ = closeNow(conn)
 		return nil, errors.New("the agent sent data before the upgrade")
 	}
-	rpc.LimitUnacknowledged(conn, s.announced)
-	response := "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + Protocol + "\r\n\r\n"
 	_ = conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-	if _, err := conn.Write(append([]byte(response), encodeKeepalive(s.announced, true)...)); err != nil {
+	if _, err := io.WriteString(conn, response); err != nil {
 		_ = closeNow(conn)
 		return nil, err
 	}
 	_ = conn.SetDeadline(time.Time{})
+	return &Server{conn: conn, in: bufio.NewReaderSize(conn, bufferBytes), nodes: nodes, followers: followers, told: "?"}, nil
+}
+
+// Start sends a keepalive, which invites the agent to register, and another after each interval of silence. The
+// interval depends on the number of nodes. Further calls do nothing.
+func (s *Server) Start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.timer = time.AfterFunc(s.announced, s.keepalive)
-	return s, nil
+	if s.timer == nil && !s.broken {
+		rpc.LimitUnacknowledged(s.conn, KeepaliveInterval(s.nodes()))
+		s.timer = time.AfterFunc(maxKeepalive, func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			s.keepalive()
+		})
+		s.keepalive()
+	}
+}
+
+// AwaitAgent returns once the agent has sent something, or with the connection's error.
+func (s *Server) AwaitAgent() error {
+	_, err := s.in.Peek(1)
+	return err
 }
 
 func encodeKeepalive(interval time.Duration, padded bool) []byte {
@@ -83,9 +104,8 @@ func encodeKeepalive(interval time.Duration, padded bool) []byte {
 	return encodeFrame(keepaliveFrame, body)
 }
 
+// keepalive requires mu.
 func (s *Server) keepalive() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	nodes := s.nodes()
 	s.announced = KeepaliveInterval(nodes)
 	_ = s.write(encodeKeepalive(s.announced, rand.IntN(max(1, nodes)) < paddedPerInterval)) // Receive fails too
@@ -93,8 +113,13 @@ func (s *Server) keepalive() {
 
 // write requires mu.
 func (s *Server) write(frame []byte) error {
-	if s.broken {
+	if s.broken || s.timer == nil {
 		return net.ErrClosed
+	}
+	if followers := s.followers(); followers != s.told {
+		s.told = followers
+		within := binary.BigEndian.AppendUint32(nil, uint32(int64(s.nodes())*standbyPerNode.Milliseconds()))
+		frame = append(frame, encodeFrame(standbyFrame, append(within, followers...))...)
 	}
 	s.timer.Reset(s.announced)
 	_, err := s.conn.Write(frame)
@@ -139,7 +164,9 @@ func (s *Server) End(cause error) {
 		_ = s.write(encodeEnding(cause)) // the agent may be gone
 	}
 	s.broken = true
-	s.timer.Stop()
+	if s.timer != nil {
+		s.timer.Stop()
+	}
 	_ = closeNow(s.conn)
 }
 

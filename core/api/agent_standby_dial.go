@@ -1,0 +1,124 @@
+package api
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/agentconn"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// invitationLife is how long an agent keeps a new leader's invitation while the old leader has not timed out.
+const invitationLife = 35 * time.Second
+
+// StandbyDialer is AgentDialer for a single agent. Until ctx is done, it also keeps a standby connection to each follower
+// that the leader names. After a failover the lost stream's error names the new leader, and the stream to that one needs
+// no TLS handshake.
+func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
+	s := &standbyDialer{dial: AgentDialer(options...), invitations: make(chan invitation), stop: map[string]context.CancelFunc{}}
+	for _, option := range options {
+		option(&s.options)
+	}
+	s.follow = func(wanted agentconn.Standbys) { s.keepAll(ctx, wanted) }
+	return s.open
+}
+
+type standbyDialer struct {
+	dial        agent.Dialer
+	options     rpc.Options
+	follow      func(agentconn.Standbys)
+	invitations chan invitation
+	accepted    atomic.Pointer[invitation] // for the next stream
+	connected   atomic.Int32               // standby connections
+
+	mu   sync.Mutex
+	stop map[string]context.CancelFunc // guarded by mu; by address
+}
+
+// invitation is a standby connection whose controller has become the leader.
+type invitation struct {
+	address string
+	client  *agentconn.Client
+}
+
+func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.Stream, err error) {
+	switch next := s.successor(ctx, 0); {
+	case next == nil:
+		stream, err = s.dial(ctx, address)
+	case next.address != address:
+		return failedStream{&agent.NotLeaderError{Leader: next.address}}, nil
+	default:
+		s.accepted.Store(nil)
+		next.client.Bind(ctx)
+		stream = upgradedStream{Client: next.client}
+	}
+	if upgraded, ok := stream.(upgradedStream); ok {
+		upgraded.OnStandbys = s.follow
+		upgraded.successor = func() *invitation { return s.successor(ctx, upgraded.ElectionWait()) }
+		return upgraded, nil
+	}
+	return stream, err
+}
+
+// successor returns the invitation that the agent is to follow, or nil if none comes in time.
+func (s *standbyDialer) successor(ctx context.Context, wait time.Duration) *invitation {
+	if s.accepted.Load() == nil && s.connected.Load() > 0 {
+		select {
+		case next := <-s.invitations:
+			s.accepted.Store(&next)
+		case <-time.After(max(wait, time.Millisecond)):
+		case <-ctx.Done():
+		}
+	}
+	return s.accepted.Load()
+}
+
+func (s *standbyDialer) keepAll(ctx context.Context, wanted agentconn.Standbys) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for address, stop := range s.stop {
+		if !slices.Contains(wanted.Addresses, address) {
+			stop()
+			delete(s.stop, address)
+		}
+	}
+	for _, address := range wanted.Addresses {
+		if s.stop[address] == nil {
+			kept, stop := context.WithCancel(ctx)
+			s.stop[address] = stop
+			go s.keep(kept, address, max(time.Second, wanted.Within))
+		}
+	}
+}
+
+// keep holds a standby connection until ctx is done. It reports no error, since the agent works without one.
+func (s *standbyDialer) keep(ctx context.Context, address string, within time.Duration) {
+	backoff := retry.New(within, max(within, 5*time.Minute), retry.FullJitter)
+	for retry.Sleep(ctx, backoff.Next()) {
+		conn, request, err := rpc.DialHTTP1(ctx, address, s.options, wireconnect.AgentServiceConnectProcedure)
+		if err != nil {
+			continue
+		}
+		began := time.Now()
+		request.Header.Set(agentconn.StandbyHeader, "true")
+		s.connected.Add(1)
+		if client, err := agentconn.Upgrade(ctx, conn, request); err == nil {
+			offer, cancel := context.WithTimeout(ctx, invitationLife)
+			if !chans.Send(offer, s.invitations, invitation{address, client}) {
+				_ = client.CloseResponse()
+			}
+			cancel()
+		}
+		s.connected.Add(-1)
+		if time.Since(began) > time.Minute {
+			backoff.Reset()
+		}
+	}
+}
