@@ -68,7 +68,7 @@ func (r *relay) send(transit *wire.StepTransit) {
 
 func (r *relay) sendPacket(p *frame.Packet) {
 	m := p.Header
-	m.Path = nil // only agents choose one
+	m.Path, m.Lookup = nil, nil // only agents set them
 	if m.GetToCaller() {
 		m.Node = r.node
 	} else {

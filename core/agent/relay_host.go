@@ -34,14 +34,17 @@ func (a *Agent) localJobs() localJobs {
 
 // startHostAtAllocation starts a job's host, and with it the prolog, unless the attempt has had one here.
 func (a *Agent) startHostAtAllocation(record *wire.Job) {
+	name := endName{attempt: spool.Attempt{Job: core.JobID(record.GetId()), Number: record.GetAttempt()}}
 	info, err := wire.ToJob(record)
+	a.relay.mu.Lock()
+	defer a.relay.mu.Unlock()
+	if j := a.relay.jobs[name.attempt]; j != nil && record.GetSpec() == nil { // the leader does not repeat a wide job
+		info, err = j.job, nil
+	}
 	if err != nil {
 		a.logger.Error("step host not started", "job", record.GetId(), "error", err)
 		return
 	}
-	name := endName{attempt: spool.Attempt{Job: info.ID, Number: info.Attempt}}
-	a.relay.mu.Lock()
-	defer a.relay.mu.Unlock()
 	if !a.registry.hasSeen(name.attempt) {
 		a.relay.expectHost(name, info)
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/widejob"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -22,6 +24,7 @@ type linkedJob struct {
 	news    *wire.StepJob // the last one with a record
 	phase   wire.StepJobPhase
 	peers   map[string]*wire.StepPeer // by node
+	found   map[string]*wire.StepPeer // unlisted peers that were looked up, by node
 	routes  map[string]*direct.Route  // by node; made on first use
 	returns map[string]returnPath     // by caller, for those whose messages are forwarded to this node
 	outsideCallers
@@ -61,11 +64,17 @@ func (j *linkedJob) refusal(p *frame.Packet) string {
 // setPeers takes a new record and peers, and closes the links to agents that have been replaced.
 func (j *linkedJob) setPeers(job *core.Job, news *wire.StepJob) {
 	before := j.peers
+	j.found = map[string]*wire.StepPeer{}
 	j.job, j.news, j.peers = job, news, map[string]*wire.StepPeer{}
+	names, _ := core.ExpandHosts(news.GetNodes()) // none if all peers are listed
+	for _, name := range names {
+		j.peers[name] = unlisted
+	}
 	for _, peer := range news.GetPeers() {
-		name := peer.GetNode()
-		j.peers[name] = peer
-		if route := j.routes[name]; route != nil && string(before[name].GetKey()) != string(peer.GetKey()) {
+		j.peers[peer.GetNode()] = peer
+	}
+	for name, route := range j.routes {
+		if j.peers[name] == unlisted || before[name] == unlisted || !bytes.Equal(before[name].GetKey(), j.peers[name].GetKey()) {
 			route.Close()
 			delete(j.routes, name)
 		}
@@ -103,6 +112,11 @@ func (r *relay) updateJob(news *wire.StepJob) {
 	if j.finished() {
 		time.AfterFunc(finishedLinger, func() { r.forgetJob(j) })
 	}
+	r.notifyJobs()
+}
+
+// notifyJobs wakes those that wait for a job or a peer. It requires mu.
+func (r *relay) notifyJobs() {
 	close(r.jobsChanged)
 	r.jobsChanged = make(chan struct{})
 }
@@ -114,7 +128,7 @@ func (r *relay) findOrAddJob(news *wire.StepJob) (*linkedJob, error) {
 	if news.GetRecord() == nil {
 		return j, nil
 	}
-	job, err := wire.ToJob(news.GetRecord())
+	job, err := widejob.Unfold(news)
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +176,7 @@ func (r *relay) support() *wire.StepSupport {
 		return support
 	}
 	support.Address, support.Key, support.Forwards = r.links.address, r.links.identity.Key(), true
+	support.Lookups = true
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, j := range r.jobs {
@@ -184,5 +199,6 @@ func (r *relay) storedJob(attempt spool.Attempt) *wire.StepJob {
 	return &wire.StepJob{
 		Job: j.news.GetJob(), Attempt: j.news.GetAttempt(), Phase: j.phase, Record: j.news.GetRecord(),
 		Peers: j.news.GetPeers(), Digest: j.news.GetDigest(), CallerKeys: j.usedKeys(time.Now()),
+		Runs: j.news.GetRuns(), Nodes: j.news.GetNodes(),
 	}
 }

@@ -1,8 +1,8 @@
 package agent
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -46,9 +46,10 @@ func (r *relay) serveLinks(ctx context.Context) {
 
 // admit admits the agents of a job's nodes, and the keys that the leader has granted to its owner.
 func (r *relay) admit(ctx context.Context, job *wire.RunningJob, key []byte) (serve func(*direct.Conn)) {
-	for {
+	for asked := false; ; {
 		r.mu.Lock()
 		serve, changed := r.admitNow(r.jobs[spool.ToAttempt(job)], key), r.jobsChanged
+		asked = asked || serve == nil && r.lookUp(r.jobs[spool.ToAttempt(job)], &wire.StepPeer{Key: key})
 		r.mu.Unlock()
 		if serve != nil {
 			return serve
@@ -67,10 +68,8 @@ func (r *relay) admitNow(j *linkedJob, key []byte) func(*direct.Conn) {
 	if g := j.grants[string(key)]; g.valid(time.Now()) {
 		return func(c *direct.Conn) { r.serveCaller(j, g, c) }
 	}
-	for name, peer := range j.peers {
-		if name != r.node && bytes.Equal(peer.GetKey(), key) {
-			return r.routeTo(j, name).Serve
-		}
+	if peer := j.peerWithKey(key); peer != nil && peer.GetNode() != r.node {
+		return r.routeTo(j, peer.GetNode()).Serve
 	}
 	return nil
 }
@@ -83,14 +82,15 @@ func (r *relay) routeTo(j *linkedJob, node string) *direct.Route {
 	uid := j.job.Spec.UID
 	route := direct.NewRoute(direct.RouteConfig{
 		Dial: func(ctx context.Context, slow func()) (*direct.Conn, error) {
-			r.mu.Lock()
-			peer := j.peer(node)
-			r.mu.Unlock()
+			peer := r.endpoint(ctx, j, node)
+			if peer == nil {
+				return nil, errors.New("timed out: the job's first node did not send its address")
+			}
 			return direct.Dial(ctx, r.links.identity, peer, j.attempt.Message(), slow)
 		},
 		Receive: func(p *frame.Packet) { r.receive(j, uid, node, p) },
 		Relay:   r.detour,
-		Changed: func(err error) { r.logReachability(node, err) },
+		Changed: func(err error) { r.noteReachability(j, node, err) },
 	})
 	if j.routes[node] = route; j.ctx.Err() != nil {
 		route.Close()
@@ -105,6 +105,10 @@ func (r *relay) receive(j *linkedJob, uid uint32, from string, p *frame.Packet) 
 	m := p.Header
 	m.Job, m.Attempt, p.UID = uint64(j.attempt.Job), j.attempt.Number, uid
 	switch {
+	case m.GetLookup() != nil:
+		p.Release()
+		r.takeLookup(j, from, m)
+		return
 	case m.GetPath() != nil:
 	case m.GetToCaller():
 		m.Node = from
@@ -128,9 +132,12 @@ func (r *relay) receive(j *linkedJob, uid uint32, from string, p *frame.Packet) 
 	}
 }
 
-// logReachability logs when step traffic to a node falls back to the leader, and when it returns.
-func (r *relay) logReachability(node string, err error) {
+// noteReachability logs when step traffic to a node falls back to the leader, and when it returns.
+func (r *relay) noteReachability(j *linkedJob, node string, err error) {
 	r.mu.Lock()
+	if err != nil {
+		delete(j.found, node) // it may be outdated
+	}
 	was := r.unreachable[node]
 	if r.unreachable[node] = true; err == nil {
 		delete(r.unreachable, node)

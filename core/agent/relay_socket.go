@@ -127,9 +127,13 @@ func (r *relay) converse(conn *net.UnixConn, pending *pendingHellos) {
 			_ = conn.Close()
 		}
 	}()
+	if hello.GetCopy() != nil {
+		_ = frame.Write(conn, &wire.StepMessage{Copy: &wire.StepCopy{}}) // the reader notices a closed connection
+	}
 	go this.write(conn, gone)
+	var copies frame.Copies
 	for {
-		p, err := frame.Read(in)
+		p, err := copies.Read(in)
 		if err != nil {
 			return
 		}

@@ -14,7 +14,7 @@ func (r *router) startHost(s *session, job *core.Job) {
 		return
 	}
 	r.tenure.steps.note(s, job)
-	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: wire.FromJob(job)}})
+	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: r.tenure.steps.jobs.hostRecord(job, s)}})
 }
 
 // tellSlurmSettings sends the slurm block if it has changed. Only a job's first node gets it with the job.

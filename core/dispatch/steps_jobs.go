@@ -26,14 +26,15 @@ type stepJobs struct {
 
 // stepJob is one attempt, and what the agents of its nodes know of it.
 type stepJob struct {
-	job     *core.Job
-	record  *wire.Job        // job as a message; nil: not needed yet
-	peers   []*wire.StepPeer // shared with queued messages, so replaced instead of changed
-	unheard map[string]bool  // nodes that are up but have not connected to this leader yet
-	digest  []byte           // of the peers; nil while a node is unheard
-	lost    []*wire.LostNode // replaced instead of changed, like peers
-	dropped []*wire.LostNode // those of lost that the step manager is told of
-	members map[string]*member
+	job         *core.Job
+	nodes       *stepNodes
+	description *description     // of job and peers; nil: not needed yet
+	peers       []*wire.StepPeer // shared with queued messages, so replaced instead of changed
+	unheard     map[string]bool  // nodes that are up but have not connected to this leader yet
+	digest      []byte           // of the peers; nil while a node is unheard
+	lost        []*wire.LostNode // replaced instead of changed, like peers
+	dropped     []*wire.LostNode // those of lost that the step manager is told of
+	members     map[string]*member
 }
 
 // member is an agent on one of a job's nodes that has direct links, or has to tell the step manager of lost nodes.
@@ -44,6 +45,7 @@ type member struct {
 	phase    wire.StepJobPhase
 	lost     []*wire.LostNode
 	relayed  bool // it has no direct links, and needs neither the record nor the peers
+	lookups  bool // as in wire.StepSupport
 }
 
 func phaseOf(job *core.Job) wire.StepJobPhase {
@@ -105,7 +107,7 @@ func (s *stepJobs) track(view *state.View, job *core.Job) *stepJob {
 		j = s.newJob(view, job)
 		s.jobs[job.ID] = j
 	}
-	j.job, j.record = job, nil
+	j.job, j.description = job, nil
 	j.informAll()
 	return j
 }
@@ -117,7 +119,7 @@ func (j *stepJob) informAll() {
 }
 
 func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
-	j := &stepJob{job: job, unheard: map[string]bool{}, members: map[string]*member{}}
+	j := &stepJob{job: job, nodes: &s.steps.nodes, unheard: map[string]bool{}, members: map[string]*member{}}
 	j.lost, j.dropped = s.steps.nodes.lost(view, job)
 	for _, component := range wholeJob(view, job) {
 		var id uint64
@@ -143,7 +145,7 @@ func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 // enrol adds an agent to a job if it is a member. With direct links it may start a host unseen from then on.
 func (s *stepJobs) enrol(j *stepJob, m *member) {
 	node, _ := s.steps.nodes.find(m.session.node)
-	m.relayed = node.peer.GetAddress() == ""
+	m.relayed, m.lookups = node.peer.GetAddress() == "", node.lookups
 	survives := j.job.Spec.On().NoKill || j.job.HetLeader() != 0
 	if m.relayed && !(node.managed && m.session.node == j.job.BatchHost() && survives) {
 		delete(j.members, m.session.node)
@@ -190,7 +192,7 @@ func (s *stepJobs) join(view *state.View, to *session, listed []*wire.StepJob) {
 func (s *stepJobs) rejoin(view *state.View, j *stepJob, name string) {
 	changed := s.updateLosses(view, j)
 	if at := slices.IndexFunc(j.peers, func(p *wire.StepPeer) bool { return p.GetNode() == name }); at >= 0 {
-		if peer := s.peerOf(j, name, j.peers[at].GetJob()); j.unheard[name] || !proto.Equal(j.peers[at], peer) {
+		if peer := s.peerOf(j, name, j.peers[at].GetJob()); at == 0 || j.unheard[name] || !proto.Equal(j.peers[at], peer) {
 			delete(j.unheard, name)
 			j.peers = slices.Clone(j.peers)
 			j.peers[at] = peer
@@ -232,7 +234,7 @@ func (s *stepJobs) clear() {
 }
 
 func (j *stepJob) updateDigest() {
-	j.digest = nil
+	j.digest, j.description = nil, nil
 	if len(j.unheard) > 0 {
 		return
 	}
@@ -244,6 +246,9 @@ func (j *stepJob) updateDigest() {
 			_, _ = fmt.Fprintln(hash, "forwards")
 		}
 	}
+	if j.hasDirectory() { // without one, every agent needs all peers again
+		_, _ = fmt.Fprintln(hash, "lookups")
+	}
 	j.digest = hash.Sum(nil)
 }
 
@@ -253,10 +258,7 @@ func (j *stepJob) inform(m *member, callerKey []byte) {
 	news := &wire.StepJob{Job: uint64(j.job.ID), Attempt: j.job.Attempt, Phase: phaseOf(j.job), Lost: j.dropped}
 	newLosses := !sameLosses(m.lost, j.lost)
 	if !m.relayed && (!m.informed || newLosses || j.digest != nil && !bytes.Equal(m.digest, j.digest)) {
-		if j.record == nil {
-			j.record = wire.FromJob(j.job)
-		}
-		news.Record, news.Peers, news.Digest = j.record, j.peers, j.digest
+		j.describe(news, m)
 		m.informed, m.digest = true, j.digest
 	} else if callerKey == nil && !newLosses && m.phase == news.GetPhase() {
 		return

@@ -24,6 +24,7 @@ type stepNodes struct {
 type stepNode struct {
 	managed    bool
 	components bool
+	lookups    bool
 	relayed    bool           // a client has used the relay although the node has direct links
 	peer       *wire.StepPeer // without an address if the node has no direct links
 }
@@ -38,7 +39,9 @@ func (n *stepNodes) announce(node core.RegisterNode, support *wire.StepSupport) 
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	lazymap.Set(&n.known, node.Name, stepNode{managed: support.GetManagedSteps(), components: support.GetComponents(), peer: peer})
+	lazymap.Set(&n.known, node.Name, stepNode{
+		managed: support.GetManagedSteps(), components: support.GetComponents(), lookups: support.GetLookups(), peer: peer,
+	})
 }
 
 func (n *stepNodes) find(name string) (node stepNode, known bool) {

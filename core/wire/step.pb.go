@@ -96,6 +96,8 @@ type StepMessage struct {
 	Received      uint64                 `protobuf:"varint,12,opt,name=received,proto3" json:"received,omitempty"`                     // messages up to this number have arrived and need no retransmission, even if unconfirmed
 	Final         bool                   `protobuf:"varint,13,opt,name=final,proto3" json:"final,omitempty"`                           // with undelivered: the caller has exited
 	Path          *StepPath              `protobuf:"bytes,14,opt,name=path,proto3" json:"path,omitempty"`                              // only on direct links, between agents that support forwarding
+	Lookup        *StepPeer              `protobuf:"bytes,15,opt,name=lookup,proto3" json:"lookup,omitempty"`                          // only on direct links: asks the job's first node for the peer with this name or key; to_caller: its answer
+	Copy          *StepCopy              `protobuf:"bytes,16,opt,name=copy,proto3" json:"copy,omitempty"`                              // only within one connection. In the first message of each side: that side can read it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -228,6 +230,81 @@ func (x *StepMessage) GetPath() *StepPath {
 	return nil
 }
 
+func (x *StepMessage) GetLookup() *StepPeer {
+	if x != nil {
+		return x.Lookup
+	}
+	return nil
+}
+
+func (x *StepMessage) GetCopy() *StepCopy {
+	if x != nil {
+		return x.Copy
+	}
+	return nil
+}
+
+// Lets a body refer to an earlier one on the same connection.
+type StepCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           uint64                 `protobuf:"varint,1,opt,name=key,proto3" json:"key,omitempty"`              // under which the reader keeps the body; without a body: of the one to use
+	Blocks        []uint32               `protobuf:"varint,2,rep,packed,name=blocks,proto3" json:"blocks,omitempty"` // the blocks of 16 bytes in which this body differs from that one
+	Changes       []byte                 `protobuf:"bytes,3,opt,name=changes,proto3" json:"changes,omitempty"`       // their contents
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepCopy) Reset() {
+	*x = StepCopy{}
+	mi := &file_core_wire_step_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepCopy) ProtoMessage() {}
+
+func (x *StepCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepCopy.ProtoReflect.Descriptor instead.
+func (*StepCopy) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *StepCopy) GetKey() uint64 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+func (x *StepCopy) GetBlocks() []uint32 {
+	if x != nil {
+		return x.Blocks
+	}
+	return nil
+}
+
+func (x *StepCopy) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
 // The path of a message in a wide step.
 type StepPath struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -241,7 +318,7 @@ type StepPath struct {
 
 func (x *StepPath) Reset() {
 	*x = StepPath{}
-	mi := &file_core_wire_step_proto_msgTypes[1]
+	mi := &file_core_wire_step_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -253,7 +330,7 @@ func (x *StepPath) String() string {
 func (*StepPath) ProtoMessage() {}
 
 func (x *StepPath) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[1]
+	mi := &file_core_wire_step_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -266,7 +343,7 @@ func (x *StepPath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPath.ProtoReflect.Descriptor instead.
 func (*StepPath) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StepPath) GetVia() []string {
@@ -323,7 +400,7 @@ type StepBody struct {
 
 func (x *StepBody) Reset() {
 	*x = StepBody{}
-	mi := &file_core_wire_step_proto_msgTypes[2]
+	mi := &file_core_wire_step_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +412,7 @@ func (x *StepBody) String() string {
 func (*StepBody) ProtoMessage() {}
 
 func (x *StepBody) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[2]
+	mi := &file_core_wire_step_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +425,7 @@ func (x *StepBody) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBody.ProtoReflect.Descriptor instead.
 func (*StepBody) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *StepBody) GetKind() isStepBody_Kind {
@@ -608,7 +685,7 @@ type StartTasks struct {
 
 func (x *StartTasks) Reset() {
 	*x = StartTasks{}
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -620,7 +697,7 @@ func (x *StartTasks) String() string {
 func (*StartTasks) ProtoMessage() {}
 
 func (x *StartTasks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[3]
+	mi := &file_core_wire_step_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -633,7 +710,7 @@ func (x *StartTasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartTasks.ProtoReflect.Descriptor instead.
 func (*StartTasks) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *StartTasks) GetArgv() []string {
@@ -739,7 +816,7 @@ type StepLaunch struct {
 
 func (x *StepLaunch) Reset() {
 	*x = StepLaunch{}
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +828,7 @@ func (x *StepLaunch) String() string {
 func (*StepLaunch) ProtoMessage() {}
 
 func (x *StepLaunch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[4]
+	mi := &file_core_wire_step_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +841,7 @@ func (x *StepLaunch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepLaunch.ProtoReflect.Descriptor instead.
 func (*StepLaunch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepLaunch) GetContext() *StepContext {
@@ -858,7 +935,7 @@ type TaskOptions struct {
 
 func (x *TaskOptions) Reset() {
 	*x = TaskOptions{}
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +947,7 @@ func (x *TaskOptions) String() string {
 func (*TaskOptions) ProtoMessage() {}
 
 func (x *TaskOptions) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[5]
+	mi := &file_core_wire_step_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +960,7 @@ func (x *TaskOptions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskOptions.ProtoReflect.Descriptor instead.
 func (*TaskOptions) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TaskOptions) GetBinding() *TaskBinding {
@@ -980,7 +1057,7 @@ type TaskProgram struct {
 
 func (x *TaskProgram) Reset() {
 	*x = TaskProgram{}
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1069,7 @@ func (x *TaskProgram) String() string {
 func (*TaskProgram) ProtoMessage() {}
 
 func (x *TaskProgram) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[6]
+	mi := &file_core_wire_step_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1082,7 @@ func (x *TaskProgram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskProgram.ProtoReflect.Descriptor instead.
 func (*TaskProgram) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TaskProgram) GetRanges() []uint32 {
@@ -1039,7 +1116,7 @@ type StepExchange struct {
 
 func (x *StepExchange) Reset() {
 	*x = StepExchange{}
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1128,7 @@ func (x *StepExchange) String() string {
 func (*StepExchange) ProtoMessage() {}
 
 func (x *StepExchange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[7]
+	mi := &file_core_wire_step_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1141,7 @@ func (x *StepExchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepExchange.ProtoReflect.Descriptor instead.
 func (*StepExchange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepExchange) GetKind() ExchangeKind {
@@ -1133,7 +1210,7 @@ type WindowSize struct {
 
 func (x *WindowSize) Reset() {
 	*x = WindowSize{}
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1145,7 +1222,7 @@ func (x *WindowSize) String() string {
 func (*WindowSize) ProtoMessage() {}
 
 func (x *WindowSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[8]
+	mi := &file_core_wire_step_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1158,7 +1235,7 @@ func (x *WindowSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WindowSize.ProtoReflect.Descriptor instead.
 func (*WindowSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WindowSize) GetRows() uint32 {
@@ -1191,7 +1268,7 @@ type TaskInput struct {
 
 func (x *TaskInput) Reset() {
 	*x = TaskInput{}
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1203,7 +1280,7 @@ func (x *TaskInput) String() string {
 func (*TaskInput) ProtoMessage() {}
 
 func (x *TaskInput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[9]
+	mi := &file_core_wire_step_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1216,7 +1293,7 @@ func (x *TaskInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskInput.ProtoReflect.Descriptor instead.
 func (*TaskInput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TaskInput) GetData() []byte {
@@ -1284,7 +1361,7 @@ type InputTaken struct {
 
 func (x *InputTaken) Reset() {
 	*x = InputTaken{}
-	mi := &file_core_wire_step_proto_msgTypes[10]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1373,7 @@ func (x *InputTaken) String() string {
 func (*InputTaken) ProtoMessage() {}
 
 func (x *InputTaken) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[10]
+	mi := &file_core_wire_step_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1386,7 @@ func (x *InputTaken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InputTaken.ProtoReflect.Descriptor instead.
 func (*InputTaken) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *InputTaken) GetViewer() string {
@@ -1332,7 +1409,7 @@ type TaskOutput struct {
 
 func (x *TaskOutput) Reset() {
 	*x = TaskOutput{}
-	mi := &file_core_wire_step_proto_msgTypes[11]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1421,7 @@ func (x *TaskOutput) String() string {
 func (*TaskOutput) ProtoMessage() {}
 
 func (x *TaskOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[11]
+	mi := &file_core_wire_step_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1434,7 @@ func (x *TaskOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskOutput.ProtoReflect.Descriptor instead.
 func (*TaskOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TaskOutput) GetRank() uint32 {
@@ -1412,7 +1489,7 @@ type TaskEnd struct {
 
 func (x *TaskEnd) Reset() {
 	*x = TaskEnd{}
-	mi := &file_core_wire_step_proto_msgTypes[12]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1501,7 @@ func (x *TaskEnd) String() string {
 func (*TaskEnd) ProtoMessage() {}
 
 func (x *TaskEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[12]
+	mi := &file_core_wire_step_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1514,7 @@ func (x *TaskEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskEnd.ProtoReflect.Descriptor instead.
 func (*TaskEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TaskEnd) GetRank() uint32 {
@@ -1512,7 +1589,7 @@ type EndHold struct {
 
 func (x *EndHold) Reset() {
 	*x = EndHold{}
-	mi := &file_core_wire_step_proto_msgTypes[13]
+	mi := &file_core_wire_step_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1601,7 @@ func (x *EndHold) String() string {
 func (*EndHold) ProtoMessage() {}
 
 func (x *EndHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[13]
+	mi := &file_core_wire_step_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1614,7 @@ func (x *EndHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndHold.ProtoReflect.Descriptor instead.
 func (*EndHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EndHold) GetExitCode() uint32 {
@@ -1559,7 +1636,7 @@ type StepTransit struct {
 
 func (x *StepTransit) Reset() {
 	*x = StepTransit{}
-	mi := &file_core_wire_step_proto_msgTypes[14]
+	mi := &file_core_wire_step_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1648,7 @@ func (x *StepTransit) String() string {
 func (*StepTransit) ProtoMessage() {}
 
 func (x *StepTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_proto_msgTypes[14]
+	mi := &file_core_wire_step_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1661,7 @@ func (x *StepTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepTransit.ProtoReflect.Descriptor instead.
 func (*StepTransit) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_step_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StepTransit) GetMessage() *StepMessage {
@@ -1612,7 +1689,7 @@ var File_core_wire_step_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_proto_rawDesc = "" +
 	"\n" +
-	"\x14core/wire/step.proto\x12\browel.v1\x1a\x1ccore/wire/step_manager.proto\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\x97\x03\n" +
+	"\x14core/wire/step.proto\x12\browel.v1\x1a\x19core/wire/step_link.proto\x1a\x1ccore/wire/step_manager.proto\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xeb\x03\n" +
 	"\vStepMessage\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -1629,7 +1706,13 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\amanager\x18\v \x01(\bR\amanager\x12\x1a\n" +
 	"\breceived\x18\f \x01(\x04R\breceived\x12\x14\n" +
 	"\x05final\x18\r \x01(\bR\x05final\x12&\n" +
-	"\x04path\x18\x0e \x01(\v2\x12.rowel.v1.StepPathR\x04path\"i\n" +
+	"\x04path\x18\x0e \x01(\v2\x12.rowel.v1.StepPathR\x04path\x12*\n" +
+	"\x06lookup\x18\x0f \x01(\v2\x12.rowel.v1.StepPeerR\x06lookup\x12&\n" +
+	"\x04copy\x18\x10 \x01(\v2\x12.rowel.v1.StepCopyR\x04copy\"N\n" +
+	"\bStepCopy\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x04R\x03key\x12\x16\n" +
+	"\x06blocks\x18\x02 \x03(\rR\x06blocks\x12\x18\n" +
+	"\achanges\x18\x03 \x01(\fR\achanges\"i\n" +
 	"\bStepPath\x12\x10\n" +
 	"\x03via\x18\x01 \x03(\tR\x03via\x12\x14\n" +
 	"\x05probe\x18\x02 \x01(\bR\x05probe\x12\x16\n" +
@@ -1777,71 +1860,75 @@ func file_core_wire_step_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 15)
+	file_core_wire_step_proto_msgTypes  = make([]protoimpl.MessageInfo, 16)
 	file_core_wire_step_proto_goTypes   = []any{
 		ExchangeKind(0),      // 0: rowel.v1.ExchangeKind
 		(*StepMessage)(nil),  // 1: rowel.v1.StepMessage
-		(*StepPath)(nil),     // 2: rowel.v1.StepPath
-		(*StepBody)(nil),     // 3: rowel.v1.StepBody
-		(*StartTasks)(nil),   // 4: rowel.v1.StartTasks
-		(*StepLaunch)(nil),   // 5: rowel.v1.StepLaunch
-		(*TaskOptions)(nil),  // 6: rowel.v1.TaskOptions
-		(*TaskProgram)(nil),  // 7: rowel.v1.TaskProgram
-		(*StepExchange)(nil), // 8: rowel.v1.StepExchange
-		(*WindowSize)(nil),   // 9: rowel.v1.WindowSize
-		(*TaskInput)(nil),    // 10: rowel.v1.TaskInput
-		(*InputTaken)(nil),   // 11: rowel.v1.InputTaken
-		(*TaskOutput)(nil),   // 12: rowel.v1.TaskOutput
-		(*TaskEnd)(nil),      // 13: rowel.v1.TaskEnd
-		(*EndHold)(nil),      // 14: rowel.v1.EndHold
-		(*StepTransit)(nil),  // 15: rowel.v1.StepTransit
-		(*StepRequest)(nil),  // 16: rowel.v1.StepRequest
-		(*StepGrant)(nil),    // 17: rowel.v1.StepGrant
-		(*StepOrder)(nil),    // 18: rowel.v1.StepOrder
-		(*StepProgress)(nil), // 19: rowel.v1.StepProgress
-		(*StepResult)(nil),   // 20: rowel.v1.StepResult
-		(*StepAttach)(nil),   // 21: rowel.v1.StepAttach
-		(*StepContext)(nil),  // 22: rowel.v1.StepContext
-		(*StepShare)(nil),    // 23: rowel.v1.StepShare
-		(*TaskBinding)(nil),  // 24: rowel.v1.TaskBinding
-		(*StepUsage)(nil),    // 25: rowel.v1.StepUsage
-		(*Job)(nil),          // 26: rowel.v1.Job
+		(*StepCopy)(nil),     // 2: rowel.v1.StepCopy
+		(*StepPath)(nil),     // 3: rowel.v1.StepPath
+		(*StepBody)(nil),     // 4: rowel.v1.StepBody
+		(*StartTasks)(nil),   // 5: rowel.v1.StartTasks
+		(*StepLaunch)(nil),   // 6: rowel.v1.StepLaunch
+		(*TaskOptions)(nil),  // 7: rowel.v1.TaskOptions
+		(*TaskProgram)(nil),  // 8: rowel.v1.TaskProgram
+		(*StepExchange)(nil), // 9: rowel.v1.StepExchange
+		(*WindowSize)(nil),   // 10: rowel.v1.WindowSize
+		(*TaskInput)(nil),    // 11: rowel.v1.TaskInput
+		(*InputTaken)(nil),   // 12: rowel.v1.InputTaken
+		(*TaskOutput)(nil),   // 13: rowel.v1.TaskOutput
+		(*TaskEnd)(nil),      // 14: rowel.v1.TaskEnd
+		(*EndHold)(nil),      // 15: rowel.v1.EndHold
+		(*StepTransit)(nil),  // 16: rowel.v1.StepTransit
+		(*StepPeer)(nil),     // 17: rowel.v1.StepPeer
+		(*StepRequest)(nil),  // 18: rowel.v1.StepRequest
+		(*StepGrant)(nil),    // 19: rowel.v1.StepGrant
+		(*StepOrder)(nil),    // 20: rowel.v1.StepOrder
+		(*StepProgress)(nil), // 21: rowel.v1.StepProgress
+		(*StepResult)(nil),   // 22: rowel.v1.StepResult
+		(*StepAttach)(nil),   // 23: rowel.v1.StepAttach
+		(*StepContext)(nil),  // 24: rowel.v1.StepContext
+		(*StepShare)(nil),    // 25: rowel.v1.StepShare
+		(*TaskBinding)(nil),  // 26: rowel.v1.TaskBinding
+		(*StepUsage)(nil),    // 27: rowel.v1.StepUsage
+		(*Job)(nil),          // 28: rowel.v1.Job
 	}
 )
 
 var file_core_wire_step_proto_depIdxs = []int32{
-	3,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
-	2,  // 1: rowel.v1.StepMessage.path:type_name -> rowel.v1.StepPath
-	4,  // 2: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
-	10, // 3: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
-	12, // 4: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
-	13, // 5: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
-	11, // 6: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
-	14, // 7: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
-	16, // 8: rowel.v1.StepBody.request:type_name -> rowel.v1.StepRequest
-	17, // 9: rowel.v1.StepBody.grant:type_name -> rowel.v1.StepGrant
-	18, // 10: rowel.v1.StepBody.order:type_name -> rowel.v1.StepOrder
-	19, // 11: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
-	20, // 12: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
-	8,  // 13: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
-	21, // 14: rowel.v1.StepBody.attach:type_name -> rowel.v1.StepAttach
-	9,  // 15: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
-	5,  // 16: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
-	22, // 17: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
-	23, // 18: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
-	6,  // 19: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
-	24, // 20: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
-	7,  // 21: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
-	0,  // 22: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
-	9,  // 23: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
-	25, // 24: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
-	1,  // 25: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
-	26, // 26: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	4,  // 0: rowel.v1.StepMessage.body:type_name -> rowel.v1.StepBody
+	3,  // 1: rowel.v1.StepMessage.path:type_name -> rowel.v1.StepPath
+	17, // 2: rowel.v1.StepMessage.lookup:type_name -> rowel.v1.StepPeer
+	2,  // 3: rowel.v1.StepMessage.copy:type_name -> rowel.v1.StepCopy
+	5,  // 4: rowel.v1.StepBody.start:type_name -> rowel.v1.StartTasks
+	11, // 5: rowel.v1.StepBody.input:type_name -> rowel.v1.TaskInput
+	13, // 6: rowel.v1.StepBody.output:type_name -> rowel.v1.TaskOutput
+	14, // 7: rowel.v1.StepBody.end:type_name -> rowel.v1.TaskEnd
+	12, // 8: rowel.v1.StepBody.taken:type_name -> rowel.v1.InputTaken
+	15, // 9: rowel.v1.StepBody.end_hold:type_name -> rowel.v1.EndHold
+	18, // 10: rowel.v1.StepBody.request:type_name -> rowel.v1.StepRequest
+	19, // 11: rowel.v1.StepBody.grant:type_name -> rowel.v1.StepGrant
+	20, // 12: rowel.v1.StepBody.order:type_name -> rowel.v1.StepOrder
+	21, // 13: rowel.v1.StepBody.progress:type_name -> rowel.v1.StepProgress
+	22, // 14: rowel.v1.StepBody.result:type_name -> rowel.v1.StepResult
+	9,  // 15: rowel.v1.StepBody.exchange:type_name -> rowel.v1.StepExchange
+	23, // 16: rowel.v1.StepBody.attach:type_name -> rowel.v1.StepAttach
+	10, // 17: rowel.v1.StartTasks.terminal:type_name -> rowel.v1.WindowSize
+	6,  // 18: rowel.v1.StartTasks.step:type_name -> rowel.v1.StepLaunch
+	24, // 19: rowel.v1.StepLaunch.context:type_name -> rowel.v1.StepContext
+	25, // 20: rowel.v1.StepLaunch.share:type_name -> rowel.v1.StepShare
+	7,  // 21: rowel.v1.StepLaunch.options:type_name -> rowel.v1.TaskOptions
+	26, // 22: rowel.v1.TaskOptions.binding:type_name -> rowel.v1.TaskBinding
+	8,  // 23: rowel.v1.TaskOptions.programs:type_name -> rowel.v1.TaskProgram
+	0,  // 24: rowel.v1.StepExchange.kind:type_name -> rowel.v1.ExchangeKind
+	10, // 25: rowel.v1.TaskInput.resized:type_name -> rowel.v1.WindowSize
+	27, // 26: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
+	1,  // 27: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
+	28, // 28: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
+	29, // [29:29] is the sub-list for method output_type
+	29, // [29:29] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_proto_init() }
@@ -1849,11 +1936,12 @@ func file_core_wire_step_proto_init() {
 	if File_core_wire_step_proto != nil {
 		return
 	}
+	file_core_wire_step_link_proto_init()
 	file_core_wire_step_manager_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_task_binding_proto_init()
 	file_core_wire_types_proto_init()
-	file_core_wire_step_proto_msgTypes[2].OneofWrappers = []any{
+	file_core_wire_step_proto_msgTypes[3].OneofWrappers = []any{
 		(*StepBody_Start)(nil),
 		(*StepBody_Input)(nil),
 		(*StepBody_Output)(nil),
@@ -1870,14 +1958,14 @@ func file_core_wire_step_proto_init() {
 		(*StepBody_X11)(nil),
 		(*StepBody_Notice)(nil),
 	}
-	file_core_wire_step_proto_msgTypes[9].OneofWrappers = []any{}
+	file_core_wire_step_proto_msgTypes[10].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_proto_rawDesc), len(file_core_wire_step_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

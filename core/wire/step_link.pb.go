@@ -434,6 +434,7 @@ type StepSupport struct {
 	Jobs          []*StepJob             `protobuf:"bytes,4,rep,name=jobs,proto3" json:"jobs,omitempty"`              // those that it knows, with job, attempt and digest only
 	Components    bool                   `protobuf:"varint,5,opt,name=components,proto3" json:"components,omitempty"` // steps of heterogeneous jobs
 	Forwards      bool                   `protobuf:"varint,6,opt,name=forwards,proto3" json:"forwards,omitempty"`     // step messages with a path
+	Lookups       bool                   `protobuf:"varint,7,opt,name=lookups,proto3" json:"lookups,omitempty"`       // StepJob.runs and StepMessage.lookup
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -510,17 +511,28 @@ func (x *StepSupport) GetForwards() bool {
 	return false
 }
 
+func (x *StepSupport) GetLookups() bool {
+	if x != nil {
+		return x.Lookups
+	}
+	return false
+}
+
 // Describes a job on the node to an agent that has direct links, or that manages the steps of a job with no_kill or components.
 type StepJob struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Phase         StepJobPhase           `protobuf:"varint,3,opt,name=phase,proto3,enum=rowel.v1.StepJobPhase" json:"phase,omitempty"`
-	Record        *Job                   `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                           // set together with peers and digest; not set: they are unchanged
-	Peers         []*StepPeer            `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`                             // the job's nodes in their order, of all components
-	Digest        []byte                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`                           // identifies record and peers
-	CallerKeys    [][]byte               `protobuf:"bytes,7,rep,name=caller_keys,json=callerKeys,proto3" json:"caller_keys,omitempty"` // additional keys of the job's owner to admit
-	Lost          []*LostNode            `protobuf:"bytes,8,rep,name=lost,proto3" json:"lost,omitempty"`                               // all nodes that a job with no_kill or components has to do without at present
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Job        uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt    uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Phase      StepJobPhase           `protobuf:"varint,3,opt,name=phase,proto3,enum=rowel.v1.StepJobPhase" json:"phase,omitempty"`
+	Record     *Job                   `protobuf:"bytes,4,opt,name=record,proto3" json:"record,omitempty"`                           // set together with peers and digest; not set: they are unchanged
+	Peers      []*StepPeer            `protobuf:"bytes,5,rep,name=peers,proto3" json:"peers,omitempty"`                             // the job's nodes in their order, of all components
+	Digest     []byte                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`                           // identifies record and peers
+	CallerKeys [][]byte               `protobuf:"bytes,7,rep,name=caller_keys,json=callerKeys,proto3" json:"caller_keys,omitempty"` // additional keys of the job's owner to admit
+	Lost       []*LostNode            `protobuf:"bytes,8,rep,name=lost,proto3" json:"lost,omitempty"`                               // all nodes that a job with no_kill or components has to do without at present
+	// With runs, the record has no placements, and peers has only the first node, the agent's likely neighbors and the
+	// nodes that do not forward. The agent asks the first node for any other.
+	Runs          []*PlacementRun `protobuf:"bytes,9,rep,name=runs,proto3" json:"runs,omitempty"`
+	Nodes         string          `protobuf:"bytes,10,opt,name=nodes,proto3" json:"nodes,omitempty"` // with runs: a host list of all components' nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -611,6 +623,73 @@ func (x *StepJob) GetLost() []*LostNode {
 	return nil
 }
 
+func (x *StepJob) GetRuns() []*PlacementRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *StepJob) GetNodes() string {
+	if x != nil {
+		return x.Nodes
+	}
+	return ""
+}
+
+// Consecutive placements that differ only in their nodes.
+type PlacementRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Each          *Placement             `protobuf:"bytes,1,opt,name=each,proto3" json:"each,omitempty"`                             // its node is a host list
+	TextOrder     bool                   `protobuf:"varint,2,opt,name=text_order,json=textOrder,proto3" json:"text_order,omitempty"` // n10 precedes n2
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlacementRun) Reset() {
+	*x = PlacementRun{}
+	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlacementRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlacementRun) ProtoMessage() {}
+
+func (x *PlacementRun) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlacementRun.ProtoReflect.Descriptor instead.
+func (*PlacementRun) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PlacementRun) GetEach() *Placement {
+	if x != nil {
+		return x.Each
+	}
+	return nil
+}
+
+func (x *PlacementRun) GetTextOrder() bool {
+	if x != nil {
+		return x.TextOrder
+	}
+	return false
+}
+
 var File_core_wire_step_link_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_link_proto_rawDesc = "" +
@@ -637,7 +716,7 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12\x10\n" +
 	"\x03job\x18\x04 \x01(\x04R\x03job\x12\x1a\n" +
-	"\bforwards\x18\x05 \x01(\bR\bforwards\"\xc1\x01\n" +
+	"\bforwards\x18\x05 \x01(\bR\bforwards\"\xdb\x01\n" +
 	"\vStepSupport\x12#\n" +
 	"\rmanaged_steps\x18\x01 \x01(\bR\fmanagedSteps\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -646,7 +725,8 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\n" +
 	"components\x18\x05 \x01(\bR\n" +
 	"components\x12\x1a\n" +
-	"\bforwards\x18\x06 \x01(\bR\bforwards\"\x95\x02\n" +
+	"\bforwards\x18\x06 \x01(\bR\bforwards\x12\x18\n" +
+	"\alookups\x18\a \x01(\bR\alookups\"\xd7\x02\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +
@@ -656,7 +736,14 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x06digest\x18\x06 \x01(\fR\x06digest\x12\x1f\n" +
 	"\vcaller_keys\x18\a \x03(\fR\n" +
 	"callerKeys\x12&\n" +
-	"\x04lost\x18\b \x03(\v2\x12.rowel.v1.LostNodeR\x04lost*\xa0\x01\n" +
+	"\x04lost\x18\b \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\x12*\n" +
+	"\x04runs\x18\t \x03(\v2\x16.rowel.v1.PlacementRunR\x04runs\x12\x14\n" +
+	"\x05nodes\x18\n" +
+	" \x01(\tR\x05nodes\"V\n" +
+	"\fPlacementRun\x12'\n" +
+	"\x04each\x18\x01 \x01(\v2\x13.rowel.v1.PlacementR\x04each\x12\x1d\n" +
+	"\n" +
+	"text_order\x18\x02 \x01(\bR\ttextOrder*\xa0\x01\n" +
 	"\fStepJobPhase\x12\x1e\n" +
 	"\x1aSTEP_JOB_PHASE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16STEP_JOB_PHASE_RUNNING\x10\x01\x12\x1c\n" +
@@ -682,7 +769,7 @@ func file_core_wire_step_link_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
 	file_core_wire_step_link_proto_goTypes   = []any{
 		StepJobPhase(0),               // 0: rowel.v1.StepJobPhase
 		(*AttendRequest)(nil),         // 1: rowel.v1.AttendRequest
@@ -693,27 +780,31 @@ var (
 		(*StepPeer)(nil),              // 6: rowel.v1.StepPeer
 		(*StepSupport)(nil),           // 7: rowel.v1.StepSupport
 		(*StepJob)(nil),               // 8: rowel.v1.StepJob
-		(*Job)(nil),                   // 9: rowel.v1.Job
+		(*PlacementRun)(nil),          // 9: rowel.v1.PlacementRun
+		(*Job)(nil),                   // 10: rowel.v1.Job
+		(*Placement)(nil),             // 11: rowel.v1.Placement
 	}
 )
 
 var file_core_wire_step_link_proto_depIdxs = []int32{
-	6, // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
-	5, // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
-	8, // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
-	0, // 3: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
-	9, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
-	6, // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
-	5, // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
-	3, // 7: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
-	1, // 8: rowel.v1.AttachedJobService.Attend:input_type -> rowel.v1.AttendRequest
-	4, // 9: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
-	2, // 10: rowel.v1.AttachedJobService.Attend:output_type -> rowel.v1.AttendResponse
-	9, // [9:11] is the sub-list for method output_type
-	7, // [7:9] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	6,  // 0: rowel.v1.OpenStepLinksResponse.peers:type_name -> rowel.v1.StepPeer
+	5,  // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
+	8,  // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
+	0,  // 3: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
+	10, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
+	6,  // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
+	5,  // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
+	9,  // 7: rowel.v1.StepJob.runs:type_name -> rowel.v1.PlacementRun
+	11, // 8: rowel.v1.PlacementRun.each:type_name -> rowel.v1.Placement
+	3,  // 9: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
+	1,  // 10: rowel.v1.AttachedJobService.Attend:input_type -> rowel.v1.AttendRequest
+	4,  // 11: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
+	2,  // 12: rowel.v1.AttachedJobService.Attend:output_type -> rowel.v1.AttendResponse
+	11, // [11:13] is the sub-list for method output_type
+	9,  // [9:11] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_link_proto_init() }
@@ -728,7 +819,7 @@ func file_core_wire_step_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_link_proto_rawDesc), len(file_core_wire_step_link_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

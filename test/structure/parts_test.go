@@ -14,7 +14,7 @@ var parts = []part{
 		"core/internal/batchdelay": 0, "core/internal/chans": 0, "core/internal/environ": 0, "core/internal/lazymap": 0,
 		"core/internal/wallclock": 0, "core/internal/usergroups": 0, "core/internal/flock": 0, "core/internal/fdlimit": 0,
 		"core/cluster": 1, "core/probe": 1, "core/supervisor": 1, "core/wire": 1, "core/internal/format": 1,
-		"core/state": 3, "core/consensus": 3,
+		"core/internal/widejob": 2, "core/state": 3, "core/consensus": 3,
 	}},
 	{"Plugin host", map[string]int{
 		"core/inputfile":           0,

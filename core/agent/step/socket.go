@@ -9,6 +9,7 @@ import (
 	"net"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -51,13 +52,14 @@ type AgentWay struct {
 	spool string
 	hello *wire.StepMessage // says who this is: a caller, or without one the host of a job
 
-	mu   sync.Mutex
-	conn *net.UnixConn // guarded by mu; nil: not connected
+	mu     sync.Mutex
+	conn   *net.UnixConn                // guarded by mu; nil: not connected
+	copies atomic.Pointer[frame.Copies] // of conn; nil until its agent says that it reads them
 }
 
 // NewAgentWay returns the way of a caller of a job's, or of its host if caller is empty.
 func NewAgentWay(spool string, job uint64, attempt uint32, caller string) *AgentWay {
-	return &AgentWay{spool: spool, hello: &wire.StepMessage{Job: job, Attempt: attempt, Caller: caller}}
+	return &AgentWay{spool: spool, hello: &wire.StepMessage{Job: job, Attempt: attempt, Caller: caller, Copy: &wire.StepCopy{}}}
 }
 
 // Post sends a message if there is a connection.
@@ -68,7 +70,11 @@ func (w *AgentWay) Post(m *wire.StepMessage) {
 		return
 	}
 	_ = w.conn.SetWriteDeadline(time.Now().Add(postTimeout))
-	if err := frame.Write(w.conn, m); err != nil {
+	batch := []*frame.Packet{frame.Of(m)}
+	if copies := w.copies.Load(); copies != nil {
+		copies.Shorten(batch)
+	}
+	if err := frame.WriteBatch(w.conn, batch); err != nil {
 		_ = w.conn.Close() // half a message may have gone: Follow starts anew
 		w.conn = nil
 	}
@@ -95,6 +101,8 @@ func (w *AgentWay) Follow(ctx context.Context, connected func(), each func(*wire
 				}
 				if m, err := p.Decode(); err == nil && m.GetJob() == 0 && m.GetUndelivered() != "" {
 					refusal = m.GetUndelivered()
+				} else if m.GetCopy() != nil && m.GetJob() == 0 {
+					w.copies.Store(new(frame.Copies))
 				} else if err == nil {
 					admitted = true
 					each(m)
@@ -124,5 +132,6 @@ func (w *AgentWay) connect() (conn *net.UnixConn, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.conn = conn
+	w.copies.Store(nil)
 	return conn, nil
 }

@@ -31,6 +31,7 @@ type Conn struct {
 	socket *socket
 	tls    *tls.Conn
 	in     *bufio.Reader
+	hello  *wire.StepMessage // of the peer
 }
 
 // Dial opens a link to an agent for a job attempt. It calls slow, from another goroutine, if that takes unusually
@@ -58,8 +59,8 @@ func Dial(ctx context.Context, id *Identity, peer *wire.StepPeer, job *wire.Runn
 	c.tls = tls.Client(c.socket, config)
 	c.in = bufio.NewReader(c.tls)
 	keep := context.AfterFunc(ctx, c.Close)
-	if err = frame.Write(c.tls, &wire.StepMessage{Job: job.GetJob(), Attempt: job.GetAttempt()}); err == nil {
-		if _, err = frame.ReadHeader(c.in); err != nil {
+	if err = frame.Write(c.tls, &wire.StepMessage{Job: job.GetJob(), Attempt: job.GetAttempt(), Copy: &wire.StepCopy{}}); err == nil {
+		if c.hello, err = frame.ReadHeader(c.in); err != nil {
 			err = fmt.Errorf("not admitted to job %d: %w", job.GetJob(), err)
 		}
 	}
@@ -110,9 +111,10 @@ func (c *Conn) Run(ctx context.Context, out *frame.Queue, each func(*frame.Packe
 	}()
 	go c.socket.watch(running)
 	var err error
+	var copies frame.Copies
 	for err == nil {
 		var p *frame.Packet
-		if p, err = frame.Read(c.in); err == nil {
+		if p, err = copies.Read(c.in); err == nil {
 			each(p)
 		}
 	}
@@ -123,8 +125,13 @@ func (c *Conn) Run(ctx context.Context, out *frame.Queue, each func(*frame.Packe
 }
 
 func (c *Conn) write(ctx context.Context, out *frame.Queue) {
+	var copies frame.Copies
 	for chans.Await(ctx, out.Ready()) {
-		if c.socket.coalesce(func() error { return frame.WriteBatch(c.tls, out.Take()) }) != nil {
+		batch := out.Take()
+		if c.hello.GetCopy() != nil {
+			copies.Shorten(batch)
+		}
+		if c.socket.coalesce(func() error { return frame.WriteBatch(c.tls, batch) }) != nil {
 			return
 		}
 	}

@@ -76,7 +76,8 @@ func accept(ctx context.Context, guest *lobby.Guest, config *tls.Config, admit A
 		return errors.New("the key has no access to the job")
 	}
 	guest.LetIn(nil)
-	if errors.Join(frame.Write(c.tls, &wire.StepMessage{}), guest.SetDeadline(time.Time{})) != nil {
+	c.hello = hello
+	if errors.Join(frame.Write(c.tls, &wire.StepMessage{Copy: &wire.StepCopy{}}), guest.SetDeadline(time.Time{})) != nil {
 		c.Close() // serve returns at once
 	}
 	serve(c)

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/widejob"
 )
 
 const (
 	// FanOut is how many nodes a caller reaches directly, and how many each of them forwards to.
-	FanOut = 16
+	FanOut = widejob.FanOut
 
 	// FailoverTime is the longest time until a Tree bypasses a node that has stopped forwarding, if that is
 	// the only fault.

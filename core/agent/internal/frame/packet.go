@@ -27,8 +27,9 @@ const (
 const SocketBuffer = 512 << 10
 
 const (
-	bodyField  = 10 // of wire.StepMessage
-	startField = 1  // of wire.StepBody
+	bodyField     = 10 // of wire.StepMessage
+	startField    = 1  // of wire.StepBody
+	exchangeField = 12
 
 	packetOverhead = 256 // approximate memory of a Packet and its header
 )
@@ -107,15 +108,22 @@ func (p *Packet) split(data []byte) error {
 }
 
 // Starts reports whether the message asks a host to start tasks.
-func (p *Packet) Starts() bool {
+func (p *Packet) Starts() bool { return p.Header.GetBody().GetStart() != nil || p.has(startField) }
+
+func (p *Packet) exchanges() bool {
+	return p.Header.GetBody().GetExchange() != nil || p.has(exchangeField)
+}
+
+// has reports whether an encoded body has a field.
+func (p *Packet) has(field protowire.Number) bool {
 	if p.body == nil {
-		return p.Header.GetBody().GetStart() != nil
+		return false
 	}
 	_, _, tag := protowire.ConsumeTag(p.body)
 	body, _ := protowire.ConsumeBytes(p.body[tag:]) // split has checked both
 	for len(body) > 0 {
 		number, _, n := protowire.ConsumeField(body)
-		if n < 0 || number == startField {
+		if n < 0 || number == field {
 			return n > 0
 		}
 		body = body[n:]
