@@ -155,8 +155,15 @@ func (c *converter) readOptions(r *record) (err error) {
 }
 
 // settleArguments takes the script's path and arguments from slurmctld's state, and reports whether they are certain.
+// If the state is unreadable, the script's file and text decide.
 func (c *converter) settleArguments(r *record) bool {
-	if len(c.line.arguments) == 0 || c.saved == nil || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
+	if c.saved == nil {
+		if c.line.script != r.get("Command") {
+			c.line.extendScript(r.get("Name"))
+		}
+		return takesAsWords(c.script, len(c.line.arguments))
+	}
+	if len(c.line.arguments) == 0 || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
 		return len(c.line.arguments) < 2
 	}
 	argv := c.saved.Argv(r.whole(), c.stored.line, c.line.script+" "+strings.Join(c.line.arguments, " "))

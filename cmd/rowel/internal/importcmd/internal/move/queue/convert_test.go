@@ -37,7 +37,7 @@ func TestWhatKeepsAJobFromBeingConverted(t *testing.T) {
 	type change = func(*converter)
 	line := func(text string) change { return func(c *converter) { c.stored.line = text } }
 	bare := func(c *converter) { c.environment = nil }
-	counting := func(c *converter) { c.stored.line, c.script = "sbatch s.sh a b", "#!/bin/sh\necho $1 $2" }
+	counting := func(c *converter) { c.stored.line, c.script = "sbatch s.sh a b", "#!/bin/sh\nshift" }
 	assuming := func(what string) change { return func(c *converter) { c.assume = []string{what} } }
 	for rule, c := range map[string]struct {
 		record  *record

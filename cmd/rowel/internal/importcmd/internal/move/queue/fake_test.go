@@ -29,7 +29,8 @@ type element struct {
 	held       core.Hold
 	comment    string
 	dependency string
-	stored     bool // slurmctld has its environment
+	stored     bool   // slurmctld has its environment
+	accounted  string // its environment in slurmdbd
 	purged     bool
 	unrecorded bool           // slurmdbd does not have it
 	columns    map[string]any // of squeue, in place of the usual ones
@@ -174,6 +175,8 @@ func (s *site) sacct(out io.Writer, ids []string, format, separator string) {
 			fmt.Fprintln(out, strings.Join([]string{e.name(), "2001", "sbatch --wrap echo hi", fmt.Sprint(e.raw), ""}, separator))
 		case strings.Contains(format, "State"):
 			fmt.Fprintln(out, strings.Join([]string{e.name(), e.state, "Unknown", fmt.Sprint(e.raw), ""}, separator))
+		default:
+			fmt.Fprint(out, headingOf(e.name()), cmp.Or(e.accounted, "NONE"), "\n\n")
 		}
 	}
 }

@@ -112,6 +112,7 @@ func FuzzParsers(f *testing.F) {
 		_ = slurmlive.ReadRows(strings.NewReader(text), 3, "x", func([]string) error { return nil })
 		_, _ = rowID([]string{text})
 		r.awaited()
+		parseEnvironment(text)
 		m := mark{cluster: "c", held: core.HeldByUser, ageFrom: 5, priority: 3, comment: text}
 		if got := recordOf(map[string]string{"admin_comment": m.String()}).mark(); got != m {
 			t.Errorf("%+v came back as %+v", m, got)
@@ -126,5 +127,20 @@ func TestEstimatedTasksAreNoUpdate(t *testing.T) {
 	a, _, err := c.convert([]*record{plainRecord()})
 	if err != nil || a.Parts[0].Spec.Tasks != 4 {
 		t.Errorf("%+v, %v", a.Parts, err)
+	}
+}
+
+func TestEnvironment(t *testing.T) {
+	want := []string{"A=1\n two\n", "BASH_FUNC_f%%=() {  a=1;\nb=2\n}", "B=x=y", "SLURM_UMASK=0077"}
+	if diff := cmp.Diff(want, parseEnvironment(strings.Join(want, "\n")+"\n\n")); diff != "" || parseEnvironment("NONE\n\n") != nil {
+		t.Error(diff)
+	}
+}
+
+func TestEndsOfExportedFunctions(t *testing.T) {
+	for text, want := range map[string]int{
+		"BASH_FUNC_f%%=() { a; }\nB=1": 2, "BASH_FUNC_f%%=() { a\n} >log\nB=1": 2, "BASH_FUNC_f%%=() { a\nSLURM_RLIMIT_CPU=1\nB=1": 2,
+	} {
+		expect(t, text, len(parseEnvironment(text)), want)
 	}
 }

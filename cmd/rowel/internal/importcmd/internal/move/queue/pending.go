@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -92,8 +93,12 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 		if err != nil {
 			return err
 		}
+		for _, job := range part {
+			job.source.script = scripts[job.ID]
+			job.source.environment, job.source.unreadable = r.config.Environment(job.ID)
+		}
 		for missing := part; len(missing) > 0 && r.config["slurm_version"] >= "21"; {
-			if err := r.readSubmitLines(ctx, missing); err != nil {
+			if err := r.readStored(ctx, missing); err != nil {
 				return err
 			}
 			if r.saved == nil || slices.ContainsFunc(missing, r.arriving) {
@@ -105,10 +110,6 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 				time.Sleep(time.Second / 2)
 			}
 		}
-		for _, job := range part {
-			job.source.script = scripts[job.ID]
-			job.source.environment, job.source.unreadable = r.config.Environment(job.ID)
-		}
 		if err := r.convert(ctx, part); err != nil {
 			return err
 		}
@@ -119,7 +120,9 @@ func (r *reader) read(ctx context.Context, jobs []*Job) error {
 // arriving reports whether slurmdbd or slurmctld may still be about to store a job's submission.
 func (r *reader) arriving(job *Job) bool {
 	submitted := slurmlive.ParseTime(job.records[0].get("SubmitTime"))
-	incomplete := job.source.uid == 0 && job.source.line == "" && r.config.HasDatabase() || r.saved.Lacks(job.ID, submitted)
+	unstored := job.source.uid == 0 && job.source.line == "" ||
+		job.source.environment == nil && strings.Contains(r.config["accountingstoreflags"], "job_env")
+	incomplete := unstored && r.config.HasDatabase() || r.saved.Lacks(job.ID, submitted)
 	return incomplete && job.records[0].number("BatchFlag") > 0 && time.Since(submitted) < time.Minute
 }
 

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -56,14 +57,25 @@ type stored struct {
 	environment []string // nil: unreadable
 }
 
-// readSubmitLines gives jobs the command lines that slurmdbd has.
-func (r *reader) readSubmitLines(ctx context.Context, jobs []*Job) error {
+// readStored gives jobs the command lines that slurmdbd has, and its environments to those that lack one.
+func (r *reader) readStored(ctx context.Context, jobs []*Job) error {
 	ids := idsOf(jobs)
 	rows, err := r.account(ctx, ids, "UID", "SubmitLine")
-	for _, row := range rows {
+	var environments []string
+	if len(rows) > 0 && slices.ContainsFunc(jobs, func(job *Job) bool { return job.source.environment == nil }) {
+		environments, err = r.accountedEnvironments(ctx, ids, rows)
+		if half := len(jobs) / 2; err == nil && environments == nil && half > 0 {
+			return cmp.Or(r.readStored(ctx, jobs[:half]), r.readStored(ctx, jobs[half:]))
+		}
+	}
+	for i, row := range rows {
 		id, _ := rowID(row)
-		if at := slices.Index(ids, id); at >= 0 && jobs[at].source.line == "" {
+		at := slices.Index(ids, id)
+		if at >= 0 && jobs[at].source.line == "" {
 			jobs[at].source.uid, jobs[at].source.line = number(row[1]), row[2]
+		}
+		if at >= 0 && jobs[at].source.environment == nil && environments != nil && number(row[1]) == jobs[at].records[0].number("UserID") {
+			jobs[at].source.environment = parseEnvironment(environments[i])
 		}
 	}
 	return err
