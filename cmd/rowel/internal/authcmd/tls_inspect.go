@@ -99,9 +99,6 @@ func toCertificateOutput(file string, cert *x509.Certificate, now time.Time) (ce
 }
 
 func writeCertificates(c *cli.Context, output certificatesOutput) error {
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
 	t := view.NewTable(
 		view.Left("ROLE"), view.Left("NAME"), view.Left("CLUSTER"), view.Left("EXPIRES"), view.Left("HOSTS"),
 		view.Left("FILE"), view.Left("SERIAL"),
@@ -114,5 +111,5 @@ func writeCertificates(c *cli.Context, output certificatesOutput) error {
 		t.Add(cert.Role, view.OrDash(cert.Name), view.OrDash(cert.Cluster), expires, strings.Join(cert.Hosts, ","), cert.File,
 			cert.Serial)
 	}
-	return t.Write(c.App.Writer, true)
+	return command.PrintTable(c, output, t)
 }

@@ -39,8 +39,5 @@ func tlsList(c *cli.Context, cluster *client.Client) error {
 		output.Certificates = append(output.Certificates, view.ToCertificate(cert))
 		t.Add(cert.Name, cert.Role, string(cert.State), notation.Time(cert.ExpiresAt), cert.Serial)
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	return t.Write(c.App.Writer, true)
+	return command.PrintTable(c, output, t)
 }

@@ -1,7 +1,6 @@
 package authcmd
 
 import (
-	"io"
 	"slices"
 	"time"
 
@@ -66,7 +65,7 @@ func tlsRevoke(c *cli.Context) error {
 			return err
 		}
 		defer command.WarnAll(c.App.ErrWriter, notes)
-		return writeRevocations(c.App.Writer, added, c.Bool("json"))
+		return writeRevocations(c, added)
 	})
 }
 
@@ -114,12 +113,12 @@ func tlsRevokedCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return writeRevocations(c.App.Writer, list, c.Bool("json"))
+			return writeRevocations(c, list)
 		}),
 	}
 }
 
-func writeRevocations(w io.Writer, list []core.Revocation, asJSON bool) error {
+func writeRevocations(c *cli.Context, list []core.Revocation) error {
 	output := revocationsOutput{Revocations: []revocationOutput{}}
 	t := view.NewTable(view.Left("ROLE"), view.Left("NAME"), view.Left("SERIAL"), view.Left("REVOKED"), view.Left("BY"),
 		view.Left("REASON"))
@@ -134,8 +133,5 @@ func writeRevocations(w io.Writer, list []core.Revocation, asJSON bool) error {
 		}
 		t.Add(view.OrDash(out.Role), view.OrDash(out.Name), r.Serial, notation.Time(r.RevokedAt), r.By, r.Reason)
 	}
-	if asJSON {
-		return view.WriteJSON(w, output)
-	}
-	return t.Write(w, true)
+	return command.PrintTable(c, output, t)
 }

@@ -177,10 +177,7 @@ func tokenListCommand() *cli.Command {
 				t.Add(token.ID, holder, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
 					token.CreatedBy, token.Comment)
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, output)
-			}
-			return t.Write(c.App.Writer, true)
+			return command.PrintTable(c, output, t)
 		}),
 	}
 }

@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"io"
 	"slices"
 	"strconv"
 
@@ -60,25 +59,16 @@ func limits(c *cli.Context, client *api.Client) error {
 	if users := c.StringSlice("user"); len(users) > 0 {
 		all = slices.DeleteFunc(all, func(l api.LimitUsage) bool { return !slices.Contains(users, l.User) })
 	}
-	if !c.Bool("json") {
-		return writeLimits(c.App.Writer, all, !c.Bool("noheader"))
-	}
+	t := view.NewTable(
+		view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"),
+		view.Right("MOST"),
+	)
 	output := limitsOutput{Limits: []limitOutput{}}
 	for _, l := range all {
 		output.Limits = append(output.Limits, limitOutput{
 			Of: string(l.Scope), Name: l.Name, User: view.OrNull(l.User), Measure: string(l.Measure),
 			Gres: view.OrNull(l.Gres), Used: l.Used, Most: l.Most,
 		})
-	}
-	return view.WriteJSON(c.App.Writer, output)
-}
-
-func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
-	t := view.NewTable(
-		view.Left("OF"), view.Left("NAME"), view.Left("USER"), view.Left("LIMIT"), view.Right("USED"),
-		view.Right("MOST"),
-	)
-	for _, l := range list {
 		amount := func(n uint64) string {
 			if l.Measure == cluster.MemoryMiB {
 				return notation.Memory(n)
@@ -100,5 +90,5 @@ func writeLimits(w io.Writer, list []api.LimitUsage, header bool) error {
 		}
 		t.Add(string(l.Scope), l.Name, l.User, measure, amount(l.Used), amount(l.Most))
 	}
-	return t.Write(w, header)
+	return command.PrintTable(c, output, t)
 }

@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"io"
 	"strconv"
 	"time"
 
@@ -68,19 +67,12 @@ Without a leader, use --stale on a controller's machine.`,
 			if err != nil {
 				return err
 			}
-			if !c.Bool("json") {
-				return writeMembers(c.App.Writer, members, at, !c.Bool("noheader"))
-			}
-			output := memberListOutput{Members: []memberOutput{}, At: view.TimeOrNull(at)}
-			for _, m := range members {
-				output.Members = append(output.Members, toMemberOutput(m))
-			}
-			return view.WriteJSON(c.App.Writer, output)
+			return writeMembers(c, members, at)
 		}),
 	}
 }
 
-func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, header bool) error {
+func writeMembers(c *cli.Context, members []*wire.MemberStatus, at time.Time) error {
 	t := view.NewTable(
 		view.Left("NAME"), view.Left("ROLE"), view.Left("HEALTH"), view.Right("CONTACT"), view.Right("MATCH"),
 		view.Right("LAG"),
@@ -97,7 +89,7 @@ func writeMembers(w io.Writer, members []*wire.MemberStatus, at time.Time, heade
 		t.Add(m.GetName(), m.GetRole(), m.GetHealth(), contact, match, lag,
 			m.GetVersion(), m.GetRaftAddress(), m.GetApiAddress(), m.GetServerId())
 	}
-	return t.Write(w, header)
+	return command.PrintTable(c, memberListOutput{Members: view.List(members, toMemberOutput), At: view.TimeOrNull(at)}, t)
 }
 
 // agoText formats an age, rounded to milliseconds below one second and to seconds otherwise.

@@ -19,12 +19,8 @@ type failedCheckOutput struct {
 	Since  *time.Time `json:"since"`  // time at which the node became unhealthy
 }
 
-func toFailedChecks(objections []core.Objection) []failedCheckOutput {
-	out := []failedCheckOutput{}
-	for _, o := range objections {
-		out = append(out, failedCheckOutput{Check: o.Check, Reason: o.Reason, Since: view.TimeOrNull(o.At)})
-	}
-	return out
+func toFailedCheck(o core.Objection) failedCheckOutput {
+	return failedCheckOutput{Check: o.Check, Reason: o.Reason, Since: view.TimeOrNull(o.At)}
 }
 
 // checkOutput is the latest result of a health check on a node.

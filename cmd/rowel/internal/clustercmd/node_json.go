@@ -44,7 +44,7 @@ func toNodeOutput(n *core.Node, cert core.CertificateStatus, cloud bool) nodeOut
 		Jobs: n.Jobs, Version: n.Version, OS: n.OS,
 		Down: n.Down, DownReason: view.OrNull(n.DownReason),
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
-		Unfit: toFailedChecks(n.Objections), ClaimedBy: view.OrNull(n.Claim.Check),
+		Unfit: view.List(n.Objections, toFailedCheck), ClaimedBy: view.OrNull(n.Claim.Check),
 		Power: view.OrNull(string(n.Power.State)), RebootBy: view.OrNull(n.Power.Reboot.By),
 		PowerRequest: view.OrNull(string(n.Power.Request)), Cloud: cloud,
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),

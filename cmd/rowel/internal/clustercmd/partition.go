@@ -3,7 +3,6 @@ package clustercmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,22 +122,11 @@ func showPartitions(c *cli.Context, client *api.Client) error {
 		}
 		output.Partitions = append(output.Partitions, shown)
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	for i := range output.Partitions {
-		if i > 0 {
-			fmt.Fprintln(c.App.Writer)
-		}
-		if err := writePartition(c.App.Writer, &output.Partitions[i]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return command.Printf(c, output, "%s", strings.Join(view.List(output.Partitions, partitionText), "\n"))
 }
 
-// writePartition prints one partition in scontrol's format.
-func writePartition(w io.Writer, p *partitionOutput) error {
+// partitionText formats one partition in scontrol's format.
+func partitionText(p partitionOutput) string {
 	yes := map[bool]string{true: "YES", false: "NO"}
 	limit := func(d core.Duration) string { return notation.TimeLimit(time.Duration(d)) }
 	maximum := "UNLIMITED"
@@ -166,6 +154,5 @@ func writePartition(w io.Writer, p *partitionOutput) error {
 	if len(p.Allow.Groups)+len(p.Deny.Groups) > 0 {
 		lines = slices.Insert(lines, 2, fmt.Sprintf("AllowGroups=%s DenyGroups=%s", orAll(p.Allow.Groups), strings.Join(p.Deny.Groups, ",")))
 	}
-	_, err := fmt.Fprintln(w, strings.Join(lines, "\n   "))
-	return err
+	return strings.Join(lines, "\n   ") + "\n"
 }

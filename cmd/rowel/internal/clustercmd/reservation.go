@@ -2,7 +2,6 @@ package clustercmd
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -60,22 +59,12 @@ func showReservations(c *cli.Context, client *api.Client, now time.Time) error {
 		}
 		output.Reservations = append(output.Reservations, spec.Reservations[at])
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	for i := range output.Reservations {
-		if i > 0 {
-			fmt.Fprintln(c.App.Writer)
-		}
-		if err := writeReservation(c.App.Writer, new(output.Reservations[i].At(now)), now); err != nil {
-			return err
-		}
-	}
-	return nil
+	texts := view.List(output.Reservations, func(r core.Reservation) string { return reservationText(new(r.At(now)), now) })
+	return command.Printf(c, output, "%s", strings.Join(texts, "\n"))
 }
 
-// writeReservation prints one reservation in scontrol's format.
-func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
+// reservationText formats one reservation in scontrol's format.
+func reservationText(r *core.Reservation, now time.Time) string {
 	state := "INACTIVE"
 	if !now.Before(r.Start) && now.Before(r.End) {
 		state = "ACTIVE"
@@ -91,10 +80,9 @@ func writeReservation(w io.Writer, r *core.Reservation, now time.Time) error {
 	if len(r.Groups) > 0 {
 		users += " Groups=" + strings.Join(r.Groups, ",")
 	}
-	_, err := fmt.Fprintf(w, `ReservationName=%s StartTime=%s EndTime=%s Duration=%s
+	return fmt.Sprintf(`ReservationName=%s StartTime=%s EndTime=%s Duration=%s
    Nodes=%s Flags=%s
    Users=%s Accounts=%s State=%s
 `, r.Name, notation.Time(r.Start), notation.Time(r.End), notation.TimeLimit(r.End.Sub(r.Start)),
 		nodes, strings.Join(slurmattr.FlagsOfReservation(r), ","), users, strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ","), state)
-	return err
 }

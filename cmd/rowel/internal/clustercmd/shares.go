@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"io"
 	"slices"
 	"strconv"
 
@@ -59,35 +58,23 @@ func shares(c *cli.Context, client *api.Client) error {
 	if users := c.StringSlice("user"); len(users) > 0 {
 		all = slices.DeleteFunc(all, func(s cluster.FairShare) bool { return !slices.Contains(users, s.User) })
 	}
-	if !c.Bool("json") {
-		return writeShares(c.App.Writer, all, !c.Bool("noheader"))
-	}
+	t := view.NewTable(
+		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"),
+		view.Right("PART USED"), view.Right("FACTOR"),
+	)
 	output := sharesOutput{Shares: []shareOutput{}}
 	for _, s := range all {
 		out := shareOutput{
 			Account: view.OrNull(s.Account), User: view.OrNull(s.User), Shares: s.Shares, Part: s.Part,
 			Used: s.Cost/1000 + s.Cost%1000/500, PartUsed: s.PartUsed,
 		}
-		if s.User != "" {
-			out.Factor = &s.Factor
-		}
-		output.Shares = append(output.Shares, out)
-	}
-	return view.WriteJSON(c.App.Writer, output)
-}
-
-func writeShares(w io.Writer, list []cluster.FairShare, header bool) error {
-	t := view.NewTable(
-		view.Left("ACCOUNT"), view.Left("USER"), view.Right("SHARES"), view.Right("PART"), view.Right("HOURS"),
-		view.Right("PART USED"), view.Right("FACTOR"),
-	)
-	for _, s := range list {
 		factor := ""
 		if s.User != "" {
-			factor = view.Fraction(s.Factor)
+			out.Factor, factor = &s.Factor, view.Fraction(s.Factor)
 		}
+		output.Shares = append(output.Shares, out)
 		t.Add(view.IndentedAccount(s), s.User, view.Decimal(s.Shares), view.Fraction(s.Part),
 			strconv.FormatFloat(float64(s.Cost)/3.6e6, 'f', 1, 64), view.Fraction(s.PartUsed), factor)
 	}
-	return t.Write(w, header)
+	return command.PrintTable(c, output, t)
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
+	"maps"
 	"strings"
 	"time"
 
@@ -96,10 +96,7 @@ expiry of an agent certificate, and warnings. Only the leader reports the policy
 			if status.GetReady() == "ok" {
 				output.Mode = modeOf(c.Context, client)
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, output)
-			}
-			return writeStatus(c.App.Writer, output)
+			return command.Printf(c, output, "%s", statusText(output))
 		}),
 	}
 }
@@ -129,19 +126,12 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 			LastIndex: s.GetLastIndex(), CommitIndex: s.GetCommitIndex(), AppliedIndex: s.GetAppliedIndex(),
 			SnapshotIndex: s.GetSnapshotIndex(), StartedAt: view.ProtoTime(s.GetStartedAt()),
 		},
-		Leader: view.OrNull(s.GetLeader()), Members: []memberOutput{}, Warnings: append([]string{}, s.GetWarnings()...),
+		Leader: view.OrNull(s.GetLeader()), Members: view.List(s.GetMembers(), toMemberOutput), Warnings: append([]string{}, s.GetWarnings()...),
 		Jobs: map[string]uint32{}, Nodes: map[string]uint32{}, User: view.OrNull(s.GetUser()),
 		UserRole: view.OrNull(s.GetUserRole()),
 	}
-	for state, n := range s.GetJobs() {
-		out.Jobs[state] = n
-	}
-	for state, n := range s.GetNodes() {
-		out.Nodes[state] = n
-	}
-	for _, m := range s.GetMembers() {
-		out.Members = append(out.Members, toMemberOutput(m))
-	}
+	maps.Copy(out.Jobs, s.GetJobs())
+	maps.Copy(out.Nodes, s.GetNodes())
 	if certs := s.GetCertificates(); certs != nil {
 		out.AgentCertificates = &certificatesOutput{
 			Count: certs.GetAgents(), NextExpiry: view.ProtoTime(certs.GetNextExpiry().GetExpiresAt()),
@@ -163,7 +153,7 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 	return out
 }
 
-func writeStatus(w io.Writer, s statusOutput) error {
+func statusText(s statusOutput) string {
 	var b strings.Builder
 	c := s.Controller
 	leader := "unknown"
@@ -194,18 +184,14 @@ func writeStatus(w io.Writer, s statusOutput) error {
 	for _, warning := range s.Warnings {
 		fmt.Fprintf(&b, "Warning     %s\n", view.Printable(warning))
 	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
-		return err
-	}
 	if len(s.Members) == 0 {
-		return nil
+		return b.String()
 	}
 	t := view.NewTable(view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("API"), view.Left("SERVER-ID"))
 	for _, m := range s.Members {
 		t.Add(m.Name, m.Role, m.RaftAddress, m.APIAddress, m.ServerID)
 	}
-	fmt.Fprintln(w)
-	return t.Write(w, true)
+	return b.String() + "\n" + t.Text(true)
 }
 
 func certificatesText(c *certificatesOutput) string {

@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -62,14 +61,11 @@ func top(c *cli.Context, now command.Clock) error {
 			if err != nil {
 				return err
 			}
-			var screen bytes.Buffer
+			screen := s.text(now(), rows)
 			if live {
-				screen.WriteString(clearScreen)
+				screen = clearScreen + screen
 			}
-			if err := s.write(&screen, now(), rows); err != nil {
-				return err
-			}
-			if _, err := c.App.Writer.Write(screen.Bytes()); err != nil || frame == count {
+			if _, err := io.WriteString(c.App.Writer, screen); err != nil || frame == count {
 				return err
 			}
 			select {
@@ -99,8 +95,8 @@ func fetchOverview(ctx context.Context, client *api.Client) (s overview, err err
 	return s, err
 }
 
-// write prints one frame, shortening the job list to fit the given number of rows.
-func (s overview) write(w io.Writer, now time.Time, rows int) error {
+// text formats one frame, shortening the job list to fit the given number of rows.
+func (s overview) text(now time.Time, rows int) string {
 	var page strings.Builder
 	fmt.Fprintf(&page, "%s  cluster %s  leader %s\n", now.Local().Format("2006-01-02 15:04:05"), s.status.GetCluster(),
 		cmp.Or(s.status.GetLeader(), "none"))
@@ -118,16 +114,11 @@ func (s overview) write(w io.Writer, now time.Time, rows int) error {
 		fmt.Fprintf(&page, "! %s\n", view.Printable(warning))
 	}
 	page.WriteByte('\n')
-	if err := s.partitions().Write(&page, true); err != nil {
-		return err
-	}
+	page.WriteString(s.partitions().Text(true))
 	page.WriteByte('\n')
 	left := rows - strings.Count(page.String(), "\n") - 2
-	if err := s.largest(now, max(left, 5)).Write(&page, true); err != nil {
-		return err
-	}
-	_, err := io.WriteString(w, page.String())
-	return err
+	page.WriteString(s.largest(now, max(left, 5)).Text(true))
+	return page.String()
 }
 
 const barWidth = 40

@@ -16,3 +16,8 @@ func Printf(c *cli.Context, result any, format string, args ...any) error {
 	_, err := fmt.Fprintf(c.App.Writer, format, args...)
 	return err
 }
+
+// PrintTable prints a command's result: as JSON with --json, and otherwise as the table, following --noheader.
+func PrintTable(c *cli.Context, result any, table *view.Table) error {
+	return Printf(c, result, "%s", table.Text(!c.Bool("noheader")))
+}

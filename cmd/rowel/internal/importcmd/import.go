@@ -14,7 +14,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -192,8 +191,5 @@ func importSlurm(c *cli.Context) error {
 		}
 		output.Files = append(output.Files, written)
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	return command.Printf(c, nil, "%s%s", report, formatSummary(result, output.Files))
+	return command.Printf(c, output, "%s%s", report, formatSummary(result, output.Files))
 }

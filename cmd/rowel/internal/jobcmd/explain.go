@@ -2,7 +2,6 @@ package jobcmd
 
 import (
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -44,24 +43,22 @@ func explain(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, view.ToExplanation(&e))
-		}
-		return writeExplanation(c.App.Writer, &e, now)
+		return command.Printf(c, view.ToExplanation(&e), "%s", explanationText(&e, now))
 	})
 }
 
-func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
+func explanationText(e *core.Explanation, now time.Time) string {
+	var b strings.Builder
 	j := e.Job
 	owner := "another user's" // the controller hides the owner
 	if j.Spec.User != "" {
 		owner = j.Spec.Name + ", user " + j.Spec.User
 	}
-	fmt.Fprintf(w, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, strings.Join(j.Spec.Partitions(), ","), e.Reason)
+	fmt.Fprintf(&b, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, strings.Join(j.Spec.Partitions(), ","), e.Reason)
 	if e.Message != "" {
-		fmt.Fprintf(w, ", %s", e.Message)
+		fmt.Fprintf(&b, ", %s", e.Message)
 	}
-	fmt.Fprintf(w, ".\nIt requests %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
+	fmt.Fprintf(&b, ".\nIt requests %s with %v each.\n\nOf %s\n", countNodes(e.Nodes), e.Need, countNodes(e.Total))
 	t := view.NewTable(view.Right(""), view.Left(""))
 	for _, r := range e.Rules {
 		examples := core.FoldHosts(r.Examples)
@@ -71,9 +68,7 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		t.Add("  "+strconv.FormatUint(uint64(r.Nodes), 10), r.Rule+": "+examples)
 	}
 	t.Add("  "+strconv.FormatUint(uint64(e.Free), 10), "can run it now")
-	if err := t.Write(w, false); err != nil {
-		return err
-	}
+	b.WriteString(t.Text(false))
 	ahead := "\nNo job is ahead of it"
 	if e.Ahead > 0 {
 		ahead = fmt.Sprintf("\n%d jobs of its partition are ahead of it", e.Ahead)
@@ -87,11 +82,11 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 		ahead = "\nThe jobs ahead of it are not known, because policy " + e.UnknownOrder + " does not report its order"
 	}
 	if e.Site != 0 || e.Score != 0 {
-		fmt.Fprintf(w, "\nIts priority is %d, of which the site's share is %+d", e.Priority, e.Site)
+		fmt.Fprintf(&b, "\nIts priority is %d, of which the site's share is %+d", e.Priority, e.Site)
 		ahead = "." + ahead
 	}
 	if e.Score != 0 {
-		fmt.Fprintf(w, " for the score %s", view.Score(e.Score))
+		fmt.Fprintf(&b, " for the score %s", view.Score(e.Score))
 	}
 	expected := "its start time is not known yet"
 	if from, known := j.Earliest(); known && j.Held == core.NotHeld && from.After(now) {
@@ -104,8 +99,7 @@ func writeExplanation(w io.Writer, e *core.Explanation, now time.Time) error {
 			expected = "it is expected to start shortly on " + core.FoldHosts(e.Expected.Nodes)
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s; %s.\n", ahead, expected)
-	return err
+	return b.String() + fmt.Sprintf("%s; %s.\n", ahead, expected)
 }
 
 func countNodes(n uint32) string {

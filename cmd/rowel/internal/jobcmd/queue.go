@@ -79,10 +79,7 @@ func queue(c *cli.Context, now time.Time) error {
 				return err
 			}
 			waiting, known := view.ExpectedStarts(jobs, starts)
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, toStartsOutput(waiting, known))
-			}
-			return writeStarts(c.App.Writer, waiting, known, !c.Bool("noheader"))
+			return writeStarts(c, waiting, known)
 		}
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, view.JobList{Jobs: view.ToJobs(jobs, now)})

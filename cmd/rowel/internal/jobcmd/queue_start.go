@@ -1,10 +1,12 @@
 package jobcmd
 
 import (
-	"io"
 	"strconv"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -22,28 +24,22 @@ type startOutput struct {
 	Reason          string     `json:"reason"`            // pending reason
 }
 
-func writeStarts(w io.Writer, waiting []*core.Job, known map[core.JobID]core.ExpectedStart, header bool) error {
+func writeStarts(c *cli.Context, waiting []*core.Job, known map[core.JobID]core.ExpectedStart) error {
+	out := startsOutput{Starts: []startOutput{}}
 	t := view.NewTable(
 		view.Right("JOBID"), view.Left("PARTITION"), view.Left("NAME"), view.Left("USER"), view.Left("ST"),
 		view.Left("START_TIME"), view.Right("NODES"), view.Left("SCHEDNODES"), view.Left("NODELIST(REASON)"),
 	)
 	for _, j := range waiting {
+		s := known[j.ID]
+		out.Starts = append(out.Starts,
+			startOutput{j.DisplayID(), view.TimeOrNull(s.At), append([]string{}, s.Nodes...), j.Reason.String()})
 		at, nodes := "N/A", "(null)"
-		if s := known[j.ID]; !s.At.IsZero() {
+		if !s.At.IsZero() {
 			at, nodes = notation.Time(s.At), core.FoldHosts(s.Nodes)
 		}
 		t.Add(j.DisplayID(), j.Spec.Partition, j.Spec.Name, j.Spec.User, j.State.Code(), at,
 			strconv.FormatUint(uint64(j.Spec.Nodes), 10), nodes, view.NodesOrReason(j))
 	}
-	return t.Write(w, header)
-}
-
-func toStartsOutput(waiting []*core.Job, known map[core.JobID]core.ExpectedStart) startsOutput {
-	out := startsOutput{Starts: []startOutput{}}
-	for _, j := range waiting {
-		s := known[j.ID]
-		out.Starts = append(out.Starts,
-			startOutput{j.DisplayID(), view.TimeOrNull(s.At), append([]string{}, s.Nodes...), j.Reason.String()})
-	}
-	return out
+	return command.PrintTable(c, out, t)
 }

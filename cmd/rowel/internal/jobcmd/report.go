@@ -2,10 +2,10 @@ package jobcmd
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -99,10 +99,7 @@ func runReport(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		if c.Bool("json") {
-			return view.WriteJSON(c.App.Writer, out)
-		}
-		return writeReport(c.App.Writer, out)
+		return command.Printf(c, out, "%s", reportText(out))
 	})
 }
 
@@ -110,8 +107,8 @@ func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error)
 	out := reportOutput{
 		Since: view.ProtoTime(r.GetSince()), Until: view.ProtoTime(r.GetUntil()), CPUs: r.GetCpus(),
 		All:   toReportSum(r.GetAll()),
-		Users: toReportSums(r.GetUsers()), Accounts: toReportSums(r.GetAccounts()),
-		Partitions: toReportSums(r.GetPartitions()), Waits: []view.Job{},
+		Users: view.List(r.GetUsers(), toReportSum), Accounts: view.List(r.GetAccounts(), toReportSum),
+		Partitions: view.List(r.GetPartitions(), toReportSum), Waits: []view.Job{},
 	}
 	if whole := float64(r.GetCpus()) * r.GetUntil().AsTime().Sub(r.GetSince().AsTime()).Seconds(); whole > 0 {
 		part := r.GetAll().GetCpuSeconds() / whole
@@ -127,14 +124,6 @@ func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error)
 	return out, nil
 }
 
-func toReportSums(sums []*wire.ReportSum) []reportSumOutput {
-	out := make([]reportSumOutput, len(sums))
-	for i, s := range sums {
-		out[i] = toReportSum(s)
-	}
-	return out
-}
-
 func toReportSum(s *wire.ReportSum) reportSumOutput {
 	return reportSumOutput{
 		Name: s.GetName(), Jobs: s.GetJobs(), Failed: s.GetFailed(), CPUSeconds: s.GetCpuSeconds(),
@@ -147,14 +136,13 @@ func toReportSum(s *wire.ReportSum) reportSumOutput {
 // reportRows limits the rows of the user, account and partition tables.
 const reportRows = 20
 
-func writeReport(w io.Writer, r reportOutput) error {
+func reportText(r reportOutput) string {
+	var b strings.Builder
 	part := "no nodes"
 	if r.Utilisation != nil {
 		part = fmt.Sprintf("%.1f%% of %d CPUs", 100**r.Utilisation, r.CPUs)
 	}
-	if _, err := fmt.Fprintf(w, "%s to %s: %s\n\n", notation.Time(*r.Since), notation.Time(*r.Until), part); err != nil {
-		return err
-	}
+	fmt.Fprintf(&b, "%s to %s: %s\n\n", notation.Time(*r.Since), notation.Time(*r.Until), part)
 	hours := func(seconds float64) string { return strconv.FormatFloat(seconds/3600, 'f', 1, 64) }
 	for _, group := range []struct {
 		title string
@@ -174,10 +162,8 @@ func writeReport(w io.Writer, r reportOutput) error {
 				hours(s.UsedCPUSeconds), hours(s.GPUSeconds),
 				view.Duration(seconds(s.WaitMeanSeconds)), view.Duration(seconds(s.WaitLongestSeconds)))
 		}
-		if err := t.Write(w, true); err != nil {
-			return err
-		}
-		fmt.Fprintln(w)
+		b.WriteString(t.Text(true))
+		fmt.Fprintln(&b)
 	}
 	t := view.NewTable(
 		view.Right("WAITED"), view.Left("JOBID"), view.Left("NAME"), view.Left("USER"), view.Left("PARTITION"),
@@ -187,7 +173,7 @@ func writeReport(w io.Writer, r reportOutput) error {
 		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition,
 			strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
 	}
-	return t.Write(w, true)
+	return b.String() + t.Text(true)
 }
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }

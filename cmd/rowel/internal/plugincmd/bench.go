@@ -58,9 +58,6 @@ func pluginBench(c *cli.Context) error {
 	if err != nil {
 		return withConfigLine(c, setup.Config, err)
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, toPluginBenchOutput(setup, compared))
-	}
 	rows := view.NewTable(
 		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"),
 		view.Right("STARTS"), view.Right("CPUS"),
@@ -69,7 +66,7 @@ func pluginBench(c *cli.Context) error {
 		addBenchResult(rows, at.Cluster, at.Mine)
 		addBenchResult(rows, at.Cluster, at.Embedded)
 	}
-	return rows.Write(c.App.Writer, true)
+	return command.PrintTable(c, toPluginBenchOutput(setup, compared), rows)
 }
 
 func addBenchResult(rows *view.Table, cluster string, f trial.Figures) {

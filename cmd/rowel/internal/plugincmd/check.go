@@ -3,7 +3,6 @@ package plugincmd
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -166,11 +165,7 @@ func pluginCheck(c *cli.Context) error {
 	if err != nil {
 		return withConfigLine(c, setup.Config, err)
 	}
-	if c.Bool("json") {
-		err = view.WriteJSON(c.App.Writer, toPluginCheckOutput(report))
-	} else {
-		err = writeTrial(c.App.Writer, report)
-	}
+	err = command.Printf(c, toPluginCheckOutput(report), "%s", trialText(report))
 	for _, w := range report.Warnings {
 		command.WarnAll(c.App.ErrWriter, []string{w.Question + ": " + w.Text})
 	}
@@ -189,7 +184,8 @@ func violationsError(r *trial.Report) error {
 	return core.Errorf(core.Invalid, "%s@%s failed the check:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(lines, "\n"))
 }
 
-func writeTrial(w io.Writer, r *trial.Report) error {
+func trialText(r *trial.Report) string {
+	var b strings.Builder
 	m := r.Manifest
 	takes := "none"
 	if m.ConfigSchema != "" {
@@ -211,13 +207,9 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		if line[1] == "" {
 			continue
 		}
-		if _, err := fmt.Fprintf(w, "%-14s %s\n", line[0], view.Printable(line[1])); err != nil {
-			return err
-		}
+		fmt.Fprintf(&b, "%-14s %s\n", line[0], view.Printable(line[1]))
 	}
-	if _, err := fmt.Fprintln(w); err != nil {
-		return err
-	}
+	fmt.Fprintln(&b)
 	calls := view.NewTable(
 		view.Left("INPUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"),
 	)
@@ -225,23 +217,17 @@ func writeTrial(w io.Writer, r *trial.Report) error {
 		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)),
 			megafuel(call.Fuel), call.Answer)
 	}
-	if err := calls.Write(w, true); err != nil {
-		return err
-	}
-	if err := writeActions(w, r.Actions); err != nil {
-		return err
-	}
+	b.WriteString(calls.Text(true))
+	b.WriteString(actionsText(r.Actions))
 	shown := map[string]bool{}
 	for _, p := range r.Problems {
 		if p.Trace == "" || shown[p.Text] {
 			continue
 		}
 		shown[p.Text] = true
-		if _, err := fmt.Fprintf(w, "\nStack trace for %s:\n%s\n", p.Question, p.Trace); err != nil {
-			return err
-		}
+		fmt.Fprintf(&b, "\nStack trace for %s:\n%s\n", p.Question, p.Trace)
 	}
-	return nil
+	return b.String()
 }
 
 // fileSize formats a size in KiB or MiB.
@@ -271,7 +257,7 @@ func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(),
 		MemoryBytes: r.MemoryBytes, Inputs: append([]string{}, m.Inputs...),
 		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{}, Warnings: []pluginProblemOutput{},
-		Actions: toActionOutputs(r.Actions),
+		Actions: view.List(r.Actions, toActionOutput),
 	}
 	for _, call := range r.Calls {
 		out.Calls = append(out.Calls, pluginCallOutput{

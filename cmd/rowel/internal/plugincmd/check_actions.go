@@ -2,7 +2,6 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,30 +28,29 @@ func extraGrantFlag() cli.Flag {
 	}
 }
 
-func toActionOutputs(actions []trial.Action) []pluginActionOutput {
-	out := []pluginActionOutput{}
-	for _, action := range actions {
-		out = append(out, pluginActionOutput(action))
-	}
-	return out
+func toActionOutput(action trial.Action) pluginActionOutput {
+	return pluginActionOutput(action)
 }
 
-func writeActions(w io.Writer, actions []trial.Action) error {
-	if len(actions) == 0 {
-		return nil
-	}
+func actionsText(actions []trial.Action) string {
 	rows, counts := view.NewTable(view.Left("INPUT"), view.Left("ACTION")), map[string]int{}
 	for _, action := range actions {
 		if counts[action.Question]++; counts[action.Question] <= shownActions {
 			rows.Add(action.Question, shortAction(action.Text))
 		}
 	}
-	fmt.Fprintln(w)
-	if err := rows.Write(w, true); err != nil || len(rows.Rows) == len(actions) {
-		return err
+	return shortenedText(rows, len(actions)-len(rows.Rows))
+}
+
+// shortenedText formats a table, if it has rows, and the number of rows that it omits.
+func shortenedText(rows *view.Table, omitted int) string {
+	switch {
+	case len(rows.Rows) == 0:
+		return ""
+	case omitted == 0:
+		return "\n" + rows.Text(true)
 	}
-	_, err := fmt.Fprintf(w, "and %d more: use --json to list all\n", len(actions)-len(rows.Rows))
-	return err
+	return fmt.Sprintf("\n%sand %d more: use --json to list all\n", rows.Text(true), omitted)
 }
 
 func shortAction(text string) string {

@@ -130,10 +130,7 @@ func listFeeds(c *cli.Context, client *api.Client) error {
 		output.Feeds = append(output.Feeds, toFeedOutput(f))
 		table.Add(f.Name, fmt.Sprint(f.Size), feedAge(f).String(), notation.Time(f.UpdatedAt), f.UpdatedBy)
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	return table.Write(c.App.Writer, !c.Bool("noheader"))
+	return command.PrintTable(c, output, table)
 }
 
 func removeFeed(c *cli.Context) error {

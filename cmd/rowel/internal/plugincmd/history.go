@@ -1,7 +1,6 @@
 package plugincmd
 
 import (
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -62,9 +61,10 @@ func pluginHistory(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if !c.Bool("json") {
-			return writePluginEvents(c.App.Writer, events, !c.Bool("noheader"))
-		}
+		t := view.NewTable(
+			view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"),
+			view.Left("BY"), view.Left("CONFIG"),
+		)
 		output := pluginHistoryOutput{Events: []pluginEventOutput{}}
 		for _, e := range events {
 			output.Events = append(output.Events, pluginEventOutput{
@@ -72,19 +72,9 @@ func pluginHistory(c *cli.Context) error {
 				Partition: view.OrNull(e.Partition), Config: view.OrNull(e.Config),
 				Grants: append([]string{}, e.Grants...), By: e.By, At: view.TimeOrNull(e.At),
 			})
+			t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action),
+				strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, configLine(e.Config))
 		}
-		return view.WriteJSON(c.App.Writer, output)
+		return command.PrintTable(c, output, t)
 	})
-}
-
-func writePluginEvents(w io.Writer, events []*core.PluginEvent, header bool) error {
-	t := view.NewTable(
-		view.Right("NO"), view.Left("TIME"), view.Left("ACTION"), view.Left("PLUGIN"), view.Left("PARTITION"),
-		view.Left("BY"), view.Left("CONFIG"),
-	)
-	for _, e := range events {
-		t.Add(strconv.FormatUint(e.Number, 10), notation.Time(e.At), string(e.Action),
-			strings.TrimSuffix(e.PluginRef.String(), "@"), e.Partition, e.By, configLine(e.Config))
-	}
-	return t.Write(w, header)
 }

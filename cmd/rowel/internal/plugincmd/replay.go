@@ -2,7 +2,6 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"time"
@@ -137,11 +136,7 @@ func pluginReplay(c *cli.Context) error {
 	if replayed.Skipped > 0 {
 		command.Warn(c.App.ErrWriter, fmt.Sprintf("%d calls not replayed: the policy repeatedly ran out of time or fuel", replayed.Skipped))
 	}
-	if c.Bool("json") {
-		err = view.WriteJSON(c.App.Writer, toPluginReplayOutput(replayed))
-	} else {
-		err = writeReplay(c.App.Writer, replayed)
-	}
+	err = command.Printf(c, toPluginReplayOutput(replayed), "%s", replayText(replayed))
 	if err == nil && len(replayed.Differences)+replayed.Skipped > 0 {
 		return command.ExitWith(core.ExitFailure)
 	}
@@ -151,7 +146,8 @@ func pluginReplay(c *cli.Context) error {
 // shownDifferences limits the rows of the table of differences.
 const shownDifferences = 20
 
-func writeReplay(w io.Writer, r *trial.Replay) error {
+func replayText(r *trial.Replay) string {
+	var b strings.Builder
 	var recorded []string
 	for _, of := range r.Recorded {
 		recorded = append(recorded,
@@ -182,14 +178,10 @@ func writeReplay(w io.Writer, r *trial.Replay) error {
 			roundTime(r.Then.Median), roundTime(r.Now.Median), roundTime(r.Then.Slowest), roundTime(r.Now.Slowest))},
 	}
 	for _, line := range lines {
-		if _, err := fmt.Fprintf(w, "%-9s %s\n", line[0], view.Printable(line[1])); err != nil {
-			return err
-		}
+		fmt.Fprintf(&b, "%-9s %s\n", line[0], view.Printable(line[1]))
 	}
-	if err := writeFaults(w, r.Faults); err != nil {
-		return err
-	}
-	return writeDifferences(w, r.Differences)
+	b.WriteString(faultsText(r.Faults))
+	return b.String() + differencesText(r.Differences)
 }
 
 func equalText(equal, of int) string {
@@ -199,7 +191,7 @@ func equalText(equal, of int) string {
 	return fmt.Sprintf("%d equal, %d differ", equal, of-equal)
 }
 
-func writeDifferences(w io.Writer, differences []trial.Difference) error {
+func differencesText(differences []trial.Difference) string {
 	rows := view.NewTable(view.Right("CYCLE"), view.Left("TIME"), view.Right("JOB"), view.Left("THEN"), view.Left("NOW"))
 	left := 0
 	add := func(d trial.Difference, job, then, now string) {
@@ -231,15 +223,7 @@ func writeDifferences(w io.Writer, differences []trial.Difference) error {
 			add(d, job, shortAction(orNothing(action.Then)), shortAction(orNothing(action.Now)))
 		}
 	}
-	if len(rows.Rows) == 0 {
-		return nil
-	}
-	fmt.Fprintln(w)
-	if err := rows.Write(w, true); err != nil || left == 0 {
-		return err
-	}
-	_, err := fmt.Fprintf(w, "and %d more: use --json to list all\n", left)
-	return err
+	return shortenedText(rows, left)
 }
 
 func faultText(kind string) string {

@@ -2,7 +2,6 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -31,7 +30,7 @@ func plansText(r *trial.Replay) string {
 	return fmt.Sprintf("%d equal, %d differ, %d calls failed again", r.EqualPlans-r.EqualFaults, r.Calls-r.EqualPlans, r.EqualFaults)
 }
 
-func writeFaults(w io.Writer, faults []trial.Fault) error {
+func faultsText(faults []trial.Fault) string {
 	var text strings.Builder
 	shown, traces := map[string]int{}, map[string]bool{}
 	for _, f := range faults {
@@ -54,6 +53,5 @@ func writeFaults(w io.Writer, faults []trial.Fault) error {
 		}
 		traces[f.Trace] = true
 	}
-	_, err := io.WriteString(w, text.String())
-	return err
+	return text.String()
 }

@@ -92,12 +92,9 @@ func toPluginStatusOutput(s activation.Standing) pluginStatusOutput {
 }
 
 func toPluginListOutput(list *api.PluginList) pluginListOutput {
-	out := pluginListOutput{Plugins: []pluginOutput{}, Slots: []pluginSlotOutput{}, Standings: []pluginStatusOutput{}}
-	for _, s := range list.Standings {
-		out.Standings = append(out.Standings, toPluginStatusOutput(s))
-	}
-	for _, p := range list.Plugins {
-		out.Plugins = append(out.Plugins, toPluginOutput(p))
+	out := pluginListOutput{
+		Plugins: view.List(list.Plugins, toPluginOutput), Slots: []pluginSlotOutput{},
+		Standings: view.List(list.Standings, toPluginStatusOutput),
 	}
 	for _, s := range list.Slots {
 		slot := pluginSlotOutput{Kind: s.Kind, Name: s.Name, Position: s.Position, Before: []activationOutput{}}
@@ -147,15 +144,12 @@ health check that is not running on some nodes); standby (another plugin is in u
 			if err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, toPluginListOutput(list))
-			}
-			return writePlugins(c.App.Writer, list, !c.Bool("noheader"))
+			return writePlugins(c, list)
 		}),
 	}
 }
 
-func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
+func writePlugins(c *cli.Context, list *api.PluginList) error {
 	t := view.NewTable(
 		view.Left("PLUGIN"), view.Left("KIND"), view.Right("SIZE"), view.Left("SHA256"), view.Left("INSTALLED"),
 		view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"),
@@ -165,7 +159,7 @@ func writePlugins(w io.Writer, list *api.PluginList, header bool) error {
 			p.InstalledBy, stateOf(p.Ref(), list.Standings),
 			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
 	}
-	return t.Write(w, header)
+	return command.PrintTable(c, toPluginListOutput(list), t)
 }
 
 // activeSlots names the slots in which a plugin version is active.

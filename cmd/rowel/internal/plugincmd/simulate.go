@@ -130,10 +130,7 @@ func simulate(c *cli.Context) error {
 			return command.CannotWrite("the plot", err)
 		}
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, s.output(results))
-	}
-	return s.write(c.App.Writer, results)
+	return command.Printf(c, s.output(results), "%s", s.resultsText(results))
 }
 
 // workload is the input of a simulation.

@@ -2,7 +2,6 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/simulation"
@@ -43,10 +42,10 @@ func operationsOf(r *simulation.Result) *operationsOutput {
 	}
 }
 
-// writeOperations prints the figures of a simulation with operationsFlags.
-func writeOperations(w io.Writer, results []*simulation.Result) error {
+// operationsText formats the figures of a simulation with operationsFlags.
+func operationsText(results []*simulation.Result) string {
 	if results[0].Operations == nil {
-		return nil
+		return ""
 	}
 	table := view.NewTable(view.Left(""))
 	for _, r := range results {
@@ -77,8 +76,5 @@ func writeOperations(w io.Writer, results []*simulation.Result) error {
 	for _, user := range results[0].Users[:min(len(results[0].Users), shownUsers)] {
 		add("useful time, "+user.Name, "%.2f%%", func(o *operationsOutput) any { return 100 * o.UsefulTime[user.Name] })
 	}
-	if _, err := fmt.Fprintln(w); err != nil {
-		return err
-	}
-	return table.Write(w, true)
+	return "\n" + table.Text(true)
 }

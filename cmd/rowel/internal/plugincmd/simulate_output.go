@@ -2,7 +2,6 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -110,10 +109,9 @@ func (s *workload) size() (nodes int) {
 // shownUsers limits the user table to the heaviest users.
 const shownUsers = 10
 
-func (s *workload) write(w io.Writer, results []*simulation.Result) error {
-	if _, err := fmt.Fprintf(w, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs); err != nil {
-		return err
-	}
+func (s *workload) resultsText(results []*simulation.Result) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs)
 	components := slices.ContainsFunc(s.trace.Jobs, func(job simulation.Job) bool { return job.Next != nil })
 	figures := view.NewTable(view.Left(""))
 	for _, r := range results {
@@ -156,17 +154,13 @@ func (s *workload) write(w io.Writer, results []*simulation.Result) error {
 		}
 		figures.Add(cells...)
 	}
-	if err := figures.Write(w, true); err != nil {
-		return err
-	}
-	if err := writeOperations(w, results); err != nil {
-		return err
-	}
-	return writeUsers(w, results)
+	b.WriteString(figures.Text(true))
+	b.WriteString(operationsText(results))
+	return b.String() + usersText(results)
 }
 
-// writeUsers prints the wait time and slowdown of the heaviest users under each policy.
-func writeUsers(w io.Writer, results []*simulation.Result) error {
+// usersText formats the wait time and slowdown of the heaviest users under each policy.
+func usersText(results []*simulation.Result) string {
 	users := view.NewTable(view.Left("USER"), view.Right("JOBS"), view.Right("CPU-HOURS"))
 	served := make([]map[string]simulation.User, len(results))
 	for i, r := range results {
@@ -184,8 +178,5 @@ func writeUsers(w io.Writer, results []*simulation.Result) error {
 		}
 		users.Add(cells...)
 	}
-	if _, err := fmt.Fprintln(w); err != nil {
-		return err
-	}
-	return users.Write(w, true)
+	return "\n" + users.Text(true)
 }

@@ -2,7 +2,7 @@ package plugincmd
 
 import (
 	"fmt"
-	"io"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -64,10 +64,7 @@ func (s *workload) pack(c *cli.Context, policies [][2]string) error {
 			p.Runs = append(p.Runs, packingRunOutput{seed, r.Placed, r.Dropped, r.GPUs.Allocation, r.GPUs.Fragmentation, r.Fallbacks})
 		}
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, out)
-	}
-	return writePacking(c.App.Writer, out, c.Float64("fill"))
+	return command.Printf(c, out, "%s", packingText(out, c.Float64("fill")))
 }
 
 // packOnce loads the policies again, so that none remembers the jobs of another run.
@@ -96,11 +93,10 @@ func (s *workload) packOnce(c *cli.Context, loader *policyLoader, policies [][2]
 
 func gpuPercent(fraction float64) string { return fmt.Sprintf("%.2f%%", 100*fraction) }
 
-func writePacking(w io.Writer, out simulateOutput, fill float64) error {
-	if _, err := fmt.Fprintf(w, "%d jobs (%s) resampled to %.4g%% of %d GPUs on %d nodes\n\n",
-		out.Jobs, out.Workload, 100*fill, out.GPUs, out.Nodes); err != nil {
-		return err
-	}
+func packingText(out simulateOutput, fill float64) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d jobs (%s) resampled to %.4g%% of %d GPUs on %d nodes\n\n",
+		out.Jobs, out.Workload, 100*fill, out.GPUs, out.Nodes)
 	table := view.NewTable(view.Left("POLICY"), view.Right("SEED"), view.Right("GPU-ALLOCATION"), view.Right("FRAGMENTATION"),
 		view.Right("PLACED"), view.Right("DROPPED"), view.Right("FAILED-CYCLES"))
 	for _, p := range out.Packing {
@@ -112,5 +108,5 @@ func writePacking(w io.Writer, out simulateOutput, fill float64) error {
 			table.Add(p.Policy, "mean", gpuPercent(p.GPUAllocation), gpuPercent(p.GPUFragmentation), "", "", "")
 		}
 	}
-	return table.Write(w, true)
+	return b.String() + table.Text(true)
 }

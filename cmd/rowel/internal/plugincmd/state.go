@@ -1,7 +1,6 @@
 package plugincmd
 
 import (
-	"fmt"
 	"strconv"
 	"time"
 
@@ -59,14 +58,7 @@ func showState(c *cli.Context, client *api.Client) error {
 		output.Entries = append(output.Entries, stateEntryOutput{e.Key, string(e.Value), []byte(e.Key), e.Value})
 		table.Add(preview(e.Key, core.MaxStateKeyBytes), strconv.Itoa(len(e.Value)), preview(string(e.Value), 48))
 	}
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer, output)
-	}
-	if err := table.Write(c.App.Writer, true); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(c.App.Writer, "\n%d of %d bytes used\n", info.Size, core.MaxStateBytes)
-	return err
+	return command.Printf(c, output, "%s\n%d of %d bytes used\n", table.Text(true), info.Size, core.MaxStateBytes)
 }
 
 // preview returns at most limit bytes of a key or value, quoted unless they are plain text.

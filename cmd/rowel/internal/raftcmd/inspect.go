@@ -2,7 +2,6 @@ package raftcmd
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,11 +45,7 @@ func raftInspect(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		err = view.WriteJSON(c.App.Writer, toRaftInspectOutput(found))
-	} else {
-		err = writeInspection(c.App.Writer, found)
-	}
+	err = command.Printf(c, toRaftInspectOutput(found), "%s", inspectionText(found))
 	if err != nil {
 		return err
 	}
@@ -125,7 +120,7 @@ func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
 		Term:      i.Term, VoteTerm: view.OrNull(i.VoteTerm), Vote: view.OrNull(i.Vote), FirstIndex: i.FirstIndex,
 		LastIndex: i.LastIndex,
 		Snapshots: []raftSnapshotOutput{}, Unfinished: append([]string{}, i.Unfinished...), Entries: []raftEntryOutput{},
-		Damage: toDamageOutputs(i.Damage),
+		Damage: view.List(i.Damage, toDamageOutput),
 	}
 	if i.Configuration != nil {
 		c := toConfigurationOutput(*i.Configuration)
@@ -142,26 +137,21 @@ func toRaftInspectOutput(i consensus.Inspection) raftInspectOutput {
 		out.Entries = append(out.Entries, raftEntryOutput{
 			Index: e.Index, Term: e.Term, Type: e.Type, At: view.TimeOrNull(e.At), File: e.File, Bytes: e.Bytes,
 			Offset:   e.Offset,
-			Commands: append([]string{}, e.Commands...), Servers: toConfiguredServers(e.Servers),
+			Commands: append([]string{}, e.Commands...), Servers: view.List(e.Servers, toConfiguredServer),
 		})
 	}
 	return out
 }
 
 func toConfigurationOutput(c consensus.Configuration) configurationOutput {
-	return configurationOutput{Index: c.Index, Servers: toConfiguredServers(c.Servers)}
+	return configurationOutput{Index: c.Index, Servers: view.List(c.Servers, toConfiguredServer)}
 }
 
-func toConfiguredServers(servers []consensus.Server) []configuredServerOutput {
-	out := []configuredServerOutput{}
-	for _, s := range servers {
-		out = append(out,
-			configuredServerOutput{ServerID: s.ID, Name: s.Name, RaftAddress: s.Address, Voter: s.Voter, Standby: s.Standby})
-	}
-	return out
+func toConfiguredServer(s consensus.Server) configuredServerOutput {
+	return configuredServerOutput{ServerID: s.ID, Name: s.Name, RaftAddress: s.Address, Voter: s.Voter, Standby: s.Standby}
 }
 
-func writeInspection(w io.Writer, i consensus.Inspection) error {
+func inspectionText(i consensus.Inspection) string {
 	var b strings.Builder
 	fact := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-14s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
@@ -191,15 +181,10 @@ func writeInspection(w io.Writer, i consensus.Inspection) error {
 	if i.Configuration != nil {
 		fact("Members", "as of entry %d", i.Configuration.Index)
 	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
-		return err
-	}
 	if i.Configuration != nil {
-		if err := writeConfigured(w, i.Configuration.Servers); err != nil {
-			return err
-		}
+		b.WriteString(configuredText(i.Configuration.Servers))
 	}
-	return writeEntries(w, i.Entries)
+	return b.String() + entriesText(i.Entries)
 }
 
 func clusterText(i consensus.Inspection) string {
@@ -214,18 +199,17 @@ func clusterText(i consensus.Inspection) string {
 	return i.ClusterID + ", founding member"
 }
 
-func writeConfigured(w io.Writer, servers []consensus.Server) error {
+func configuredText(servers []consensus.Server) string {
 	t := view.NewTable(view.Left("MEMBER"), view.Left("ROLE"), view.Left("RAFT"), view.Left("SERVER-ID"))
 	for _, s := range servers {
 		t.Add(s.Name, s.Role(), s.Address, s.ID)
 	}
-	fmt.Fprintln(w)
-	return t.Write(w, true)
+	return "\n" + t.Text(true)
 }
 
-func writeEntries(w io.Writer, entries []consensus.Entry) error {
+func entriesText(entries []consensus.Entry) string {
 	if len(entries) == 0 {
-		return nil
+		return ""
 	}
 	t := view.NewTable(
 		view.Right("INDEX"), view.Right("TERM"), view.Left("TYPE"), view.Left("TIME"), view.Right("BYTES"),
@@ -235,8 +219,7 @@ func writeEntries(w io.Writer, entries []consensus.Entry) error {
 		t.Add(strconv.FormatUint(e.Index, 10), strconv.FormatUint(e.Term, 10), e.Type, notation.Time(e.At),
 			strconv.Itoa(e.Bytes), entrySummary(e))
 	}
-	fmt.Fprintln(w)
-	return t.Write(w, true)
+	return "\n" + t.Text(true)
 }
 
 // entrySummary summarizes a log entry as its commands ("submit_jobs x12, cancel_jobs") or its members.

@@ -54,13 +54,8 @@ type damageOutput struct {
 	Problem string  `json:"problem"` // description of the corruption
 }
 
-func toDamageOutputs(list []consensus.Damage) []damageOutput {
-	out := []damageOutput{}
-	for _, d := range list {
-		out = append(out,
-			damageOutput{File: d.File, Offset: offsetOrNull(d.Offset), Index: view.OrNull(d.Index), Problem: d.Problem})
-	}
-	return out
+func toDamageOutput(d consensus.Damage) damageOutput {
+	return damageOutput{File: d.File, Offset: offsetOrNull(d.Offset), Index: view.OrNull(d.Index), Problem: d.Problem}
 }
 
 // offsetOrNull returns nil for an unknown (negative) offset.

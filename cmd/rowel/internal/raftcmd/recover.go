@@ -3,7 +3,6 @@ package raftcmd
 import (
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -76,11 +75,7 @@ func raftRecover(c *cli.Context, now time.Time) error {
 			return recoverError(err)
 		}
 	}
-	if c.Bool("json") {
-		err = view.WriteJSON(c.App.Writer, toRaftRecoverOutput(r, done))
-	} else {
-		err = writeRecovery(c.App.Writer, r, done)
-	}
+	err = command.Printf(c, toRaftRecoverOutput(r, done), "%s", recoveryText(r, done))
 	if err != nil {
 		return err
 	}
@@ -104,13 +99,13 @@ func toRaftRecoverOutput(r consensus.Recovery, done bool) raftRecoverOutput {
 	return raftRecoverOutput{
 		Dir: r.Dir, Done: done, Name: r.Name, ServerID: r.OldServer, ClusterID: r.OldID,
 		NewServerID: view.OrNull(r.NewServer), NewClusterID: view.OrNull(r.NewID), Backup: view.OrNull(r.Backup),
-		LeftBehind: toConfiguredServers(r.LeftBehind), StateIndex: r.StateIndex, StateTerm: r.StateTerm,
+		LeftBehind: view.List(r.LeftBehind, toConfiguredServer), StateIndex: r.StateIndex, StateTerm: r.StateTerm,
 		StateAt:   view.TimeOrNull(r.StateAt),
-		LastIndex: r.LastIndex, UnconfirmedMax: r.Unconfirmed, Damage: toDamageOutputs(r.Damage),
+		LastIndex: r.LastIndex, UnconfirmedMax: r.Unconfirmed, Damage: view.List(r.Damage, toDamageOutput),
 	}
 }
 
-func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
+func recoveryText(r consensus.Recovery, done bool) string {
 	var b strings.Builder
 	fact := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-11s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
@@ -132,6 +127,5 @@ func writeRecovery(w io.Writer, r consensus.Recovery, done bool) error {
 		fact("New", "%s of cluster %s", r.NewServer, r.NewID)
 		fact("Old data", "%s", r.Backup)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String()
 }

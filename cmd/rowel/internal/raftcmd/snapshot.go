@@ -129,11 +129,8 @@ func snapshotInspect(c *cli.Context) error {
 		damage = core.Errorf(core.Invalid, "%s: %w", path, damage)
 		out.Whole = false
 	}
-	switch {
-	case c.Bool("json"):
-		err = view.WriteJSON(c.App.Writer, out)
-	case contents.Format > 0: // the header could be read
-		err = writeSnapshot(c.App.Writer, out)
+	if c.Bool("json") || contents.Format > 0 { // the header could be read
+		err = command.Printf(c, out, "%s", snapshotText(out))
 	}
 	return errors.Join(damage, err)
 }
@@ -177,7 +174,7 @@ func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput 
 	return out
 }
 
-func writeSnapshot(w io.Writer, s snapshotOutput) error {
+func snapshotText(s snapshotOutput) string {
 	var b strings.Builder
 	fact := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-9s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
@@ -198,8 +195,7 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	}
 	if !s.Whole {
 		fact("Checksum", "WRONG")
-		_, err := io.WriteString(w, b.String())
-		return err
+		return b.String()
 	}
 	if s.SHA256 != nil {
 		fact("Checksum", "valid, SHA-256 %s", *s.SHA256)
@@ -212,8 +208,7 @@ func writeSnapshot(w io.Writer, s snapshotOutput) error {
 	if s.History != nil {
 		fact("History", "%d records", *s.History)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String()
 }
 
 func orZero[T any](value *T) T { return *cmp.Or(value, new(T)) }

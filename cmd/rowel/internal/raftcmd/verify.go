@@ -51,16 +51,12 @@ func raftVerify(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Bool("json") {
-		err = view.WriteJSON(c.App.Writer, raftVerifyOutput{
-			Dir: v.Dir, Whole: len(v.Damage) == 0, StoreBytes: v.StoreBytes, Pages: v.Pages, FirstIndex: v.FirstIndex,
-			LastIndex: v.LastIndex,
-			Snapshots: v.Snapshots, StateIndex: v.StateIndex,
-			Quarantine: view.OrNull(v.Quarantine), Diagnosis: view.OrNull(v.Diagnosis), Damage: toDamageOutputs(v.Damage),
-		})
-	} else {
-		_, err = fmt.Fprint(c.App.Writer, verificationText(v))
-	}
+	err = command.Printf(c, raftVerifyOutput{
+		Dir: v.Dir, Whole: len(v.Damage) == 0, StoreBytes: v.StoreBytes, Pages: v.Pages, FirstIndex: v.FirstIndex,
+		LastIndex: v.LastIndex,
+		Snapshots: v.Snapshots, StateIndex: v.StateIndex,
+		Quarantine: view.OrNull(v.Quarantine), Diagnosis: view.OrNull(v.Diagnosis), Damage: view.List(v.Damage, toDamageOutput),
+	}, "%s", verificationText(v))
 	if err != nil {
 		return err
 	}

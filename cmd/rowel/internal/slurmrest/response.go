@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -77,7 +78,7 @@ func (c *call) respond(w http.ResponseWriter, r route, err error) {
 		c.body["last_backfill"] = slurmfmt.Number(0)
 	}
 	c.body["meta"], c.body["errors"] = c.meta(r), failures
-	c.body["warnings"] = slurmfmt.Objects(c.warnings, func(text string) object {
+	c.body["warnings"] = view.List(c.warnings, func(text string) object {
 		return object{"description": text, "source": r.operationID(c.version)}
 	})
 	writeJSON(w, status, response, c.body)

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,10 +53,7 @@ func Seconds(seconds float64) string {
 
 // StateCounts formats nonzero counts as "2 PENDING, 1 RUNNING" in the given order, with unknown states last.
 func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string {
-	states := make([]string, 0, len(counts))
-	for state := range counts {
-		states = append(states, state)
-	}
+	states := slices.Collect(maps.Keys(counts))
 	place := func(state string) int {
 		if at := slices.Index(order, state); at >= 0 {
 			return at
@@ -82,11 +80,7 @@ func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string 
 
 // JobStateNames returns the names of all job states in display order.
 func JobStateNames() []string {
-	var names []string
-	for s := core.JobPending; s.Known(); s++ {
-		names = append(names, s.String())
-	}
-	return names
+	return List(JobStates(), core.JobState.String)
 }
 
 // Duration formats d in Slurm's notation, rounded to seconds.

@@ -76,11 +76,7 @@ type placementOutput struct {
 
 // ToJobs converts job records to their JSON form. The result is never nil.
 func ToJobs(jobs []*core.Job, now time.Time) []Job {
-	out := make([]Job, len(jobs))
-	for i, j := range jobs {
-		out[i] = ToJob(j, now)
-	}
-	return out
+	return List(jobs, func(j *core.Job) Job { return ToJob(j, now) })
 }
 
 // ToJob converts a job record to its JSON form, with the elapsed time as of now.

@@ -59,7 +59,7 @@ func toTermsOutput(j *core.Job) termsOutput {
 		Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
 		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
 		BeginAt: TimeOrNull(on.Begin), DeadlineAt: TimeOrNull(on.End), MinTimeSeconds: OrNull(int64(on.MinTime / time.Second)),
-		Dependencies: dependencyNames(on.Dependencies), AnyDependency: on.AnyOf, WaitsFor: []string{},
+		Dependencies: List(on.Dependencies, core.Dependency.String), AnyDependency: on.AnyOf, WaitsFor: []string{},
 		Input: OrNull(on.Input), MailType: on.MailOn, MailUser: OrNull(on.MailTo),
 		PolicyHints: append([]string{}, on.Hints...), CPULayout: on.Layout,
 	}
@@ -69,14 +69,6 @@ func toTermsOutput(j *core.Job) termsOutput {
 		}
 	}
 	return out
-}
-
-func dependencyNames(list []core.Dependency) []string {
-	names := make([]string, len(list))
-	for i, d := range list {
-		names[i] = d.String()
-	}
-	return names
 }
 
 // ConstraintLines formats the accounting fields and constraints that a job sets, as lines of scontrol show job.

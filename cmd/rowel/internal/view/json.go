@@ -37,3 +37,12 @@ func ProtoTime(t *timestamppb.Timestamp) *time.Time {
 	}
 	return TimeOrNull(t.AsTime())
 }
+
+// List converts each item. The result is never nil, so that JSON shows an empty list as [].
+func List[T, U any](items []T, convert func(T) U) []U {
+	list := make([]U, len(items))
+	for i, item := range items {
+		list[i] = convert(item)
+	}
+	return list
+}

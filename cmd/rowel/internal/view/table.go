@@ -32,20 +32,18 @@ func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
 // Write prints the table. Cells pass through Printable, so that a job name cannot inject terminal escape sequences.
 func (t *Table) Write(w io.Writer, header bool) error {
+	_, err := io.WriteString(w, t.Text(header))
+	return err
+}
+
+// Text returns what Write prints.
+func (t *Table) Text(header bool) string {
 	var rows [][]string
 	if header {
-		titles := make([]string, len(t.Columns))
-		for i, c := range t.Columns {
-			titles[i] = c.title
-		}
-		rows = append(rows, titles)
+		rows = append(rows, List(t.Columns, func(c Column) string { return c.title }))
 	}
 	for _, row := range t.Rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = Printable(cell)
-		}
-		rows = append(rows, cells)
+		rows = append(rows, List(row, Printable))
 	}
 	widths := make([]int, len(t.Columns))
 	for _, row := range rows {
@@ -70,6 +68,5 @@ func (t *Table) Write(w io.Writer, header bool) error {
 		b.WriteString(strings.TrimRight(line.String(), " "))
 		b.WriteByte('\n')
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return b.String()
 }

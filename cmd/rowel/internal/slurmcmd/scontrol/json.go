@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -20,7 +21,7 @@ func Nodes(ctx context.Context, from *client.Client, name string, now time.Time)
 	}
 	v.nodes = slices.DeleteFunc(v.nodes, func(n *core.Node) bool { return name != "" && n.Name != name })
 	loads, err := from.NodeLoads(ctx)
-	return slurmfmt.Objects(v.describeNodes(loads), node.json), err
+	return view.List(v.describeNodes(loads), node.json), err
 }
 
 // Partitions is like Nodes.
@@ -30,7 +31,7 @@ func Partitions(ctx context.Context, from *client.Client, name string, now time.
 		return nil, err
 	}
 	list := slices.DeleteFunc(slices.Clone(v.spec.Partitions), func(p core.Partition) bool { return name != "" && p.Name != name })
-	return slurmfmt.Objects(list, v.partitionJSON), nil
+	return view.List(list, v.partitionJSON), nil
 }
 
 // Reservations is like Nodes.
@@ -40,13 +41,13 @@ func Reservations(ctx context.Context, from *client.Client, name string, now tim
 		return nil, err
 	}
 	list := slices.DeleteFunc(v.spec.Reservations, func(r core.Reservation) bool { return name != "" && r.Name != name })
-	return slurmfmt.Objects(list, func(r core.Reservation) slurmfmt.Object { return v.reservationJSON(r.At(now)) }), nil
+	return view.List(list, func(r core.Reservation) slurmfmt.Object { return v.reservationJSON(r.At(now)) }), nil
 }
 
 // Licenses returns the JSON form of all licenses.
 func Licenses(ctx context.Context, from *client.Client) ([]slurmfmt.Object, error) {
 	licenses, err := fetchLicenses(ctx, from, nil)
-	return slurmfmt.Objects(licenses, licenseJSON), err
+	return view.List(licenses, licenseJSON), err
 }
 
 // DatabasePings is Pings with the members that slurmdbd's have.

@@ -128,15 +128,11 @@ func writeList[T any](
 			"licenses": "openapi_licenses_resp",
 		}[key]
 		return slurmcli.WriteDocument(s.Context, cluster, response, slurmfmt.Object{
-			key:           slurmfmt.Objects(items, toJSON),
+			key:           view.List(items, toJSON),
 			"last_update": slurmfmt.Timestamp(s.now()),
 		})
 	}
-	records := make([]record, len(items))
-	for i, item := range items {
-		records[i] = toRecord(item)
-	}
-	return s.writeRecords(key, records)
+	return s.writeRecords(key, view.List(items, toRecord))
 }
 
 // showNamed calls write with the items that have the given names, or with all. It then reports unknown names.

@@ -81,12 +81,3 @@ func Release(release, cluster string) Object {
 		"version": Object{"major": parts[0], "minor": parts[1], "micro": parts[2]}, "release": release, "cluster": cluster,
 	}
 }
-
-// Objects converts each item. The result is never nil.
-func Objects[T any](items []T, convert func(T) Object) []Object {
-	list := make([]Object, len(items))
-	for i, item := range items {
-		list[i] = convert(item)
-	}
-	return list
-}

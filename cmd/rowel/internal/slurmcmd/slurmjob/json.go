@@ -88,7 +88,7 @@ func JSON(ctx context.Context, from *client.Client, jobs []*Job) (slurmschema.Ro
 
 // StatesJSON returns only the ID and state of each job.
 func StatesJSON(jobs []*Job) []object {
-	return slurmfmt.Objects(jobs, func(j *Job) object {
+	return view.List(jobs, func(j *Job) object {
 		return object{"job_id": j.DisplayID(), "state": []string{j.State.String()}}
 	})
 }
