@@ -211,44 +211,45 @@ const (
 	maxTraceNodes = 1 << 20
 )
 
-// uncompressed returns the text of a file that may be compressed with gzip.
-func uncompressed(file io.Reader) (_ *bufio.Reader, err error) {
+// readInput passes a file to read, uncompressed if it is gzip. kind names the file if it cannot be opened.
+func readInput(kind, path string, read func(*bufio.Reader) error) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return core.Errorf(core.Invalid, "read the %s: %w", kind, command.TrimPathError(err))
+	}
+	defer file.Close()
 	plain := io.Reader(bufio.NewReader(file))
 	if magic, _ := plain.(*bufio.Reader).Peek(2); string(magic) == "\x1f\x8b" {
-		if plain, err = gzip.NewReader(plain); err != nil {
-			return nil, err
-		}
+		plain, err = gzip.NewReader(plain)
 	}
-	return bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10), nil
+	if err == nil {
+		err = read(bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10))
+	}
+	if err != nil {
+		return core.Errorf(core.Invalid, "%s: %w", path, err)
+	}
+	return nil
 }
 
 // read loads a trace file. The nodes default to those in its header.
 func (s *workload) read(c *cli.Context, path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return core.Errorf(core.Invalid, "read the trace: %w", command.TrimPathError(err))
-	}
-	defer file.Close()
-	text, err := uncompressed(file)
-	if err != nil {
-		return core.Errorf(core.Invalid, "%s: %w", path, err)
-	}
 	s.title = path
-	start, err := text.Peek(text.Size())
-	if err != nil && err != io.EOF {
-		return core.Errorf(core.Invalid, "%s: %w", path, err)
-	}
-	if podfile.Recognize(start) {
-		return s.readPods(c, text)
-	}
-	if sacctfile.Recognize(start) {
-		return s.readSacct(c, text)
-	}
-	if s.trace, err = simulation.ReadSWF(text); err != nil {
-		return core.Errorf(core.Invalid, "%s: %w", path, err)
-	}
-	if s.nodes != nil {
-		return nil
+	err := readInput("trace", path, func(text *bufio.Reader) error {
+		start, err := text.Peek(text.Size())
+		if err != nil && err != io.EOF {
+			return err
+		}
+		if podfile.Recognize(start) {
+			return s.readPods(c, text)
+		}
+		if sacctfile.Recognize(start) {
+			return s.readSacct(c, text)
+		}
+		s.trace, err = simulation.ReadSWF(text)
+		return err
+	})
+	if err != nil || s.nodes != nil {
+		return err
 	}
 	nodes, cpus := s.trace.MaxNodes, s.trace.MaxCPUs
 	if cpus == 0 {
@@ -366,4 +367,11 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 		})
 	}
 	return results, group.Wait()
+}
+
+func gateFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name:  "gate",
+		Usage: "`FILE[=CONFIG.json]` gate to run in front of each policy, in the order given; repeatable (default: none)",
+	}
 }

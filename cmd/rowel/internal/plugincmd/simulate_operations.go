@@ -2,18 +2,12 @@ package plugincmd
 
 import (
 	"bufio"
-	"compress/gzip"
-	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -53,31 +47,23 @@ func operationsFlags() []cli.Flag {
 	}
 }
 
-// loadOperations reads operationsFlags, and returns the inputs of the automations. It returns nil if no flag is set.
-func (l *policyLoader) loadOperations() (ops *simulation.Operations, inputs []string, err error) {
+// loadOperations reads operationsFlags, and loads the automations. It returns nil if no flag is set.
+func (l *policyLoader) loadOperations() (ops *simulation.Operations, err error) {
 	c := l.c
 	if !slices.ContainsFunc(operationsFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
-		return nil, nil, nil
+		return nil, nil
 	}
 	if ops, err = parseOperations(c); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	for _, value := range c.StringSlice("automation") {
-		name, config, _ := strings.Cut(value, "=")
-		p, err := l.loadKind(abi.KindAutomation, name, config)
-		if err != nil {
-			return nil, nil, err
-		}
-		m := p.Manifest()
-		if slices.ContainsFunc(ops.Automations, func(other simulation.Automation) bool { return other.Manifest().Name == m.Name }) {
-			return nil, nil, command.UsageErrorf("%s: duplicate --automation %s: give each plugin once", command.Name(c), m.Name)
-		}
-		if slices.Contains(m.Inputs, abi.InputMeasured) {
+	automations, err := l.loadFlag(abi.KindAutomation)
+	for _, p := range automations {
+		if m := p.Manifest(); slices.Contains(m.Inputs, abi.InputMeasured) {
 			command.Warn(c.App.ErrWriter, "automation "+m.Name+" reads the measured usage of jobs, which a simulation does not have")
 		}
-		ops.Automations, inputs = append(ops.Automations, p), append(inputs, m.Inputs...)
+		ops.Automations = append(ops.Automations, p)
 	}
-	return ops, inputs, nil
+	return ops, err
 }
 
 func parseOperations(c *cli.Context) (ops *simulation.Operations, err error) {
@@ -111,29 +97,12 @@ func parseOperations(c *cli.Context) (ops *simulation.Operations, err error) {
 	case effect != "hang" && effect != "crash":
 		return nil, command.UsageErrorf("%s: invalid --fault-effect %.40q: expected hang or crash", command.Name(c), effect)
 	case c.IsSet("faults"):
-		ops.Faults, err = readFaults(c.String("faults"))
+		err = readInput("faults", c.String("faults"), func(text *bufio.Reader) (err error) {
+			ops.Faults, err = simulation.ReadFaults(text)
+			return err
+		})
 	case c.IsSet("fault-effect"):
 		return nil, command.UsageErrorf("%s: --fault-effect requires --faults", command.Name(c))
 	}
 	return ops, err
-}
-
-func readFaults(path string) ([]simulation.Fault, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "read the faults: %w", command.TrimPathError(err))
-	}
-	defer file.Close()
-	buffered := bufio.NewReader(file)
-	plain := io.Reader(buffered)
-	if magic, _ := buffered.Peek(2); string(magic) == "\x1f\x8b" {
-		if plain, err = gzip.NewReader(buffered); err != nil {
-			return nil, core.Errorf(core.Invalid, "%s: %w", path, err)
-		}
-	}
-	faults, err := simulation.ReadFaults(plain)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return faults, nil
 }

@@ -1,15 +1,15 @@
 package plugincmd
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/podfile"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
@@ -17,29 +17,20 @@ import (
 
 // readInventory takes the nodes of a node list.
 func (s *workload) readInventory(path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return core.Errorf(core.Invalid, "read the node list: %w", command.TrimPathError(err))
-	}
-	defer file.Close()
-	text, err := uncompressed(file)
-	if err == nil {
+	return readInput("node list", path, func(text *bufio.Reader) (err error) {
 		s.nodes, s.identities, err = podfile.ReadNodes(text)
-	}
-	if err != nil {
-		return core.Errorf(core.Invalid, "%s: %w", path, err)
-	}
-	return nil
+		return err
+	})
 }
 
 // readPods loads a pod list from the file that the title names.
 func (s *workload) readPods(c *cli.Context, from io.Reader) error {
 	trace, warnings, err := podfile.ReadPods(from, !c.IsSet("fill"))
 	if err != nil {
-		return core.Errorf(core.Invalid, "%s: %w", s.title, err)
+		return err
 	}
 	if s.nodes == nil {
-		return core.Errorf(core.Invalid, "%s: a pod list does not describe the nodes: give --inventory, --slurm-conf or --nodes", s.title)
+		return errors.New("a pod list does not describe the nodes: give --inventory, --slurm-conf or --nodes")
 	}
 	s.setTrace(c, trace, append(warnings, s.labelGPUTypes(trace)...))
 	return nil

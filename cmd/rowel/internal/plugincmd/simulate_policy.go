@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -24,6 +25,7 @@ type policyLoader struct {
 	host   *plugin.Host
 	native bool // the default policy has no module
 	loaded []*plugin.Plugin
+	inputs []string               // that the loaded plugins declare, except the fallback
 	found  map[string]foundPolicy // by name, so that all runs use the same module
 }
 
@@ -43,21 +45,18 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 	if err != nil {
 		return nil, err
 	}
-	var inputs []string
 	configs = make([]simulation.Config, len(policies))
 	for i, policy := range policies {
-		var ofAutomations []string
-		if configs[i].Operations, ofAutomations, err = l.loadOperations(); err != nil {
+		if configs[i].Operations, err = l.loadOperations(); err != nil {
 			return nil, err
 		}
-		inputs = append(inputs, ofAutomations...)
 		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
 			return nil, err
 		}
 		var rule []*plugin.Plugin
 		if configs[i].Policy.Manifest().Kind == abi.KindGate {
 			rule, configs[i].Name = append(rule, configs[i].Policy), configs[i].Policy.Manifest().Name
-			inputs = append(inputs, rule[0].Manifest().Inputs...)
+			l.inputs = append(l.inputs, rule[0].Manifest().Inputs...)
 			if configs[i].Policy, err = l.load(plugin.DefaultPolicy, ""); err != nil {
 				return nil, err
 			}
@@ -65,16 +64,15 @@ func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Confi
 		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
 			return nil, err
 		}
-		var ofGates []string
-		if configs[i].Gates, ofGates, err = l.loadGates(); err != nil {
+		if configs[i].Gates, err = l.loadFlag(abi.KindGate); err != nil {
 			return nil, err
 		}
-		configs[i].Gates, inputs = append(configs[i].Gates, rule...), append(inputs, ofGates...)
-		configs[i].Feeds, inputs = feeds, append(inputs, configs[i].Policy.Manifest().Inputs...)
+		configs[i].Gates = append(configs[i].Gates, rule...)
+		configs[i].Feeds, l.inputs = feeds, append(l.inputs, configs[i].Policy.Manifest().Inputs...)
 	}
 	for name := range feeds {
-		if !abi.DeclaresFeed(inputs, name) {
-			return nil, core.Errorf(core.Invalid, "unused feed %s: the policies declare the inputs %q", name, inputs)
+		if !abi.DeclaresFeed(l.inputs, name) {
+			return nil, core.Errorf(core.Invalid, "unused feed %s: the policies declare the inputs %q", name, l.inputs)
 		}
 	}
 	return configs, nil
@@ -84,7 +82,7 @@ func (l *policyLoader) close() {
 	for _, p := range l.loaded {
 		_ = p.Close(context.WithoutCancel(l.c.Context)) // fails only when its context ends
 	}
-	l.loaded = nil
+	l.loaded, l.inputs = nil, nil
 }
 
 // load loads the named policy and configures it, from the file config if given.
@@ -187,4 +185,21 @@ func fetchPolicy(ctx context.Context, client *api.Client, name string) (module [
 	}
 	module, err = client.FetchPlugin(ctx, chosen)
 	return module, config, err
+}
+
+// loadFlag loads the plugins of --gate or --automation, each of which is named after its kind.
+func (l *policyLoader) loadFlag(kind string) (plugins []*plugin.Plugin, _ error) {
+	for _, value := range l.c.StringSlice(kind) {
+		name, config, _ := strings.Cut(value, "=")
+		p, err := l.loadKind(kind, name, config)
+		if err != nil {
+			return nil, err
+		}
+		name = p.Manifest().Name
+		if slices.ContainsFunc(plugins, func(other *plugin.Plugin) bool { return other.Manifest().Name == name }) {
+			return nil, command.UsageErrorf("%s: duplicate --%s %s: give each plugin once", command.Name(l.c), kind, name)
+		}
+		plugins, l.inputs = append(plugins, p), append(l.inputs, p.Manifest().Inputs...)
+	}
+	return plugins, nil
 }

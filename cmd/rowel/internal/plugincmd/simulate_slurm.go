@@ -2,6 +2,7 @@ package plugincmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 
@@ -35,10 +36,10 @@ func (s *workload) readSlurmNodes(path string) error {
 func (s *workload) readSacct(c *cli.Context, from io.Reader) error {
 	trace, warnings, err := sacctfile.Read(from)
 	if err != nil {
-		return core.Errorf(core.Invalid, "%s: %w", s.title, err)
+		return err
 	}
 	if s.nodes == nil {
-		return core.Errorf(core.Invalid, "%s: sacct does not describe the nodes: give --slurm-conf or --nodes", s.title)
+		return errors.New("sacct does not describe the nodes: give --slurm-conf or --nodes")
 	}
 	s.setTrace(c, trace, warnings)
 	return nil
