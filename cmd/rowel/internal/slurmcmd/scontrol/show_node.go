@@ -151,34 +151,6 @@ func showNodes(s *session, args []string) error {
 	})
 }
 
-// states returns the node's base state, followed by its flags.
-func (n node) states() []string {
-	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
-	states := []string{string(bare.State())}
-	for _, flag := range []struct {
-		name string
-		set  bool
-	}{
-		{"CLOUD", n.cloud},
-		{"DRAIN", n.Drain && !n.SetDown || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
-		{"MAINTENANCE", n.reservation.Maintenance},
-		{"POWER_DOWN", n.Power.Request == core.PowerDown},
-		{"POWER_UP", n.Power.Request == core.PowerUp},
-		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
-		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},
-		{"REBOOT_ISSUED", n.Power.State == core.Rebooting},
-		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
-		{"POWERING_UP", n.Power.State == core.PoweringUp},
-		{"RESERVED", n.reservation.Name != ""},
-		{"NOT_RESPONDING", n.Down},
-	} {
-		if flag.set {
-			states = append(states, flag.name)
-		}
-	}
-	return states
-}
-
 // architecture returns the name that uname gives to the architecture at the end of Node.OS.
 func (n node) architecture() string {
 	arch := n.OS[strings.LastIndex(n.OS, " ")+1:]
@@ -229,7 +201,7 @@ func (n node) record(now time.Time) record {
 			"FreeMem", cmp.Or[any](ifSet(n.load.GetFreeMemoryMib()), notAvailable), "Sockets", n.Sockets(), "Boards", 1,
 		},
 		{
-			"State", strings.Join(n.states(), "+"), "ThreadsPerCore", n.ThreadsPerCore(), "TmpDisk", n.tmpDisk(),
+			"State", strings.Join(slurmfmt.NodeStates(n.Node, n.cloud, &n.reservation), "+"), "ThreadsPerCore", n.ThreadsPerCore(), "TmpDisk", n.tmpDisk(),
 			"Weight", n.weight, "Owner", notAvailable, "MCS_label", notAvailable,
 		},
 		{"Partitions", ifSet(join(n.partitions))},
@@ -251,7 +223,7 @@ func (n node) json() slurmfmt.Object {
 	}
 	return slurmfmt.Object{
 		"name": n.Name, "hostname": slurmfmt.NodeHostname(n.Node), "address": slurmfmt.NodeAddress(n.Node), "port": 0, "version": n.Version,
-		"architecture": n.architecture(), "operating_system": n.OS, "state": n.states(), "partitions": n.partitions,
+		"architecture": n.architecture(), "operating_system": n.OS, "state": slurmfmt.NodeStates(n.Node, n.cloud, &n.reservation), "partitions": n.partitions,
 		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
 		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
 		"cpus": n.Capacity.CPUs, "effective_cpus": n.Capacity.CPUs, "alloc_cpus": n.BusyCPUs(),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -59,43 +60,12 @@ var completeNames = [...]struct {
 // stateOf returns the state of a node without the flags of reservations.
 func stateOf(n *core.Node, isCloud bool) state {
 	var s state
-	switch {
-	case n.Down:
-		s = down | notResponding
-	case n.SetDown:
-		s = down
-	case n.Jobs == 0:
-		s = idle
-	case n.Allocated.CPUs >= n.Capacity.CPUs:
-		s = allocated
-	default:
-		s = mixed
-	}
-	up := *n
-	up.Down, up.Drain, up.Power.State, up.Power.Request = false, n.Drain && !n.SetDown, "", ""
-	if !up.Schedulable() {
-		s |= drain
-	}
-	if isCloud {
-		s |= cloud
-	}
-	switch n.Power.Request {
-	case core.PowerDown:
-		s |= powerDown
-	case core.PowerUp:
-		s |= powerUp
-	}
-	switch power := n.Power; {
-	case power.State == core.PoweredDown:
-		s |= poweredDown
-	case power.State == core.PoweringDown:
-		s |= poweringDown
-	case power.State == core.PoweringUp:
-		s |= poweringUp
-	case power.State == core.Rebooting:
-		s |= rebootIssued
-	case power.Reboot.By != "":
-		s |= rebootRequested
+	for _, name := range slurmfmt.NodeStates(n, isCloud, &core.Reservation{}) {
+		for _, known := range &completeNames {
+			if strings.EqualFold(name, known.name) {
+				s |= known.state
+			}
+		}
 	}
 	return s
 }

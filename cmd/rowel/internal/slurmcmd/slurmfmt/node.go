@@ -48,3 +48,31 @@ func Features(all []string) []string {
 		return isLabel && slices.Contains(hardware, name)
 	})
 }
+
+// NodeStates returns the node's base state, followed by its flags.
+func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []string {
+	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
+	states := []string{string(bare.State())}
+	for _, flag := range []struct {
+		name string
+		set  bool
+	}{
+		{"CLOUD", cloud},
+		{"DRAIN", n.Drain && !n.SetDown || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
+		{"MAINTENANCE", reservation.Maintenance},
+		{"POWER_DOWN", n.Power.Request == core.PowerDown},
+		{"POWER_UP", n.Power.Request == core.PowerUp},
+		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
+		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},
+		{"REBOOT_ISSUED", n.Power.State == core.Rebooting},
+		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
+		{"POWERING_UP", n.Power.State == core.PoweringUp},
+		{"RESERVED", reservation.Name != ""},
+		{"NOT_RESPONDING", n.Down},
+	} {
+		if flag.set {
+			states = append(states, flag.name)
+		}
+	}
+	return states
+}
