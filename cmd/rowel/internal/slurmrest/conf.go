@@ -12,22 +12,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 )
 
-// The keys of "scontrol show config" that conf has, by their type in JSON.
-const (
-	confTexts = `AccountingStorageType AuthType BurstBufferType ClusterName JobAcctGatherType MpiDefault PreemptType
-		PriorityDecayHalfLife PriorityMaxAge PriorityType ProctrackType ResumeFailProgram ResumeProgram SchedulerType SelectType
-		SuspendProgram SwitchType TmpFS TopologyPlugin`
-	confNumbers = `AcctGatherNodeFreq CompleteWait FirstJobId InactiveLimit KillWait MaxArraySize MaxBatchRequeue MaxJobCount
-		MaxNodeCount MaxTasksPerNode MinJobAge OverTimeLimit PriorityWeightAge PriorityWeightFairshare PriorityWeightJobSize
-		PriorityWeightPartition PriorityWeightQOS ResumeRate ResumeTimeout SchedulerTimeSlice SlurmdTimeout SuspendRate
-		SuspendTimeout WaitTime`
-	confBounds   = "DefMemPerCPU MaxMemPerCPU SuspendTime"
-	confSwitches = "JobFileAppend JobRequeue KillOnBadExit PriorityFavorSmall"
-	confLists    = `AccountingStorageEnforce AccountingStorageTRES AccountingStoreFlags AcctGatherEnergyType AuthAltTypes BcastExclude
-		FederationParameters GresTypes JobAcctGatherFrequency LaunchParameters Licenses PreemptMode PriorityFlags PrivateData
-		PropagateResourceLimits SchedulerParameters SelectTypeParameters SuspendExcNodes SuspendExcParts SuspendExcStates`
-)
-
 func getConf(c *call) (any, error) {
 	settings, status, err := scontrol.Settings(c.Context(), c.client, c.now)
 	if err != nil {
@@ -36,27 +20,29 @@ func getConf(c *call) (any, error) {
 	settings["PriorityWeightFairshare"] = settings["PriorityWeightFairShare"]
 	settings["PreemptMode"] = strings.Replace(settings["PreemptMode"], "OFF", "DISABLED", 1)
 	exempt, _ := notation.ParseTimeLimit(settings["PreemptExemptTime"]) // Rowel has printed it
-	conf := object{"PreemptExemptTime": slurmfmt.Number(uint32(exempt / time.Second))}
+	settings["PreemptExemptTime"] = strconv.Itoa(int(exempt / time.Second))
+	conf, schema := object{}, c.version.Layout().Type("slurm_conf")
 	for key, value := range settings {
 		if value == "(null)" {
 			value = ""
 		}
 		first, _, _ := strings.Cut(value, " ") // a unit may follow
 		n, unlimited := strconv.ParseUint(first, 10, 64)
-		switch {
-		case isListed(key, confTexts):
+		switch member := schema.Member(key); {
+		case member == nil:
+		case member.Name() == "string":
 			conf[key] = value
-		case isListed(key, confNumbers) && unlimited != nil:
+		case member.Name() == "int32" && unlimited != nil:
 			conf[key] = math.MaxUint16
-		case isListed(key, confNumbers):
+		case member.Name() == "int32":
 			conf[key] = n
-		case isListed(key, confBounds) && unlimited != nil:
+		case strings.HasSuffix(member.Name(), "_no_val_struct") && unlimited != nil:
 			conf[key] = slurmfmt.Infinite()
-		case isListed(key, confBounds):
+		case strings.HasSuffix(member.Name(), "_no_val_struct"):
 			conf[key] = slurmfmt.Number(n)
-		case isListed(key, confSwitches):
+		case member.Name() == "bool":
 			conf[key] = value == "1" || value == "Yes"
-		case isListed(key, confLists):
+		default: // a list
 			conf[key] = except(slurmfmt.List(value), "none")
 		}
 	}

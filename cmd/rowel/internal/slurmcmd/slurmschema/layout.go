@@ -164,3 +164,6 @@ func (t *Type) finish(versions []*Type) {
 		}
 	}
 }
+
+// Name returns the type's name, which is empty for a list or a nested object.
+func (t *Type) Name() string { return t.name }
