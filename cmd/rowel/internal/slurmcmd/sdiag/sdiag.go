@@ -40,18 +40,15 @@ Rowel has one scheduling cycle, shown as the main one, so the figures of backfil
 		}, slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
 		Before: command.Args(0, 0),
 		Action: func(c *cli.Context) error {
-			return remote.Do(c, func(from *client.Client) error { return run(c, from, now()) })
+			return slurmcli.Connect(c, true, func(from *client.Client, name string) error { return run(c, from, name, now()) })
 		},
 	}
 }
 
-func run(c *cli.Context, from *client.Client, now time.Time) error {
-	name, err := slurmcli.CheckClusters(c, from)
-	if err != nil {
-		return err
-	}
+func run(c *cli.Context, from *client.Client, name string, now time.Time) error {
 	if c.Bool("reset") {
-		if err = from.ResetStatistics(c.Context); err == nil {
+		err := from.ResetStatistics(c.Context)
+		if err == nil {
 			_, err = fmt.Fprintln(c.App.Writer, "Reset scheduling statistics")
 		}
 		return err

@@ -40,29 +40,30 @@ func Clusters(c *cli.Context) []string {
 // Connect calls use with a client, after checking --clusters. It fetches the cluster's name only for that check, or
 // if needsName is set.
 func Connect(c *cli.Context, needsName bool, use func(from *client.Client, cluster string) error) error {
-	return remote.Do(c, func(from *client.Client) (err error) {
-		cluster := ""
-		if needsName || len(Clusters(c)) > 0 {
-			if cluster, err = CheckClusters(c, from); err != nil {
-				return err
-			}
+	return remote.Do(c, func(from *client.Client) error {
+		if !needsName && len(Clusters(c)) == 0 {
+			return use(from, "")
 		}
-		return use(from, cluster)
+		settings, err := Settings(c, from)
+		if err != nil {
+			return err
+		}
+		return use(from, settings.Name())
 	})
 }
 
-// CheckClusters returns the cluster's name, or an error if --clusters names another cluster.
-func CheckClusters(c *cli.Context, from *client.Client) (string, error) {
+// Settings returns the cluster's settings, or an error if --clusters names another cluster.
+func Settings(c *cli.Context, from *client.Client) (core.SlurmSettings, error) {
 	settings, err := from.SlurmSettings(c.Context)
 	if err != nil {
-		return "", err
+		return settings, err
 	}
 	for _, name := range Clusters(c) {
 		if !strings.EqualFold(name, "all") && !strings.EqualFold(name, settings.Name()) {
-			return "", UnknownCluster(c, name, settings.Name())
+			return settings, UnknownCluster(c, name, settings.Name())
 		}
 	}
-	return settings.Name(), nil
+	return settings, nil
 }
 
 // UnknownCluster reports that --clusters names a cluster other than own.

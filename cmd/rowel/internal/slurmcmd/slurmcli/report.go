@@ -13,8 +13,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // ReportFlags returns the flags of the commands that print ruled tables, as sacct does. jobflag.WriteRecords
@@ -90,16 +88,6 @@ func WriteNames(c *cli.Context, names []string) error {
 	}
 	_, err := io.WriteString(c.App.Writer, b.String())
 	return err
-}
-
-// Settings returns the cluster's Slurm settings, or an error if --clusters names another cluster.
-func Settings(c *cli.Context, from *client.Client) (core.SlurmSettings, error) {
-	if len(Clusters(c)) > 0 {
-		if _, err := CheckClusters(c, from); err != nil {
-			return core.SlurmSettings{}, err
-		}
-	}
-	return from.SlurmSettings(c.Context)
 }
 
 // UserNames returns a list of users with each UID replaced by its name on this machine.

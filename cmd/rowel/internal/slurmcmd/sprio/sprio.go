@@ -67,16 +67,12 @@ and jobs that are held or wait for a dependency or a begin time are omitted, unl
 			if err != nil {
 				return err
 			}
-			return remote.Do(c, func(from *client.Client) error { return run(c, from, ids) })
+			return slurmcli.Connect(c, true, func(from *client.Client, name string) error { return run(c, from, name, ids) })
 		},
 	}
 }
 
-func run(c *cli.Context, from *client.Client, ids jobflag.IDs) error {
-	name, err := slurmcli.CheckClusters(c, from)
-	if err != nil {
-		return err
-	}
+func run(c *cli.Context, from *client.Client, name string, ids jobflag.IDs) error {
 	report, err := from.PriorityReport(c.Context, client.PriorityFilter{
 		IDs: ids.Numbers(), Users: slurmcli.UserNames(c.StringSlice("user")), Partitions: c.StringSlice("partition"),
 	})
