@@ -57,7 +57,7 @@ func (s *failover) leaseLeft() time.Duration {
 	lease := s.LeaderLease
 	r := s.Server.Raft.Load()
 	if r == nil || r.State() != raft.Follower {
-		return lease
+		return retry.UntilTick(lease)
 	}
 	if _, leader := r.LeaderWithID(); leader == "" && time.Since(r.LastContact()) > lease {
 		return lease

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	pathTick       = 500 * time.Millisecond
-	pathProbeEvery = time.Second
+	pathTick        = 500 * time.Millisecond
+	pathProbeEvery  = time.Second
+	quietProbeEvery = 2 * time.Second // while no probe is late and there is nothing to report
 
 	// probeBytes exceeds a jumbo frame, so that a path with a wrong MTU fails its probes.
 	probeBytes = 10 << 10
@@ -35,6 +36,7 @@ type Paths struct {
 	peers  map[string]*peer // guarded by mu, with their contents; by server ID
 	own    reach.Report     // guarded by mu
 	agents *reach.Agents    // guarded by mu; nil until the first tick
+	every  time.Duration    // guarded by mu; between two probes
 }
 
 type peer struct {
@@ -59,6 +61,13 @@ func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftst
 	defer p.mu.Unlock()
 	before := p.peers
 	p.peers, p.agents = make(map[string]*peer), cfg.Agents
+	p.every = quietProbeEvery
+	news := p.own.StorageFault() > 0 || p.own.Stranded > 0 || len(p.agents.Redirects(p.own.Leader)) > 0
+	for _, other := range before {
+		if news || other.report == nil || max(other.api.silence, other.raft.silence) >= quietProbeEvery {
+			p.every = pathProbeEvery
+		}
+	}
 	for _, s := range servers.Servers {
 		id, known := string(s.ID), before[string(s.ID)]
 		if id == p.Client.Server.ID {
@@ -87,7 +96,7 @@ func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 		return
 	}
 	if address != to.address {
-		to.address, to.silence, to.sinceProbe = address, 0, pathProbeEvery
+		to.address, to.silence, to.sinceProbe = address, 0, quietProbeEvery
 	}
 	to.silence, to.sinceProbe = to.silence+pathTick, to.sinceProbe+pathTick
 	if to.probing || to.sinceProbe < p.interval(to) {
@@ -108,7 +117,7 @@ func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 
 // interval returns the time between two probes. Slow ones are sent less often, since they take CPU time from Raft.
 func (p *Paths) interval(to *path) time.Duration {
-	return max(pathProbeEvery, min(transport.RestFactor*to.took, p.UnreachableAfter/5))
+	return max(p.every, min(transport.RestFactor*to.took, p.UnreachableAfter/5))
 }
 
 // ProbeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.

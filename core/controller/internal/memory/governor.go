@@ -18,7 +18,7 @@ import (
 const (
 	tick        = 100 * time.Millisecond
 	idleTick    = 250 * time.Millisecond
-	systemTicks = 10 // between readings of /proc and the cgroup
+	systemTicks = 10 // between readings of /proc and the cgroup; four times as many while idle
 
 	// Go collects when the heap has doubled. That wastes gigabytes with a long queue, and a busy controller with few
 	// jobs would collect ten times a second. The garbage may instead reach the largest of these.
@@ -84,7 +84,7 @@ func (g *Governor) Run(ctx context.Context, changed func(Usage)) {
 		if collect {
 			h = g.collect(ctx)
 		}
-		if collect || n%systemTicks == 0 {
+		if collect || n%systemTicks == 0 && g.idle <= systemTicks || n%(4*systemTicks) == 0 {
 			g.system = readSystem()
 		}
 		g.pace(h)
@@ -140,6 +140,8 @@ func differs[N int | int64](wanted, set, parts N) bool {
 func (g *Governor) due(h heap, full bool, now time.Time) bool {
 	if g.idle++; h.allocated-g.allocated > idleBytes {
 		g.idle = 0
+	} else if g.idle > idleTicks { // the runtime's periodic collection is enough for this garbage
+		g.collected += h.allocated - g.allocated
 	}
 	g.allocated = h.allocated
 	if now.Before(g.restUntil) {
