@@ -1,7 +1,6 @@
 package mail
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -130,14 +129,14 @@ func (o *Office) send(ctx context.Context, l letter) error {
 
 // bounded keeps the beginning of what a program says.
 type bounded struct {
-	bytes.Buffer
-	most int
+	strings.Builder // a bytes.Buffer would give io.Copy its ReadFrom
+	most            int
 }
 
 // Write never fails: what is too much is thrown away.
 func (b *bounded) Write(data []byte) (int, error) {
 	room := max(b.most-b.Len(), 0)
-	b.Buffer.Write(data[:min(len(data), room)])
+	b.Builder.Write(data[:min(len(data), room)])
 	return len(data), nil
 }
 
