@@ -15,40 +15,6 @@ import (
 // A format 2 snapshot consists of the header, the DEFLATE-compressed state, and the SHA-256 of both. A format 1
 // snapshot consists of the header and the uncompressed state.
 
-// writer compresses the state. Close appends the checksum and leaves the destination open.
-type writer struct {
-	out  io.Writer // writes to the destination and to sum
-	sum  hash.Hash
-	body *flate.Writer
-}
-
-// newWriter writes the header to w and returns a writer for the state.
-func newWriter(w io.Writer, header SnapshotHeader) (*writer, error) {
-	s := &writer{sum: sha256.New()}
-	s.out = io.MultiWriter(w, s.sum)
-	encoded, err := header.encode()
-	if err != nil {
-		return nil, err
-	}
-	if _, err := s.out.Write(encoded); err != nil {
-		return nil, err
-	}
-	if s.body, err = flate.NewWriter(s.out, flate.BestSpeed); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
-func (s *writer) Write(b []byte) (int, error) { return s.body.Write(b) }
-
-func (s *writer) Close() error {
-	if err := s.body.Close(); err != nil {
-		return err
-	}
-	_, err := s.out.Write(s.sum.Sum(nil))
-	return err
-}
-
 // SnapshotReader reads the state from a snapshot of any format. It returns io.EOF only after verifying the
 // checksum, so callers must read to the end before using the state.
 type SnapshotReader struct {
@@ -140,16 +106,20 @@ func (s *checksumReader) Read(b []byte) (int, error) {
 
 // Write writes a snapshot in the current format. It ignores header.Format.
 func Write(w io.Writer, header SnapshotHeader, state io.WriterTo) error {
-	buffered := bufio.NewWriterSize(w, 1<<20)
-	snapshot, err := newWriter(buffered, header)
+	encoded, err := header.encode()
 	if err != nil {
 		return err
 	}
-	if _, err := state.WriteTo(snapshot); err != nil {
+	buffered, sum := bufio.NewWriterSize(w, 1<<20), sha256.New()
+	out := io.MultiWriter(buffered, sum)
+	_, _ = out.Write(encoded)                        // buffered keeps its first error
+	body, _ := flate.NewWriter(out, flate.BestSpeed) // the level is valid
+	if _, err := state.WriteTo(body); err != nil {
 		return err
 	}
-	if err := snapshot.Close(); err != nil {
+	if err := body.Close(); err != nil {
 		return err
 	}
+	_, _ = buffered.Write(sum.Sum(nil))
 	return buffered.Flush()
 }

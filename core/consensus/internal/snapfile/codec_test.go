@@ -28,14 +28,7 @@ var testHeader = SnapshotHeader{
 func snapshotOf(t testing.TB, state string) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	w, err := newWriter(&b, testHeader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.WriteString(w, state); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
+	if err := Write(&b, testHeader, strings.NewReader(state)); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()

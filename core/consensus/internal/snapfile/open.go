@@ -6,11 +6,13 @@
 package snapfile
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 )
@@ -24,14 +26,14 @@ func Open(dir string, logger hclog.Logger) (*Store, error) {
 	if err := removeUnfinished(dir, logger); err != nil {
 		return nil, err
 	}
-	files, err := openDurableStore(dir, logger.Named("snapshot"))
-	if err != nil {
-		return nil, err
+	files, err := raft.NewFileSnapshotStoreWithLogger(dir, retained, logger.Named("snapshot"))
+	if err = cmp.Or(err, datadir.Sync(dir)); err != nil { // the snapshots directory may be new
+		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
 	if err := checkSnapshots(dir, logger); err != nil {
 		return nil, err
 	}
-	return newStore(files, logger)
+	return newStore(files, filepath.Join(dir, datadir.SnapshotsDir), logger)
 }
 
 // checkSnapshots fails if the newest snapshot is corrupt, and only warns about older ones. raft skips unreadable

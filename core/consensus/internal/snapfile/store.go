@@ -46,8 +46,8 @@ type pinnedSnapshot struct {
 }
 
 // newStore pins the newest snapshot, if there is one.
-func newStore(store *durableStore, logger hclog.Logger) (*Store, error) {
-	s := &Store{SnapshotStore: store, dir: store.dir, logger: logger}
+func newStore(store raft.SnapshotStore, dir string, logger hclog.Logger) (*Store, error) {
+	s := &Store{SnapshotStore: store, dir: dir, logger: logger}
 	list, err := store.List()
 	if err == nil && len(list) > 0 {
 		err = s.pin(list[0].ID)
@@ -187,16 +187,24 @@ func (s *Store) Create(version raft.SnapshotVersion, index, term uint64, configu
 	if err != nil {
 		return nil, err
 	}
-	return pinningSink{sink, s}, nil
+	return &pinningSink{SnapshotSink: sink, store: s}, nil
 }
 
 type pinningSink struct {
 	raft.SnapshotSink
-	store *Store
+	store  *Store
+	synced bool // raft closes twice
 }
 
 // Close fails if the snapshot cannot be pinned, which stops raft from compacting the log.
-func (s pinningSink) Close() error {
+func (s *pinningSink) Close() error {
+	// raft does not sync the snapshot's own directory, which a power cut could therefore leave empty.
+	if !s.synced {
+		s.synced = true
+		if err := datadir.Sync(filepath.Join(s.store.dir, s.ID()+".tmp")); err != nil {
+			return errors.Join(err, s.Cancel())
+		}
+	}
 	if err := s.SnapshotSink.Close(); err != nil {
 		return err
 	}

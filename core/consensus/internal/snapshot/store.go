@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,15 +26,14 @@ func Take(ctx context.Context, server *local.Server, store raft.SnapshotStore) (
 	if r == nil {
 		return nil, 0, server.NotLeader()
 	}
-	taken := make(chan raft.SnapshotFuture, 1)
-	go func() { // ends when the snapshot is written, or with raft
-		future := r.Snapshot()
-		_ = future.Error()
-		taken <- future
-	}()
+	taken := make(chan error, 1)
+	go func() { taken <- r.Snapshot().Error() }() // ends when the snapshot is written, or with raft
 	select {
-	case future := <-taken:
-		return openTaken(future, server, store)
+	case err := <-taken:
+		if err != nil && !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			return nil, 0, cmp.Or(server.Usable(), error(core.Errorf(core.Unavailable, "take snapshot: %w", err)))
+		}
+		return openNewest(store)
 	case <-ctx.Done():
 		return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", ctx.Err())
 	case <-server.Failure.Done:
@@ -43,27 +43,8 @@ func Take(ctx context.Context, server *local.Server, store raft.SnapshotStore) (
 	}
 }
 
-func openTaken(future raft.SnapshotFuture, server *local.Server, store raft.SnapshotStore) (io.ReadCloser, int64, error) {
-	err := future.Error()
-	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
-		return openRestored(store)
-	}
-	var meta *raft.SnapshotMeta
-	var snapshot io.ReadCloser
-	if err == nil {
-		meta, snapshot, err = future.Open()
-	}
-	if err == nil {
-		return snapshot, meta.Size, nil
-	}
-	if gone := server.Usable(); gone != nil {
-		return nil, 0, gone
-	}
-	return nil, 0, core.Errorf(core.Unavailable, "take snapshot: %w", err)
-}
-
-// openRestored returns the snapshot from which the member started. That is its state until it applies an entry.
-func openRestored(store raft.SnapshotStore) (io.ReadCloser, int64, error) {
+// openNewest returns the snapshot just taken, or the one from which a member started that has applied nothing since.
+func openNewest(store raft.SnapshotStore) (io.ReadCloser, int64, error) {
 	stored, err := store.List()
 	if err == nil && len(stored) == 0 {
 		return nil, 0, core.Errorf(core.Unavailable, "this controller has no state yet")
