@@ -60,7 +60,6 @@ type Controller struct {
 	probe        *probe.Probe
 	checks       checks
 	certified    *probe.Check // its own certificate is valid; nil: without TLS
-	turns        turns
 	timings      *timings
 	store        *state.Store
 	member       *consensus.Member

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -164,7 +165,7 @@ func TestMetricsPortBoundsHeaders(t *testing.T) {
 
 func TestEveryTurnOfReadinessIsCounted(t *testing.T) {
 	replica, _ := run(t, func(*config.Config) {})
-	before := replica.turns.counts()
+	before := readinessCounts(replica)
 	if before["ok"] != 1 || before["stalled"] != 0 {
 		t.Fatalf("a replica that has become ready counts %v, want ok once and stalled never", before)
 	}
@@ -174,7 +175,7 @@ func TestEveryTurnOfReadinessIsCounted(t *testing.T) {
 		disk.Set(probe.Stalled)
 		disk.Set(probe.OK)
 	}
-	after := replica.turns.counts()
+	after := readinessCounts(replica)
 	if after["stalled"] != 2 || after["ok"] != 3 || len(after) != len(probe.Words()) {
 		t.Errorf("two stalls and two recoveries count %v", after)
 	}
@@ -245,4 +246,14 @@ func runMeasuredJob(t *testing.T, c *Controller) {
 	}
 	used := core.GPUUsage{Percent: 150, HasPercent: true, HasMemory: true}
 	c.health.Heard("n1", "a", core.Vitals{Measured: &core.Measurements{Jobs: []core.JobMeasurement{{Job: 1, Attempt: 1, GPU: used}}}})
+}
+
+func readinessCounts(c *Controller) map[string]float64 {
+	registry, counts := prometheus.NewRegistry(), map[string]float64{}
+	registry.MustRegister(c.timings.readiness)
+	families, _ := registry.Gather()
+	for _, m := range families[0].GetMetric() {
+		counts[m.GetLabel()[0].GetValue()] = m.GetCounter().GetValue()
+	}
+	return counts
 }

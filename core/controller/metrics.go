@@ -111,7 +111,6 @@ func newMetrics(c *Controller) *metrics {
 	gauge("build_info", "Always 1; the label gives the running version.", "version", func(c *Controller) map[string]float64 { return map[string]float64{c.version: 1} })
 	gauge("ready", "1 while /readyz answers ok.", "", func(c *Controller) map[string]float64 { return flag(c.probe.Ready() == "ok") })
 	gauge("live", "1 while /livez answers ok.", "", func(c *Controller) map[string]float64 { return flag(c.probe.Live() == "ok") })
-	counter("readiness_transitions", "Readiness changes, by the new /readyz status.", "to", func(c *Controller) map[string]float64 { return c.turns.counts() })
 	gauge("raft_leader", "1 while this controller is the leader.", "", func(c *Controller) map[string]float64 { return flag(c.leading()) })
 	gauge("raft_state", "1 for this controller's current Raft role.", "state", raftState)
 	gauge("raft_last_contact_seconds", "Time since this follower's last contact with the leader; 0 on the leader.", "", lastContact)

@@ -55,7 +55,7 @@ func (c *Controller) openProbe(context.Context) error {
 	c.probe = probe.New(func(endpoint probe.Endpoint, from, to probe.Word) {
 		log.Info("probe changed", "probe", string(endpoint), "from", string(from), "to", string(to))
 		if endpoint == probe.Readyz {
-			c.turns.note(to)
+			c.timings.readiness.WithLabelValues(string(to)).Inc()
 		}
 	})
 	if c.credentials != nil { // first, because an invalid certificate also fails the others

@@ -3,9 +3,8 @@ package controller
 import (
 	"context"
 	"crypto/tls"
-	"maps"
+	"errors"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -62,12 +61,8 @@ const judgeEvery = time.Second
 // run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
 // is done. It ignores expiry: all certificates may expire on one day, and the cluster would stop.
 func (p *peers) run(ctx context.Context) error {
-	for judged := p.credentials.Trust(); retry.Tick(ctx, judgeEvery); {
-		if trust := p.credentials.Trust(); trust != judged {
-			judged = trust
-			p.judge(trust)
-		}
-		p.closeRevoked()
+	for retry.Tick(ctx, judgeEvery) {
+		p.closeUntrusted(p.credentials.Trust())
 	}
 	return nil
 }
@@ -84,22 +79,16 @@ func (p *peers) established() (open []*peerConn) {
 	return open
 }
 
-func (p *peers) closeRevoked() {
+func (p *peers) closeUntrusted(trust *pki.Trust) {
 	for _, conn := range p.established() {
-		if err := p.credentials.CheckRevoked(conn.ConnectionState().PeerCertificates[0]); err != nil {
-			p.log.Warn("closing connection to a controller", "addr", conn.RemoteAddr().String(), "error", err)
-			_ = conn.Close()
+		shown := conn.ConnectionState().PeerCertificates
+		err := p.credentials.CheckRevoked(shown[0])
+		if conn.judged != trust && !trust.Signed(shown) {
+			err = errors.New("the other controller's certificate is not signed by a trusted CA")
 		}
-	}
-}
-
-func (p *peers) judge(trust *pki.Trust) {
-	p.mu.Lock()
-	open := slices.Collect(maps.Keys(p.open))
-	p.mu.Unlock()
-	for _, conn := range open {
-		if shown := conn.ConnectionState().PeerCertificates; len(shown) > 0 && !trust.Signed(shown) {
-			p.log.Warn("closing connection: the other controller's certificate is not signed by a trusted CA", "addr", conn.RemoteAddr().String())
+		conn.judged = trust
+		if err != nil {
+			p.log.Warn("closing connection to a controller", "addr", conn.RemoteAddr().String(), "error", err)
 			_ = conn.Close()
 		}
 	}
@@ -139,8 +128,9 @@ func (l peerListener) Accept() (net.Conn, error) {
 // peerConn is a connection with another controller.
 type peerConn struct {
 	*tls.Conn
-	peers *peers
-	used  atomic.Bool // it has received data
+	peers  *peers
+	used   atomic.Bool // it has received data
+	judged *pki.Trust  // by which its certificate was last checked; only run
 }
 
 // Read notes that the handshake is complete.

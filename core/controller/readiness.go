@@ -3,7 +3,6 @@ package controller
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/core/internal/chans"
@@ -29,33 +28,6 @@ func newChecks(p *probe.Probe) checks {
 }
 
 func (c checks) stopping() { c.process.Set(probe.Stopping) }
-
-// turns counts how often /readyz came to each of its words.
-type turns struct {
-	mu sync.Mutex
-	to map[probe.Word]uint64 // guarded by mu
-}
-
-func (t *turns) note(to probe.Word) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.to == nil {
-		t.to = make(map[probe.Word]uint64)
-	}
-	t.to[to]++
-}
-
-// counts returns the number for every word, also those that never came: a counter that
-// appears with its first event hides that event from rate().
-func (t *turns) counts() map[string]float64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	counts := make(map[string]float64)
-	for _, word := range probe.Words() {
-		counts[string(word)] = float64(t.to[word])
-	}
-	return counts
-}
 
 // followReadiness carries the member's word to the probe.
 func (c *Controller) followReadiness(ctx context.Context) error {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,6 +21,7 @@ type timings struct {
 	operations map[string]prometheus.Observer // of the Raft member, by their names
 	raft       []prometheus.Collector
 	proposals  *prometheus.CounterVec // by command and outcome
+	readiness  *prometheus.CounterVec // by the new status
 	proposal   prometheus.Histogram
 	requests   *prometheus.CounterVec   // by method and code
 	request    *prometheus.HistogramVec // by method
@@ -44,7 +46,12 @@ func newTimings() *timings {
 	appended := histogram("raft_append_seconds", "Time to write and sync log entries to this controller's disk.", diskBuckets)
 	applied := histogram("raft_apply_seconds", "Time to apply a log entry to the state.", diskBuckets)
 	snapshot := histogram("raft_snapshot_seconds", "Time to write a snapshot.", []float64{.01, .1, .5, 1, 5, 30, 120})
+	readiness := counter("readiness_transitions_total", "Readiness changes, by the new /readyz status.", "to")
+	for _, word := range probe.Words() {
+		readiness.WithLabelValues(string(word)) // a counter that appears with its first event hides that from rate()
+	}
 	return &timings{
+		readiness: readiness,
 		operations: map[string]prometheus.Observer{
 			consensus.OperationAppend: appended, consensus.OperationApply: applied, consensus.OperationSnapshot: snapshot,
 		},
@@ -59,7 +66,7 @@ func newTimings() *timings {
 }
 
 func (t *timings) collectors() []prometheus.Collector {
-	return append(t.raft, t.proposals, t.proposal, t.requests, t.request)
+	return append(t.raft, t.readiness, t.proposals, t.proposal, t.requests, t.request)
 }
 
 // operation takes what the Raft member tells of itself.
