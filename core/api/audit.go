@@ -97,20 +97,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return fmt.Sprintf("%d jobs adopted, %d returned, %d reported", len(c.Adopt), len(c.Return), len(c.Report)), true
 	case core.DrainNode:
 		return "node " + c.Name, true
-	case core.CancelJobs:
-		return selected(&c.JobSelection), true
-	case core.HoldJobs:
-		return selected(&c.JobSelection), true
-	case core.ReleaseJobs:
-		return selected(&c.JobSelection), true
-	case core.RequeueJobs:
-		return selected(&c.JobSelection), true
-	case core.SuspendJobs:
-		return selected(&c.JobSelection), true
-	case core.ResumeJobs:
-		return selected(&c.JobSelection), true
-	case core.UpdateJobs:
-		return selected(&c.JobSelection), true
+	case interface{ Selection() core.JobSelection }:
+		return selected(new(c.Selection())), true
 	case core.InstallPlugin:
 		return "plugin " + c.Plugin.Ref().String(), true
 	case core.RemovePlugin:

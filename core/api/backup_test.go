@@ -60,7 +60,7 @@ func TestRestoredHistoryMustReachEveryMember(t *testing.T) {
 	if _, audited, err := restore(pastJob(4)); err != nil || !audited {
 		t.Errorf("with a member that answers: audited %t, %v", audited, err)
 	}
-	f.server.peers.close()
+	f.server.peers.Close()
 	f.config.Imports.OtherMembers = func() []string { return nil }
 	expect("a missing job", pastJob(5), 1, "")
 	f.config.Imports.OtherMembers = func() []string { return []string{dead} }

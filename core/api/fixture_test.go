@@ -57,7 +57,7 @@ func newFixture(t *testing.T) *fixture {
 		By:   "root",
 		Spec: core.ClusterSpec{Accounts: []core.Account{{Name: "physics", Coordinators: []string{"carol"}}}},
 	})
-	t.Cleanup(f.server.peers.close)
+	t.Cleanup(f.server.peers.Close)
 	return f
 }
 
@@ -113,7 +113,7 @@ func (f *fixture) followFake(handler http.Handler) (address string) {
 	leader.Config.Protocols.SetUnencryptedHTTP2(true)
 	leader.Start()
 	f.t.Cleanup(leader.Close)
-	f.t.Cleanup(f.server.peers.close)
+	f.t.Cleanup(f.server.peers.Close)
 	f.follows("ctl-2", leader.Listener.Addr().String())
 	return leader.Listener.Addr().String()
 }

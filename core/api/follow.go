@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"connectrpc.com/connect"
@@ -12,7 +13,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -150,8 +150,9 @@ func (s *Server) requeued(ctx context.Context, attempt *core.Job) (bool, error) 
 
 // readOutputs merges the job's two streams, or sends the one asked for.
 func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.LogsRequest, send func(*wire.LogsResponse) error) error {
-	group, ctx := errgroup.WithContext(ctx)
-	chunks := make(chan *wire.LogsResponse)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var sending sync.Mutex
 	wanted := []wire.OutputStream{q.GetStream()}
 	if q.GetStream() == wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED {
 		wanted = []wire.OutputStream{wire.OutputStream_OUTPUT_STREAM_STDOUT}
@@ -168,10 +169,12 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 		}
 		readers.Go(func() error {
 			err := s.server.config.Agents.ReadOutput(ctx, job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
-				if !chans.Send(ctx, chunks, &wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}) {
-					return context.Cause(ctx)
+				sending.Lock()
+				defer sending.Unlock()
+				if err := send(&wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}); err != nil {
+					cancel(err)
 				}
-				return nil
+				return context.Cause(ctx)
 			})
 			if wire.IsNotStored(err) {
 				notStored[i], err = err, nil
@@ -179,20 +182,8 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 			return err
 		})
 	}
-	group.Go(func() error {
-		defer close(chunks)
-		return readers.Wait()
-	})
-	group.Go(func() error {
-		for chunk := range chunks {
-			if err := send(chunk); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err := group.Wait(); err != nil {
-		return err
+	if err := readers.Wait(); err != nil {
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	return cmp.Or(notStored...)
 }

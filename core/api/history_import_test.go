@@ -128,7 +128,7 @@ func TestImportIsAuditedOncePerUserAndInterval(t *testing.T) {
 	peer.config.Insecure = true
 	peer.withHistoryFile()
 	address := newFixture(t).followFake(peer.handler())
-	t.Cleanup(r.server.peers.close)
+	t.Cleanup(r.server.peers.Close)
 	r.server.config.Imports.OtherVoters = func() []string { return []string{address} }
 	for _, name := range []string{"first", "second"} {
 		caller := identity{User: name, attempt: &attempt{}}

@@ -25,7 +25,7 @@ type historyPeer struct {
 func (s *Server) HistoryPeer(address string) history.Peer { return historyPeer{s, address} }
 
 func askPeer[Q, A any](ctx context.Context, p historyPeer, call method[wireconnect.HistoryServiceClient, Q, A], q *Q) (*A, error) {
-	link, err := p.server.peers.conn(p.address, p.server.config.Credentials)
+	link, err := p.server.peers.To(p.address, p.server.config.Credentials)
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func (s *lossySite) serve(r *replica) *replica {
 	}
 	server.Start()
 	r.t.Cleanup(server.Close)
-	r.t.Cleanup(r.server.peers.close)
+	r.t.Cleanup(r.server.peers.Close)
 	r.address = server.Listener.Addr().String()
 	return r
 }

@@ -3,66 +3,14 @@ package api
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/lazymap"
-	"github.com/rowelhq/rowel/core/pki"
 )
-
-// peerClients keeps one connection to each other controller. Probes and forwarded requests share it, so a probe
-// measures whether forwarding works.
-type peerClients struct {
-	timeout time.Duration // see Config.PeerTimeout
-
-	mu    sync.Mutex
-	conns map[string]rpc.Link // guarded by mu; by address
-	own   *x509.Certificate   // guarded by mu; the one that conns present
-}
-
-func (p *peerClients) conn(address string, credentials *pki.Credentials) (rpc.Link, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if credentials != nil && credentials.Leaf() != p.own {
-		p.closeIdle()
-		p.own = credentials.Leaf()
-	}
-	if conn := p.conns[address]; conn != nil {
-		return conn, nil
-	}
-	options := rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: p.timeout}
-	if credentials != nil {
-		options.TLS = credentials.Client()
-	}
-	conn, err := rpc.NewLink(address, options)
-	if err != nil {
-		return nil, err
-	}
-	lazymap.Set(&p.conns, address, conn)
-	return conn, nil
-}
-
-func (p *peerClients) close() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.closeIdle()
-}
-
-// closeIdle requires mu. A busy connection closes by its idle timeout.
-func (p *peerClients) closeIdle() {
-	for _, conn := range p.conns {
-		conn.Close()
-	}
-	p.conns = nil
-}
 
 // A controller answers a POST to echoPath with the same body, and its name in echoHeader.
 const (
@@ -74,7 +22,7 @@ const (
 // ProbePeer checks that the named controller's API accepts new connections, and that a number of bytes passes in both
 // directions on the connection that forwards requests to it.
 func (s *Server) ProbePeer(ctx context.Context, name, address string, bytes int) error {
-	conn, err := s.peers.conn(address, s.config.Credentials)
+	conn, err := s.peers.To(address, s.config.Credentials)
 	if err != nil {
 		return err
 	}

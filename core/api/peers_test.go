@@ -3,22 +3,24 @@ package api
 import (
 	"testing"
 	"testing/iotest"
+
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
 func TestPeerConnectionIsSharedUntilTheCertificateChanges(t *testing.T) {
-	var peers peerClients
-	defer peers.close()
+	var peers rpc.Links
+	defer peers.Close()
 	s := newSite(t)
 	old, renewed := s.credentials("ctl-1"), s.credentials("ctl-1")
-	first := valueOf(peers.conn("ctl-2:1", old))
-	sameList(t, "shared", []bool{valueOf(peers.conn("ctl-2:1", old)) == first, valueOf(peers.conn("ctl-2:1", renewed)) == first}, true,
+	first := valueOf(peers.To("ctl-2:1", old))
+	sameList(t, "shared", []bool{valueOf(peers.To("ctl-2:1", old)) == first, valueOf(peers.To("ctl-2:1", renewed)) == first}, true,
 		false)
 }
 
 func TestProbeNeedsTheNamedControllerAndNewConnections(t *testing.T) {
 	f, peer := newFixture(t), newFixture(t)
 	server := fakeController(t, peer.handler().ServeHTTP)
-	t.Cleanup(f.server.peers.close)
+	t.Cleanup(f.server.peers.Close)
 	reached := func(name, address string) bool { return f.server.ProbePeer(t.Context(), name, address, 10) == nil }
 	address := server.Listener.Addr().String()
 	same(t, "an invalid address", reached("ctl-1", "no port"), false)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -45,7 +44,7 @@ func (s pluginService) list(context.Context, *wire.ListPluginsRequest) (*wire.Li
 			answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
 		}
 	}
-	answer.Standings = rpc.FromPluginStatuses(s.server.config.Plugins.Standings())
+	answer.Standings = wire.FromPluginStatuses(s.server.config.Plugins.Standings())
 	return answer, nil
 }
 
@@ -74,7 +73,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 	}
 	for _, standing := range s.server.config.Plugins.Standings() {
 		if standing.Name == q.GetName() {
-			answer.Standings = append(answer.Standings, rpc.FromPluginStatus(standing))
+			answer.Standings = append(answer.Standings, wire.FromPluginStatus(standing))
 		}
 	}
 	return answer, nil

@@ -158,8 +158,8 @@ type Config struct {
 // Server answers the API.
 type Server struct {
 	config Config
-	self   uint32 // uid
-	peers  peerClients
+	self   uint32    // uid
+	peers  rpc.Links // shared by probes and forwarded requests, so a probe measures whether forwarding works
 	trail  trail
 	log    hclog.Logger
 
@@ -199,7 +199,7 @@ func NewServer(config Config) *Server {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
 	return &Server{
-		replica: replica, peers: peerClients{timeout: config.PeerTimeout},
+		replica: replica, peers: rpc.Links{Options: rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: config.PeerTimeout}},
 		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
 		trail: trail{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
@@ -297,7 +297,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 	err := group.Wait()
 	if ctx.Err() != nil {
 		<-stopped
-		s.peers.close()
+		s.peers.Close()
 		return nil
 	}
 	return err

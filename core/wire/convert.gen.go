@@ -265,6 +265,25 @@ func FromPluginState(v core.StateInfo) (m *PluginState) {
 	return m
 }
 
+// FromPluginStatus returns the protobuf form of v.
+func FromPluginStatus(v core.PluginStatus) (m *PluginStanding) {
+	m = new(PluginStanding)
+	encodePluginStanding(m, &v)
+	return m
+}
+
+// FromPluginStatuses returns the protobuf form of v.
+func FromPluginStatuses(v []core.PluginStatus) (m []*PluginStanding) {
+	if len(v) > 0 {
+		m = make([]*PluginStanding, len(v))
+	}
+	for i := range v {
+		m[i] = new(PluginStanding)
+		encodePluginStanding(m[i], &v[i])
+	}
+	return m
+}
+
 // FromPromise returns the protobuf form of v.
 func FromPromise(v core.Promise) (m *Promise) {
 	m = new(Promise)
@@ -336,6 +355,20 @@ func FromRoutine(v core.Routine) (m *Routine) {
 		m = new(Routine)
 		encodeRoutine(m, &v)
 	}
+	return m
+}
+
+// FromShadowFindings returns the protobuf form of v.
+func FromShadowFindings(v core.ShadowFindings) (m *ShadowFindings) {
+	m = new(ShadowFindings)
+	encodeShadowFindings(m, &v)
+	return m
+}
+
+// FromShadowReport returns the protobuf form of v.
+func FromShadowReport(v core.ShadowReport) (m *ReportShadowResponse) {
+	m = new(ReportShadowResponse)
+	encodeReportShadowResponse(m, &v)
 	return m
 }
 
@@ -656,6 +689,23 @@ func ToPluginState(m *PluginState) (v core.StateInfo) {
 	return v
 }
 
+// ToPluginStatus is the inverse of [FromPluginStatus].
+func ToPluginStatus(m *PluginStanding) (v core.PluginStatus) {
+	decodePluginStanding(&v, m)
+	return v
+}
+
+// ToPluginStatuses is the inverse of [FromPluginStatuses].
+func ToPluginStatuses(m []*PluginStanding) (v []core.PluginStatus) {
+	if len(m) > 0 {
+		v = make([]core.PluginStatus, len(m))
+	}
+	for i := range m {
+		decodePluginStanding(&v[i], m[i])
+	}
+	return v
+}
+
 // ToPromise is the inverse of [FromPromise].
 func ToPromise(m *Promise) (v core.Promise, err error) {
 	if err = decodePromise(&v, m); err != nil {
@@ -720,6 +770,20 @@ func ToRoutine(m *Routine) (v core.Routine) {
 		decodeRoutine(&v, m)
 	}
 	return v
+}
+
+// ToShadowFindings is the inverse of [FromShadowFindings].
+func ToShadowFindings(m *ShadowFindings) (v core.ShadowFindings) {
+	decodeShadowFindings(&v, m)
+	return v
+}
+
+// ToShadowReport is the inverse of [FromShadowReport].
+func ToShadowReport(m *ReportShadowResponse) (v core.ShadowReport, err error) {
+	if err = decodeReportShadowResponse(&v, m); err != nil {
+		return *new(core.ShadowReport), err
+	}
+	return v, nil
 }
 
 // ToSpecEdit is the inverse of [FromSpecEdit].
@@ -2272,6 +2336,24 @@ func decodePluginSlot(v *core.PluginSlot, m *PluginSlot) (err error) {
 	return nil
 }
 
+func decodePluginStanding(v *core.PluginStatus, m *PluginStanding) {
+	if m == nil {
+		m = new(PluginStanding)
+	}
+	decodePluginRef(&v.PluginRef, m.Plugin)
+	v.Kind = toAnyKind(m.Kind)
+	v.Slot = m.Slot
+	v.State = core.PluginState(m.State)
+	v.SHA256 = m.Sha256
+	v.Calls = m.Calls
+	v.Strikes = m.Strikes
+	v.Fault = m.LastFault
+	v.FaultAt = toAnyTime(m.LastFaultAt)
+	v.Index = m.Index
+	v.Last = toFloatSeconds(m.LastCallSeconds)
+	v.Fuel = toFuel(m.LastFuel)
+}
+
 func decodePluginState(v *core.StateInfo, m *PluginState) {
 	if m == nil {
 		m = new(PluginState)
@@ -2518,6 +2600,31 @@ func decodeReportJobs(v *core.ReportJobs, m *ReportJobs) (err error) {
 	return nil
 }
 
+func decodeReportShadowResponse(v *core.ShadowReport, m *ReportShadowResponse) (err error) {
+	if m == nil {
+		m = new(ReportShadowResponse)
+	}
+	decodePluginRef(&v.Policy, m.Plugin)
+	if v.Since, err = ToTime(m.Since); err != nil {
+		return err
+	}
+	v.Cycles = m.Cycles
+	v.Skipped = m.Skipped
+	v.Faults = m.Faults
+	v.LastFault = m.LastFault
+	v.SameJobs = m.SameJobs
+	v.SameNodes = m.SameNodes
+	v.Same = m.Same
+	v.Earlier = m.Earlier
+	v.EarlierBy = toFloatSeconds(m.EarlierBySeconds)
+	v.Later = m.Later
+	v.Unjudged = m.Unjudged
+	v.Ahead = m.Ahead
+	decodeShadowSide(&v.Deciding, m.Deciding)
+	decodeShadowSide(&v.Shadow, m.Shadow)
+	return nil
+}
+
 func decodeReportUsage(v *core.ReportUsage, m *ReportUsage) {
 	if m == nil {
 		m = new(ReportUsage)
@@ -2687,6 +2794,42 @@ func decodeSealSeeds(v *core.SealSeeds, m *SealSeeds) {
 		m = new(SealSeeds)
 	}
 	v.By = m.By
+}
+
+func decodeShadowFinding(v *core.ShadowFinding, m *ShadowFinding) {
+	if m == nil {
+		m = new(ShadowFinding)
+	}
+	v.At = toAnyTime(m.At)
+	v.Outcome = m.Outcome
+	v.Subject = m.Subject
+	v.Reason = m.Reason
+}
+
+func decodeShadowFindings(v *core.ShadowFindings, m *ShadowFindings) {
+	if m == nil {
+		m = new(ShadowFindings)
+	}
+	v.Kind = toAnyKind(m.Kind)
+	decodePluginRef(&v.Plugin, m.Plugin)
+	v.Index = m.Index
+	v.Outcomes = m.Outcomes
+	if len(m.Last) > 0 {
+		v.Last = make([]core.ShadowFinding, len(m.Last))
+	}
+	for i := range m.Last {
+		decodeShadowFinding(&v.Last[i], m.Last[i])
+	}
+}
+
+func decodeShadowSide(v *core.PolicyStats, m *ShadowSide) {
+	if m == nil {
+		m = new(ShadowSide)
+	}
+	v.Busy = m.Busy
+	v.Took = toFloatSeconds(m.TookSeconds)
+	v.Fuel = m.Fuel
+	v.Waited = toFloatSeconds(m.WaitedSeconds)
 }
 
 func decodeSharedGPU(v *core.SharedGPU, m *SharedGPU) {
@@ -4212,6 +4355,22 @@ func encodePluginSlot(m *PluginSlot, v *core.PluginSlot) {
 	m.ModifyIndex = v.ModifyIndex
 }
 
+func encodePluginStanding(m *PluginStanding, v *core.PluginStatus) {
+	m.Plugin = new(PluginRef)
+	encodePluginRef(m.Plugin, &v.PluginRef)
+	m.Kind = string(v.Kind)
+	m.Slot = v.Slot
+	m.State = string(v.State)
+	m.Sha256 = v.SHA256
+	m.Calls = v.Calls
+	m.Strikes = v.Strikes
+	m.LastFault = v.Fault
+	m.LastFaultAt = FromTime(v.FaultAt)
+	m.Index = v.Index
+	m.LastCallSeconds = fromFloatSeconds(v.Last)
+	m.LastFuel = fromFuel(v.Fuel)
+}
+
 func encodePluginState(m *PluginState, v *core.StateInfo) {
 	m.Plugin = v.Plugin
 	m.Version = v.Version
@@ -4397,6 +4556,28 @@ func encodeReportJobs(m *ReportJobs, v *core.ReportJobs) (err error) {
 	return nil
 }
 
+func encodeReportShadowResponse(m *ReportShadowResponse, v *core.ShadowReport) {
+	m.Plugin = new(PluginRef)
+	encodePluginRef(m.Plugin, &v.Policy)
+	m.Since = FromTime(v.Since)
+	m.Cycles = v.Cycles
+	m.Skipped = v.Skipped
+	m.Faults = v.Faults
+	m.LastFault = v.LastFault
+	m.SameJobs = v.SameJobs
+	m.SameNodes = v.SameNodes
+	m.Same = v.Same
+	m.Earlier = v.Earlier
+	m.EarlierBySeconds = fromFloatSeconds(v.EarlierBy)
+	m.Later = v.Later
+	m.Unjudged = v.Unjudged
+	m.Ahead = v.Ahead
+	m.Deciding = new(ShadowSide)
+	encodeShadowSide(m.Deciding, &v.Deciding)
+	m.Shadow = new(ShadowSide)
+	encodeShadowSide(m.Shadow, &v.Shadow)
+}
+
 func encodeReportUsage(m *ReportUsage, v *core.ReportUsage) {
 	if len(v.Nodes) > 0 {
 		m.Nodes = make([]*NodeUsage, len(v.Nodes))
@@ -4524,6 +4705,35 @@ func encodeRuleCount(m *RuleCount, v *core.RuleCount) {
 
 func encodeSealSeeds(m *SealSeeds, v *core.SealSeeds) {
 	m.By = v.By
+}
+
+func encodeShadowFinding(m *ShadowFinding, v *core.ShadowFinding) {
+	m.At = FromTime(v.At)
+	m.Outcome = v.Outcome
+	m.Subject = fromText(v.Subject)
+	m.Reason = fromText(v.Reason)
+}
+
+func encodeShadowFindings(m *ShadowFindings, v *core.ShadowFindings) {
+	m.Kind = string(v.Kind)
+	m.Plugin = new(PluginRef)
+	encodePluginRef(m.Plugin, &v.Plugin)
+	m.Index = v.Index
+	m.Outcomes = v.Outcomes
+	if len(v.Last) > 0 {
+		m.Last = make([]*ShadowFinding, len(v.Last))
+	}
+	for i := range v.Last {
+		m.Last[i] = new(ShadowFinding)
+		encodeShadowFinding(m.Last[i], &v.Last[i])
+	}
+}
+
+func encodeShadowSide(m *ShadowSide, v *core.PolicyStats) {
+	m.Busy = v.Busy
+	m.TookSeconds = fromFloatSeconds(v.Took)
+	m.Fuel = v.Fuel
+	m.WaitedSeconds = fromFloatSeconds(v.Waited)
 }
 
 func encodeSharedGPU(m *SharedGPU, v *core.SharedGPU) {

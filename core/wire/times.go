@@ -103,3 +103,6 @@ func toCPUTime(microseconds uint64) time.Duration {
 func toMilliseconds(n uint64) time.Duration {
 	return time.Duration(min(n, math.MaxInt64/uint64(time.Millisecond))) * time.Millisecond
 }
+
+func fromFloatSeconds(d time.Duration) float64 { return d.Seconds() }
+func toFloatSeconds(s float64) time.Duration   { return time.Duration(s * float64(time.Second)) }

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"fmt"
-	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
@@ -44,58 +43,22 @@ func UnmarshalKnown(data []byte, message proto.Message) error {
 	return RefuseUnknownFields(message)
 }
 
-func refuseUnknown(m protoreflect.Message) error {
+func refuseUnknown(m protoreflect.Message) (err error) {
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		number, _, _ := protowire.ConsumeTag(unknown)
 		return &UnknownFieldError{Message: m.Descriptor().FullName(), Field: number}
 	}
-	for _, field := range holdersOf(m.Descriptor()) {
-		if oneof := field.ContainingOneof(); oneof != nil {
-			field = m.WhichOneof(oneof)
-		}
-		if field == nil || field.Message() == nil || !m.Has(field) {
-			continue
-		}
-		if !field.IsList() {
-			if err := refuseUnknown(m.Get(field).Message()); err != nil {
-				return err
+	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		switch {
+		case field.Message() == nil || field.IsMap(): // no map of ours holds messages
+		case field.IsList():
+			for i := 0; i < value.List().Len() && err == nil; i++ {
+				err = refuseUnknown(value.List().Get(i).Message())
 			}
-			continue
+		default:
+			err = refuseUnknown(value.Message())
 		}
-		list := m.Get(field).List()
-		for i := range list.Len() {
-			if err := refuseUnknown(list.Get(i).Message()); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// holders remembers what holdersOf found out.
-var holders sync.Map
-
-// holdersOf returns the fields of a kind of message that hold messages, of a oneof only the first. To range
-// over all that is set takes more than twice as long, which every command of the log and every call of the API would pay.
-func holdersOf(kind protoreflect.MessageDescriptor) []protoreflect.FieldDescriptor {
-	if known, ok := holders.Load(kind); ok {
-		return known.([]protoreflect.FieldDescriptor)
-	}
-	var found []protoreflect.FieldDescriptor
-	seen := make(map[protoreflect.OneofDescriptor]bool)
-	for i := range kind.Fields().Len() {
-		field := kind.Fields().Get(i)
-		if field.Message() == nil || field.IsMap() { // no map of ours holds messages
-			continue
-		}
-		if oneof := field.ContainingOneof(); oneof != nil {
-			if seen[oneof] {
-				continue
-			}
-			seen[oneof] = true
-		}
-		found = append(found, field)
-	}
-	holders.Store(kind, found)
-	return found
+		return err == nil
+	})
+	return err
 }

@@ -77,3 +77,9 @@ func toPackedShares(messages []*NodeShare) core.PackedShares {
 	}
 	return core.PackShares(shares)
 }
+
+// toAnyKind accepts the kinds of a newer controller.
+func toAnyKind(kind string) core.PluginKind { return core.PluginKind(kind) }
+
+func fromFuel(fuel int64) uint64 { return uint64(max(fuel, 0)) }
+func toFuel(fuel uint64) int64   { return int64(fuel) }

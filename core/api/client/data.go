@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -30,20 +29,16 @@ func (c *Client) PutFeed(ctx context.Context, name string, content []byte) (feed
 // Feed downloads a data feed and verifies its checksum. With stale, a follower may answer.
 func (c *Client) Feed(ctx context.Context, name string, stale bool) (feed *core.Feed, err error) {
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
-		stream, err := e.DataService().GetFeed(ctx, connect.NewRequest(&wire.GetFeedRequest{Name: name, Stale: stale}))
-		if err != nil {
-			return err
-		}
-		defer stream.Close()
-		for feed = nil; stream.Receive(); {
+		feed = nil
+		return receive(ctx, e.DataService().GetFeed, &wire.GetFeedRequest{Name: name, Stale: stale}, func(m *wire.GetFeedResponse) bool {
 			if feed == nil {
-				feed = wire.ToFeed(stream.Msg().GetFeed())
+				feed = wire.ToFeed(m.GetFeed())
 			}
-			if feed.Content = append(feed.Content, stream.Msg().GetData()...); len(feed.Content) > core.MaxFeedBytes {
-				break
+			if feed.Content = append(feed.Content, m.GetData()...); len(feed.Content) > core.MaxFeedBytes {
+				return false
 			}
-		}
-		return stream.Err()
+			return true
+		})
 	})
 	if err != nil {
 		return nil, err

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -16,21 +14,16 @@ func (c *Client) Events(ctx context.Context, after time.Time, follow bool, each 
 	for {
 		received := false // in this round
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.ClusterService().Events(ctx, connect.NewRequest(&wire.EventsRequest{After: wire.FromTime(after), Follow: follow}))
-			if err != nil {
-				return err
-			}
-			defer stream.Close()
-			for stream.Receive() {
+			return receive(ctx, e.ClusterService().Events, &wire.EventsRequest{After: wire.FromTime(after), Follow: follow}, func(m *wire.EventsResponse) bool {
 				received = true
-				for _, event := range stream.Msg().GetEvents() {
+				for _, event := range m.GetEvents() {
 					if callbackErr = each(event); callbackErr != nil {
-						return nil
+						return false
 					}
 					after = event.GetAt().AsTime()
 				}
-			}
-			return stream.Err()
+				return true
+			})
 		})
 		switch {
 		case callbackErr != nil:

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -39,20 +37,14 @@ func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(
 	for watch := (jobWatch{client: c, ref: ref}); ; {
 		progressed := false
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.JobService().Logs(ctx, connect.NewRequest(request))
-			if err != nil {
-				return err
-			}
-			defer stream.Close()
-			for stream.Receive() {
-				chunk := stream.Msg()
+			return receive(ctx, e.JobService().Logs, request, func(chunk *wire.LogsResponse) bool {
 				if callbackErr = each(chunk.GetStream(), chunk.GetData()); callbackErr != nil {
-					return nil
+					return false
 				}
 				request.Advance(chunk)
 				progressed = true
-			}
-			return stream.Err()
+				return true
+			})
 		})
 		switch {
 		case callbackErr != nil:

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"io"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
@@ -98,7 +96,7 @@ func (c *Client) ResetPlugin(ctx context.Context, name string) error {
 // operator role.
 func (c *Client) ShadowFindings(ctx context.Context) (findings []core.ShadowFindings, err error) {
 	response, err := callPluginReportShadow(ctx, c, &wire.ReportShadowRequest{})
-	return convertAll(response.GetFindings(), rpc.ToShadowFindings), err
+	return convertAll(response.GetFindings(), wire.ToShadowFindings), err
 }
 
 func toActivation(message *wire.Activation) (*core.Activation, error) {
@@ -159,7 +157,7 @@ func toPluginList(response pluginListResponse) (*PluginList, error) {
 	if err := cmp.Or(badPlugin, badSlot); err != nil {
 		return nil, err
 	}
-	return &PluginList{Plugins: plugins, Slots: slots, Standings: convertAll(response.GetStandings(), rpc.ToPluginStatus)}, nil
+	return &PluginList{Plugins: plugins, Slots: slots, Standings: convertAll(response.GetStandings(), wire.ToPluginStatus)}, nil
 }
 
 // FetchPlugin downloads the module of an installed plugin and verifies its SHA-256 digest.
@@ -167,15 +165,10 @@ func (c *Client) FetchPlugin(ctx context.Context, plugin *core.Plugin) ([]byte, 
 	var packed bytes.Buffer
 	err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		packed.Reset()
-		stream, err := e.PluginService().Fetch(ctx, connect.NewRequest(&wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}))
-		if err != nil {
-			return err
-		}
-		defer stream.Close()
-		for stream.Receive() {
-			packed.Write(stream.Msg().GetData())
-		}
-		return stream.Err()
+		return receive(ctx, e.PluginService().Fetch, &wire.FetchPluginRequest{Plugin: wire.FromPluginRef(plugin.Ref())}, func(m *wire.FetchPluginResponse) bool {
+			packed.Write(m.GetData())
+			return true
+		})
 	})
 	if err != nil {
 		return nil, err

@@ -202,3 +202,17 @@ func rootCause(err error) string {
 	}
 	return err.Error()
 }
+
+// receive opens a stream and passes its messages to each, until that returns false.
+func receive[Q, A any](
+	ctx context.Context, open func(context.Context, *connect.Request[Q]) (*connect.ServerStreamForClient[A], error), q *Q, each func(*A) bool,
+) error {
+	stream, err := open(ctx, connect.NewRequest(q))
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	for stream.Receive() && each(stream.Msg()) {
+	}
+	return stream.Err()
+}

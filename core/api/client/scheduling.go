@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -137,16 +136,11 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 	for {
 		received := false
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.CycleService().Record(ctx, connect.NewRequest(&wire.RecordCyclesRequest{Automation: automation}))
-			if err != nil {
-				return err
-			}
-			defer stream.Close()
 			var data []byte // of the next cycle
-			for stream.Receive() {
-				if part := stream.Msg().GetData(); len(part) > 0 {
+			return receive(ctx, e.CycleService().Record, &wire.RecordCyclesRequest{Automation: automation}, func(m *wire.RecordCyclesResponse) bool {
+				if part := m.GetData(); len(part) > 0 {
 					data = append(data, part...)
-				} else if cycle := stream.Msg().GetCycle(); cycle != nil {
+				} else if cycle := m.GetCycle(); cycle != nil {
 					if callbackErr, data = attachData(cycle, data), nil; callbackErr == nil {
 						callbackErr = each(cycle)
 					}
@@ -154,10 +148,10 @@ func (c *Client) record(ctx context.Context, automation string, started func() e
 					callbackErr = started()
 				}
 				if received = true; callbackErr != nil {
-					return nil
+					return false
 				}
-			}
-			return stream.Err()
+				return true
+			})
 		})
 		switch {
 		case ctx.Err() != nil:
@@ -177,7 +171,7 @@ func (c *Client) ShadowReport(ctx context.Context) (core.ShadowReport, error) {
 	if err != nil {
 		return core.ShadowReport{}, err
 	}
-	report, err := rpc.ToShadowReport(response)
+	report, err := wire.ToShadowReport(response)
 	if err != nil {
 		err = decodeError(err)
 	}

@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
@@ -60,20 +59,15 @@ func (w *StepWay) Follow(ctx context.Context, caller string, connected func(), e
 	startSending := sync.OnceFunc(func() { go w.send(ctx) })
 	for {
 		err := call(ctx, w.client, func(ctx context.Context, e *endpoint) error {
-			stream, err := e.JobService().FollowSteps(ctx, connect.NewRequest(&wire.FollowStepsRequest{Caller: caller}))
-			if err != nil {
-				return err
-			}
-			defer stream.Close()
-			for stream.Receive() {
-				if stream.Msg().GetJob() == 0 {
+			return receive(ctx, e.JobService().FollowSteps, &wire.FollowStepsRequest{Caller: caller}, func(m *wire.StepMessage) bool {
+				if m.GetJob() == 0 {
 					startSending()
 					connected()
 				} else {
-					each(stream.Msg())
+					each(m)
 				}
-			}
-			return stream.Err()
+				return true
+			})
 		})
 		if ctx.Err() != nil {
 			return nil

@@ -21,6 +21,10 @@ var codecs = map[string]string{
 	"CommandCall.At": "OptionalTime", "NodeMark.HeardAt": "OptionalTime", "StoredReceipt.TimeUnixNano": "Instant",
 	"Submission.Spec": "RequiredSpec",
 	"Job.Result":      "Result", "JobSpec.Omitted": "Omitted", "StepRecord.TimeLimitSeconds": "StepTimeLimit",
+	"PluginStanding.LastCallSeconds": "FloatSeconds", "ReportShadowResponse.EarlierBySeconds": "FloatSeconds",
+	"ShadowSide.TookSeconds": "FloatSeconds", "ShadowSide.WaitedSeconds": "FloatSeconds", "PluginStanding.LastFuel": "Fuel",
+	"PluginStanding.Kind": "AnyKind", "ShadowFindings.Kind": "AnyKind", "PluginStanding.LastFaultAt": "AnyTime",
+	"ShadowFinding.At": "AnyTime", "ShadowFinding.Subject": "Text", "ShadowFinding.Reason": "Text",
 }
 
 // renamed gives the path in core's struct for the fields that have another name there.
@@ -38,6 +42,8 @@ var renamed = map[string]string{
 	"EditedBlock.Key": "BlockKey", "EditedBlock.TimeUnixNano": "At", "StoredReceipt.TimeUnixNano": "At",
 	"Feed.UpdatedUnixNano": "UpdatedAt", "PluginState.UpdatedUnixNano": "UpdatedAt", "JobMeasurement.CpuMilliseconds": "CPUTime",
 	"StepRecord.Step": "StepKey.ID", "StepUsage.UserMicroseconds": "UserTime", "StepUsage.SystemMicroseconds": "SystemTime",
+	"PluginStanding.Plugin": "PluginRef", "PluginStanding.LastFault": "Fault", "PluginStanding.LastFaultAt": "FaultAt",
+	"PluginStanding.LastCallSeconds": "Last", "PluginStanding.LastFuel": "Fuel", "ReportShadowResponse.Plugin": "Policy",
 }
 
 var (
@@ -65,5 +71,6 @@ var (
 		"CheckReport.Age", "core.CheckReport.At", "CheckReport.Took", "core.CheckReport.Took", "Measurements.Age", "core.Measurements.At",
 		"SubmitJobs.RepeatedVariables", "core.Action.Submit", "core.Action.Update", "core.Feed.Content", "core.Submission.Options",
 		"core.Allowance.Budget", "core.ExpectedStart.Shares",
+		"core.PluginStatus.Total", "core.PluginStatus.Memory", "ReportShadowResponse.Findings",
 	}
 )

@@ -1,12 +1,13 @@
 package proxy
 
 import (
+	"fmt"
 	"net"
 	"os/user"
 	"strconv"
 	"sync"
 
-	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
@@ -28,27 +29,10 @@ func (p *peer) Close() error {
 	return p.Conn.Close()
 }
 
-// connections counts open connections by UID.
-type connections struct {
-	mu   sync.Mutex
-	open map[uint32]int // guarded by mu
-}
-
-// add changes a user's count and returns it.
-func (c *connections) add(uid uint32, n int) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n += c.open[uid]
-	if lazymap.Set(&c.open, uid, n); n == 0 {
-		delete(c.open, uid)
-	}
-	return n
-}
-
 // peerListener counts connections as it accepts them, so one user's silent connections cannot displace another's.
 type peerListener struct {
 	*net.UnixListener
-	connections *connections
+	connections *ratelimit.Quota
 	limit       int
 }
 
@@ -65,16 +49,16 @@ func (l peerListener) Accept() (net.Conn, error) {
 			continue
 		}
 		uid := credentials.Uid
-		open := l.connections.add(uid, 1)
-		accepted := &peer{
-			Conn: conn, uid: uid, excess: open > l.limit,
-			name:    sync.OnceValue(func() string { return userName(uid) }), // later, because NSS can hang
-			release: sync.OnceFunc(func() { l.connections.add(uid, -1) }),
+		release := l.connections.Take(fmt.Sprint(uid), l.limit)
+		excess := release == nil
+		if excess {
+			release = l.connections.Take(fmt.Sprint("spare ", uid), spareConnections)
 		}
-		if open <= l.limit+spareConnections {
-			return accepted, nil
+		if release != nil {
+			name := sync.OnceValue(func() string { return userName(uid) }) // later, because NSS can hang
+			return &peer{Conn: conn, uid: uid, excess: excess, name: name, release: sync.OnceFunc(release)}, nil
 		}
-		_ = accepted.Close()
+		_ = conn.Close()
 	}
 }
 

@@ -40,14 +40,14 @@ type Proxy struct {
 	upstream    *upstream
 	limits      ratelimit.Limits // of each user except root
 	limiter     ratelimit.Limiter
-	connections connections
+	connections ratelimit.Quota
 }
 
 // New returns a proxy that connects on first use.
 func New(config Config) *Proxy {
 	return &Proxy{
 		config:   config,
-		upstream: &upstream{config: config, current: config.Controllers[0]},
+		upstream: &upstream{config: config, links: rpc.Links{Options: rpc.Options{ReceiveWindow: receiveWindow}}, current: config.Controllers[0]},
 		limits:   ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 2048, Bytes: 64 << 20},
 	}
 }
@@ -94,7 +94,7 @@ func (p *Proxy) Start(listeners ...*net.UnixListener) (stop func()) {
 	return func() {
 		_ = server.Close() // its error is from closing a listener
 		serving.Wait()
-		p.upstream.close()
+		p.upstream.links.Close()
 	}
 }
 

@@ -58,7 +58,7 @@ func TestSilentConnectionsAreLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	listener := peerListener{socket, &connections{}, 1}
+	listener := peerListener{socket, &ratelimit.Quota{}, 1}
 	dial := func() net.Conn {
 		conn, err := localsock.Dial(path)
 		if err != nil {

@@ -6,11 +6,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/pki"
 )
 
 // receiveWindow limits the unread data of one response or one local connection. All users share the connection to the
@@ -20,17 +18,10 @@ const receiveWindow = 128 << 10
 // upstream finds the leader and holds the connections to the controllers.
 type upstream struct {
 	config Config
+	links  rpc.Links
 
 	mu      sync.Mutex
-	current string              // the address to try first; guarded by mu
-	conns   map[string]rpc.Link // by address; guarded by mu
-	madeBy  certificate         // of conns; guarded by mu
-}
-
-// certificate changes when the agent's credentials do.
-type certificate struct {
-	trust  *pki.Trust
-	expiry time.Time
+	current string // the address to try first; guarded by mu
 }
 
 // send delivers a request to the leader or, if there is none in reach, to any controller that answers. It tries each
@@ -74,7 +65,7 @@ func (u *upstream) send(ctx context.Context, path string, header http.Header, bo
 func (u *upstream) post(
 	ctx context.Context, address, path string, header http.Header, body []byte,
 ) (*http.Response, error) {
-	conn, err := u.conn(address)
+	conn, err := u.links.To(address, u.config.Credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -117,41 +108,4 @@ func (u *upstream) prefer(address string) {
 func (u *upstream) after(address string) string {
 	all := u.config.Controllers
 	return all[(slices.Index(all, address)+1)%len(all)]
-}
-
-// conn returns the connection to a controller. After a certificate renewal it returns a new one, because a busy
-// connection would otherwise present the old certificate indefinitely.
-func (u *upstream) conn(address string) (rpc.Link, error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	options := rpc.Options{ReceiveWindow: receiveWindow}
-	var now certificate
-	if credentials := u.config.Credentials; credentials != nil {
-		options.TLS, now = credentials.Client(), certificate{credentials.Trust(), credentials.Expiry()}
-	}
-	if u.conns == nil || now != u.madeBy {
-		u.closeIdle()
-		u.conns, u.madeBy = map[string]rpc.Link{}, now
-	}
-	if u.conns[address] == nil {
-		conn, err := rpc.NewLink(address, options)
-		if err != nil {
-			return nil, err
-		}
-		u.conns[address] = conn
-	}
-	return u.conns[address], nil
-}
-
-func (u *upstream) close() {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.closeIdle()
-}
-
-// closeIdle requires mu. A busy connection closes by its idle timeout.
-func (u *upstream) closeIdle() {
-	for _, conn := range u.conns {
-		conn.Close()
-	}
 }

@@ -2,9 +2,12 @@ package rpc
 
 import (
 	"context"
+	"crypto/x509"
 	"net/http"
 	"strings"
+	"sync"
 
+	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -48,3 +51,47 @@ func (e *endpoint) TLS() bool { return strings.HasPrefix(e.baseURL, "https:") }
 
 // Close closes the connection if it is idle.
 func (e *endpoint) Close() { e.client.CloseIdleConnections() }
+
+// Links keeps one connection to each controller.
+type Links struct {
+	Options Options // without TLS
+
+	mu    sync.Mutex
+	conns map[string]Link   // guarded by mu; by address
+	own   *x509.Certificate // guarded by mu; the one that conns present
+}
+
+// To returns the connection to a controller. After the credentials, which may be nil, were read again it returns a new
+// one, because a busy connection would otherwise present the old certificate indefinitely.
+func (l *Links) To(address string, credentials *pki.Credentials) (_ Link, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if credentials != nil && credentials.Leaf() != l.own {
+		l.closeIdle()
+		l.own, l.Options.TLS = credentials.Leaf(), credentials.Client()
+	}
+	if l.conns == nil {
+		l.conns = map[string]Link{}
+	}
+	conn := l.conns[address]
+	if conn == nil {
+		if conn, err = NewLink(address, l.Options); err == nil {
+			l.conns[address] = conn
+		}
+	}
+	return conn, err
+}
+
+// Close closes the idle connections. A busy one closes by its idle timeout.
+func (l *Links) Close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closeIdle()
+}
+
+func (l *Links) closeIdle() {
+	for _, conn := range l.conns {
+		conn.Close()
+	}
+	l.conns = nil
+}
