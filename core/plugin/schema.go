@@ -2,14 +2,13 @@ package plugin
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
-	"golang.org/x/text/language"
-	"golang.org/x/text/message"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -113,33 +112,19 @@ func inSentence(err error) error {
 	if !errors.As(err, &invalid) {
 		return errors.New(printable(shorten(err.Error())))
 	}
-	english := message.NewPrinter(language.English)
 	var said []string
-	var walk func(*jsonschema.ValidationError)
-	walk = func(e *jsonschema.ValidationError) {
-		for _, cause := range e.Causes {
+	var walk func(jsonschema.OutputUnit)
+	walk = func(e jsonschema.OutputUnit) {
+		for _, cause := range e.Errors {
 			walk(cause)
 		}
-		if len(e.Causes) == 0 && len(said) <= most {
-			said = append(said, fmt.Sprintf("%s: %s", pointer(e.InstanceLocation), e.ErrorKind.LocalizedString(english)))
+		if len(e.Errors) == 0 && len(said) <= most {
+			said = append(said, fmt.Sprintf("%s: %s", cmp.Or(e.InstanceLocation, "/"), e.Error))
 		}
 	}
-	walk(invalid)
+	walk(*invalid.DetailedOutput())
 	if len(said) > most {
 		said[most] = "and more"
 	}
 	return errors.New(printable(shorten(strings.Join(said, "; "))))
-}
-
-// pointer is a place in a document as RFC 6901 writes it, and "/" for all of it.
-func pointer(location []string) string {
-	escape := strings.NewReplacer("~", "~0", "/", "~1")
-	var text strings.Builder
-	for _, part := range location {
-		text.WriteString("/" + escape.Replace(part))
-	}
-	if text.Len() == 0 {
-		return "/"
-	}
-	return text.String()
 }

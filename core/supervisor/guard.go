@@ -89,14 +89,17 @@ func watchOver(logger hclog.Logger, crashCode int, prepare func(io.Reader) error
 		return 0, fmt.Errorf("start the supervised process: %w", err)
 	}
 	takePrecedence() // after the child was made, which shall have none
-	stopForwarding := forward(signals, child.Process)
-	defer stopForwarding()
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
-	select {
-	case code := <-late:
-		return code, nil
-	case err = <-ended:
+	for running := true; running; {
+		select {
+		case s := <-signals:
+			_ = child.Process.Signal(s) // it has ended: Wait tells
+		case code := <-late:
+			return code, nil
+		case err = <-ended:
+			running = false
+		}
 	}
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return 0, fmt.Errorf("wait for the supervised process: %w", err)
@@ -163,23 +166,6 @@ func startChild(reporter *os.File) (*exec.Cmd, *crashReader, <-chan int, error) 
 		return nil, nil, nil, err
 	}
 	return child, readCrash(reader), overdue(farewell), nil
-}
-
-// forward passes signals on until the returned function is called.
-func forward(signals <-chan os.Signal, to *os.Process) (stop func()) {
-	quit, ended := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(ended)
-		for {
-			select {
-			case s := <-signals:
-				_ = to.Signal(s) // it has ended: Wait tells
-			case <-quit:
-				return
-			}
-		}
-	}()
-	return func() { close(quit); <-ended }
 }
 
 // judge maps the end of a child to an exit code and, if it was a crash of the Go

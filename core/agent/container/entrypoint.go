@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // sifScript reads a SIF image's variables.
@@ -37,7 +38,7 @@ func (k *keeper) runImageScripts(ctx context.Context, t *task, s *step) error {
 		}
 		s.image["PATH"] = systemPath
 		maps.Copy(s.image, changed)
-		config.env = listOf(s.image)
+		config.env = environ.List(s.image)
 	} else if config.sifScripts {
 		fmt.Fprintln(t.notes, "rowel: the image has no /bin/sh, so its variables in /.singularity.d/env are not set")
 	}
@@ -96,7 +97,7 @@ func (k *keeper) capture(
 		_, _ = log.Close(), os.Remove(log.Name())
 	}()
 	command := &spawn.Command{
-		Args: slices.Concat(words, []string{"/bin/sh", "-c", captureScript}), Env: listOf(given), Dir: s.dir,
+		Args: slices.Concat(words, []string{"/bin/sh", "-c", captureScript}), Env: environ.List(given), Dir: s.dir,
 		Namespaces: s.instance.namespaces, Filter: ownershipFilter(),
 	}
 	if !s.instance.hasDir(s.dir) { // the entry point may create it

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
+	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // replyTo says how a task runs in its step's container.
@@ -40,7 +41,7 @@ func (k *keeper) replyTo(t *task, s *step) (containerlink.Reply, error) {
 		"TMPDIR": "/tmp", "SLURM_TMPDIR": "/tmp", "ROWEL_TMPDIR": "/tmp", "PWD": s.dir, containerenv.Inside: "1",
 	})
 	reply := containerlink.Reply{
-		Set: listOf(set), Unset: []string{containerenv.Save, "PYXIS_CONTAINER_SAVE"}, Dir: s.dir, Script: s.instance.plan.Script,
+		Set: environ.List(set), Unset: []string{containerenv.Save, "PYXIS_CONTAINER_SAVE"}, Dir: s.dir, Script: s.instance.plan.Script,
 	}
 	for _, name := range []string{"LANG", "LANGUAGE", "LC_ALL"} {
 		if k.Settings.DropLocale && !slices.Contains(kept, name) {
@@ -74,11 +75,4 @@ func addTorchVariables(set, job map[string]string) {
 		}
 	}
 	set["RANK"], set["LOCAL_RANK"] = cmp.Or(job["SLURM_PROCID"], "0"), cmp.Or(job["SLURM_LOCALID"], "0")
-}
-
-func listOf(variables map[string]string) (list []string) {
-	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		list = append(list, name+"="+variables[name])
-	}
-	return list
 }

@@ -21,7 +21,7 @@ type Gauge struct{ mounts mounts }
 
 // New returns a gauge.
 func New() *Gauge {
-	return &Gauge{mounts: mounts{patience: patience, stat: unix.Statfs, asked: map[string]bool{}}}
+	return &Gauge{mounts: mounts{patience: patience, stat: unix.Statfs}}
 }
 
 // Measure returns what the machine says of itself, within a few seconds. What an agent knows

@@ -51,7 +51,7 @@ func TestFileSystemThatDoesNotAnswerIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		back := make(chan struct{})
 		var times atomic.Int32
-		m := mounts{patience: time.Second, asked: map[string]bool{}, stat: func(path string, to *unix.Statfs_t) error {
+		m := mounts{patience: time.Second, stat: func(path string, to *unix.Statfs_t) error {
 			switch path {
 			case "/home":
 				times.Add(1)

@@ -20,8 +20,7 @@ type mounts struct {
 	patience time.Duration
 	stat     func(path string, to *unix.Statfs_t) error
 
-	mu    sync.Mutex
-	asked map[string]bool // guarded by mu; paths with a question under way
+	asked sync.Map // paths with a question under way
 }
 
 func (m *mounts) measure() []abi.Filesystem {
@@ -62,11 +61,11 @@ func (m *mounts) measureAll(paths []string) []abi.Filesystem {
 	answers := make(chan answer, len(paths))
 	waiting := 0
 	for _, path := range paths {
-		if m.begin(path) {
+		if _, busy := m.asked.LoadOrStore(path, true); !busy {
 			waiting++
 			go func() {
 				says := m.ask(path)
-				m.end(path)
+				m.asked.Delete(path)
 				answers <- answer{path, says}
 			}()
 		}
@@ -91,23 +90,6 @@ func (m *mounts) measureAll(paths []string) []abi.Filesystem {
 		}
 	}
 	return measured
-}
-
-// begin notes a question, unless one is under way.
-func (m *mounts) begin(path string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.asked[path] {
-		return false
-	}
-	m.asked[path] = true
-	return true
-}
-
-func (m *mounts) end(path string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.asked, path)
 }
 
 func (m *mounts) ask(path string) *abi.Filesystem {
