@@ -127,7 +127,7 @@ func (r *relay) converse(conn *net.UnixConn, pending *pendingHellos) {
 			_ = conn.Close()
 		}
 	}()
-	if hello.GetCopy() != nil {
+	if hello.GetCopy() != nil && name.caller != "" {
 		_ = frame.Write(conn, &wire.StepMessage{Copy: &wire.StepCopy{}}) // the reader notices a closed connection
 	}
 	go this.write(conn, gone)

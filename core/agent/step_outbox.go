@@ -13,8 +13,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
-	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -51,10 +51,9 @@ func newStepOutbox(dir *spool.Spool, logger hclog.Logger) *stepOutbox {
 
 // run polls the spool until ctx is done.
 func (o *stepOutbox) run(ctx context.Context, running func(spool.Attempt) bool) {
-	ticks := time.Tick(stepPollInterval)
 	for {
 		o.poll(running)
-		if !chans.Await(ctx, ticks) {
+		if !retry.Tick(ctx, stepPollInterval) {
 			return
 		}
 	}

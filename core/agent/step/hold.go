@@ -55,7 +55,7 @@ func (h *Hold) Ready(ctx context.Context) error {
 
 // Keep tells the host that the caller lives, until ctx is done.
 func (h *Hold) Keep(ctx context.Context) {
-	for now := range chans.Values(ctx, time.Tick(steplink.Beat)) {
+	for now := range chans.Values(ctx, time.Tick(steplink.Rest)) {
 		for _, l := range h.links {
 			l.Tend(now)
 		}

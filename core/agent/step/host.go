@@ -19,9 +19,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// hostBeat is how often a host tends its links. Every node of a job has a host, and each wake-up disturbs its tasks.
-const hostBeat = 5 * steplink.Beat
-
 // Host runs the tasks of a job on one node for callers elsewhere.
 type Host struct {
 	way     Way
@@ -63,9 +60,9 @@ func NewHost(way Way, logger hclog.Logger) *Host {
 // Run serves the callers until the one that holds the job ends it or is lost, and returns the job's exit code. When ctx
 // is done it terminates all tasks, and returns once their callers know how they ended.
 func (h *Host) Run(ctx context.Context) uint32 {
-	ticker := time.NewTicker(hostBeat)
+	ticker := time.NewTicker(steplink.Rest)
 	defer ticker.Stop()
-	soon := retry.New(steplink.Beat/10, hostBeat, retry.NoJitter) // on a busy node, the callers' answers take long
+	soon := retry.New(steplink.Beat/10, 5*steplink.Beat, retry.NoJitter) // on a busy node, the callers' answers take long
 	for stopping := ctx.Done(); ; {
 		select {
 		case code := <-h.over:

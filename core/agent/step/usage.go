@@ -27,6 +27,7 @@ func (c *crew) watchUsage() {
 	if limit > 0 {
 		longest = limitSample
 	}
+	var told time.Time
 	for interval := firstSample; ; interval = min(2*interval, longest) {
 		select {
 		case <-c.over:
@@ -42,7 +43,10 @@ func (c *crew) watchUsage() {
 		if exceeded {
 			progress.OutOfMemory = fmt.Sprintf("the tasks on node %s exceeded the step's %d MiB of memory", c.node(), limit)
 		}
-		c.tell(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: progress}})
+		if exceeded || interval < longest || time.Since(told) >= lastSample {
+			told = time.Now()
+			c.tell(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: progress}})
+		}
 		if exceeded {
 			c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Signal: int32(unix.SIGKILL)}}})
 			return

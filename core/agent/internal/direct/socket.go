@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
@@ -100,9 +100,8 @@ func (s *socket) watch(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	ticks := time.Tick(probeInterval)
 	for missed := 0; missed < probes; {
-		if !chans.Await(ctx, ticks) {
+		if !retry.Tick(ctx, probeInterval) {
 			return
 		}
 		silent := false

@@ -13,7 +13,9 @@ import (
 const (
 	// Window is how many messages may be unconfirmed.
 	Window = 32
-	// Beat is how often the owner of a link calls Tend.
+	// Rest is the longest time between two calls of Tend. Each wake-up on a node disturbs its tasks.
+	Rest = 5 * time.Second
+	// Beat is the interval of polls that a user waits for.
 	Beat = 100 * time.Millisecond
 	// Keepalive is the longest time between two messages.
 	Keepalive = 10 * time.Second
@@ -40,13 +42,15 @@ type Link struct {
 	address   *wire.StepMessage // copied into every message
 	group     *Group            // nil: none
 
-	mu      sync.Mutex // guards all below
-	changed sync.Cond
-	out     sender
-	seen    uint64 // the highest number received in order
-	done    uint64 // the highest number that the owner has processed
-	heardAt time.Time
-	closed  bool
+	mu       sync.Mutex // guards all below
+	changed  sync.Cond
+	out      sender
+	seen     uint64 // the highest number received in order
+	done     uint64 // the highest number that the owner has processed
+	heardAt  time.Time
+	tendedAt time.Time
+	timer    *time.Timer // of the next repeat or keepalive
+	closed   bool
 }
 
 // sender holds the messages that are not confirmed.
@@ -69,6 +73,7 @@ func New(transport Transport, address *wire.StepMessage) *Link {
 	l.changed.L = &l.mu
 	l.out = sender{windowBytes: defaultWindowBytes, backoff: retry.New(firstRepeat, lastRepeat, retry.NoJitter)}
 	l.out.repeat, l.out.activeAt = l.out.backoff.Next(), l.heardAt
+	l.tendedAt = l.heardAt
 	return l
 }
 
@@ -157,6 +162,25 @@ func (l *Link) postNew() {
 		o.posted++
 		l.post(o.posted, o.queue[o.posted-o.confirmed-1])
 	}
+	l.schedule()
+}
+
+// schedule has the link tend itself when that is due, for as long as its owner keeps calling Tend.
+func (l *Link) schedule() {
+	if l.timer == nil {
+		l.timer = time.AfterFunc(Keepalive, func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			if time.Since(l.tendedAt) < Rest+time.Second {
+				l.tend(time.Now())
+			}
+		})
+	}
+	due := Keepalive
+	if len(l.out.queue) > 0 {
+		due = l.out.repeat
+	}
+	l.timer.Reset(max(Beat, due-time.Since(l.out.activeAt)))
 }
 
 func (l *Link) post(number uint64, body *wire.StepBody) {
@@ -226,10 +250,18 @@ func (l *Link) Confirm(number uint64) {
 func (l *Link) Tend(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.tendedAt = now
+	l.tend(now)
+}
+
+func (l *Link) tend(now time.Time) {
+	if l.closed {
+		return
+	}
+	defer l.schedule()
 	o := &l.out
 	idle := now.Sub(o.activeAt)
 	switch {
-	case l.closed:
 	case o.posted == 0 && len(o.queue) > 0:
 		o.activeAt = now
 		l.postNew()

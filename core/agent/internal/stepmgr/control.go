@@ -1,7 +1,9 @@
 package stepmgr
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -69,6 +71,7 @@ func (m *Manager) setTimeLimit(component core.JobID, limit *wire.StepTimeLimit) 
 		return m.notRunning(component, limit.GetStep())
 	}
 	s.limit = time.Duration(limit.GetSeconds()) * time.Second
+	m.tendSoon()
 	for _, record := range s.records {
 		record.TimeLimitSeconds = limit.GetSeconds()
 	}
@@ -97,7 +100,12 @@ func (m *Manager) signal(component core.JobID, signal int32) {
 func (m *Manager) Suspend(suspended bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.suspended = suspended
+	since := cmp.Or(m.suspendedAt, time.Now())
+	m.suspendedAt = since
+	if !suspended {
+		m.paused, m.suspendedAt = m.paused+time.Since(since), time.Time{}
+		m.tendSoon()
+	}
 }
 
 // Stop terminates all steps and refuses further ones, because the job ends. cause is for the tasks' output, such as
@@ -136,12 +144,7 @@ func (m *Manager) tend() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now()
-	if !m.suspended {
-		for _, s := range slices.Clone(m.running) {
-			m.advance(s, now.Sub(m.tendedAt))
-		}
-	}
-	m.tendedAt = now
+	next := m.advance()
 	for name, s := range m.callers {
 		finished := !s.finishedAt.IsZero()
 		switch {
@@ -156,19 +159,42 @@ func (m *Manager) tend() {
 		m.timer = nil
 		return
 	}
-	m.timer.Reset(steplink.Beat)
+	m.timer.Reset(next)
 }
 
-func (m *Manager) advance(s *step, elapsed time.Duration) {
-	if s.parts == nil {
-		return
+// advance ends the steps whose time is up, and returns when to look again.
+func (m *Manager) advance() time.Duration {
+	next := steplink.Rest
+	for _, s := range slices.Clone(m.running) {
+		left := cmp.Or(s.limit, math.MaxInt64) - s.ran()
+		if s.stopped != nil {
+			left = s.stoppedAt + m.config.KillWait + stopGrace - s.ran()
+		}
+		switch {
+		case s.parts == nil || !m.suspendedAt.IsZero():
+		case left > 0:
+			next = min(next, left)
+		case s.stopped != nil:
+			m.abandon(s, "srun did not end the step")
+			next = 0 // another may have started
+		default:
+			s.stop(core.JobReport{State: core.JobTimeout, Message: fmt.Sprintf("it reached its time limit of %v", s.limit)},
+				&wire.StepOrder{Terminate: true, Cause: "DUE TO TIME LIMIT"})
+		}
 	}
-	s.ran += elapsed
-	switch {
-	case s.stopped != nil && s.ran-s.stoppedAt > m.config.KillWait+stopGrace:
-		m.abandon(s, "srun did not end the step")
-	case s.stopped == nil && s.limit > 0 && s.ran >= s.limit:
-		s.stop(core.JobReport{State: core.JobTimeout, Message: fmt.Sprintf("it reached its time limit of %v", s.limit)},
-			&wire.StepOrder{Terminate: true, Cause: "DUE TO TIME LIMIT"})
+	return next
+}
+
+// startClock returns a function for the time since this call, without suspensions. Both require mu.
+func (m *Manager) startClock() func() time.Duration {
+	now := func() time.Time { return cmp.Or(m.suspendedAt, time.Now()).Add(-m.paused) }
+	began := now()
+	return func() time.Duration { return now().Sub(began) }
+}
+
+// tendSoon follows a change in when a step's time is up.
+func (m *Manager) tendSoon() {
+	if m.timer != nil {
+		m.timer.Reset(0)
 	}
 }

@@ -46,20 +46,20 @@ type Manager struct {
 	config     Config
 	components []Component
 
-	mu        sync.Mutex         // guards all below
-	pools     []*layout.Pool     // of each component; nil until the first request
-	callers   map[string]*step   // by name; finished steps stay for a while, to confirm repeated messages
-	viewers   map[string]*viewer // by name
-	waiting   []*step            // in order of arrival
-	running   []*step            // in order of ID
-	lost      map[string]string  // why the job has to do without a node, by node
-	failures  []string           // those of the reasons that are node failures
-	hadShell  bool               // the ID "interactive" is taken
-	nextID    uint32
-	timer     *time.Timer // nil: there are no callers
-	tendedAt  time.Time
-	suspended bool
-	ending    *core.JobReport // why the job ends; nil: it does not
+	mu          sync.Mutex         // guards all below
+	pools       []*layout.Pool     // of each component; nil until the first request
+	callers     map[string]*step   // by name; finished steps stay for a while, to confirm repeated messages
+	viewers     map[string]*viewer // by name
+	waiting     []*step            // in order of arrival
+	running     []*step            // in order of ID
+	lost        map[string]string  // why the job has to do without a node, by node
+	failures    []string           // those of the reasons that are node failures
+	hadShell    bool               // the ID "interactive" is taken
+	nextID      uint32
+	timer       *time.Timer     // nil: there are no callers
+	paused      time.Duration   // by earlier suspensions
+	suspendedAt time.Time       // zero: the job runs
+	ending      *core.JobReport // why the job ends; nil: it does not
 }
 
 // New returns the manager of a job. It costs nothing until the first request.
@@ -130,7 +130,7 @@ func (m *Manager) welcome(message *wire.StepMessage, reply steplink.Transport) *
 	}
 	m.callers[s.caller] = s
 	if m.timer == nil {
-		m.tendedAt, m.timer = time.Now(), time.AfterFunc(steplink.Beat, m.tend)
+		m.timer = time.AfterFunc(steplink.Rest, m.tend)
 	}
 	return s
 }
@@ -219,6 +219,10 @@ func (m *Manager) start(s *step) bool {
 	}
 	job := m.config.Job
 	s.begin(job.Attempt, m.newID(s))
+	s.ran = m.startClock()
+	if s.limit > 0 {
+		m.tendSoon()
+	}
 	m.running = append(m.running, s)
 	nodes := layout.Nodes(s.parts, m.config.LimitMemory)
 	if len(m.components) > 1 || len(s.asked) > 1 {

@@ -28,9 +28,9 @@ type step struct {
 	records     []*wire.StepRecord // likewise; one for each component that it runs in
 	sessions    []int32
 
-	ran        time.Duration   // without suspensions
-	stopped    *core.JobReport // why it was told to end; nil: it was not
-	stoppedAt  time.Duration   // the value of ran then
+	ran        func() time.Duration // without suspensions; nil until it starts
+	stopped    *core.JobReport      // why it was told to end; nil: it was not
+	stoppedAt  time.Duration        // the value of ran then
 	finishedAt time.Time
 }
 
@@ -56,7 +56,7 @@ func (s *step) order(order *wire.StepOrder) {
 // stop tells the caller to end the tasks. The first call decides the step's final state.
 func (s *step) stop(why core.JobReport, order *wire.StepOrder) {
 	if s.stopped == nil {
-		s.stopped, s.stoppedAt = &why, s.ran
+		s.stopped, s.stoppedAt = &why, s.ran()
 	}
 	s.order(order)
 }
