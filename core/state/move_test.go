@@ -268,7 +268,13 @@ func TestJobsOfTheOtherSystemCountAgainstLimits(t *testing.T) {
 		want(t, limits+" after a restart", starts(), 0)
 		r.specify(func(s *core.ClusterSpec) { s.QOS = append(s.QOS, core.QOS{Name: "r"}) })
 		want(t, limits+" with other rules", starts(), 0)
+		array := core.ExternalJob{ID: 6, Array: true, Running: indexSet(1, 2), Usage: slices.Repeat(running.Usage, 2)}
+		r.reportExternal(array)
 		r.reportExternal(core.ExternalJob{ID: 5, Completed: indexSet(0)})
+		array.Running, array.Completed, array.Usage = indexSet(2), indexSet(1), running.Usage
+		r.reportExternal(array)
+		want(t, limits+" beside the last element of an array", starts(), 0)
+		r.reportExternal(core.ExternalJob{ID: 6, Array: true, Completed: indexSet(1, 2)})
 		want(t, limits+" after its end", starts(), 1)
 	}
 }

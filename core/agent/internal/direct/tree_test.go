@@ -3,9 +3,12 @@ package direct
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/widejob"
 )
 
 // probedTree returns a tree of nodes "0", "1" and so on. A probe is answered unless lost says otherwise.
@@ -135,4 +138,20 @@ func TestTreeAllowsOnlyANodesAncestors(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestStepOnAllNodesLinksOnlyNeighbors(t *testing.T) {
+	const nodes = 5000
+	for first := range 2 { // a caller on the first node does not address it
+		tree := NewTree(func(string, []string) {})
+		defer tree.Close()
+		for node := first; node < nodes; node++ {
+			if via := tree.Via(strconv.Itoa(node), 1); len(via) > 0 {
+				above, _ := strconv.Atoi(via[len(via)-1])
+				if !slices.Contains(widejob.Neighbors(node, nodes), above) || !slices.Contains(widejob.Neighbors(above, nodes), node) {
+					t.Fatalf("nodes %d and %d are not told of each other", above, node)
+				}
+			}
+		}
+	}
 }

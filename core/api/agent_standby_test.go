@@ -1,0 +1,137 @@
+package api
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+type oneFollower struct {
+	fakeMembers
+	address atomic.Value
+}
+
+func (m *oneFollower) Members() []*wire.MemberStatus {
+	return []*wire.MemberStatus{{Voter: true, ApiAddress: m.address.Load().(string), LastContact: timestamppb.Now()}}
+}
+
+// standingBy is an agent with a stream to the leader and a standby connection to the follower.
+type standingBy struct {
+	leader, follower *replica
+	members          oneFollower
+	dial             agent.Dialer
+	handshakes       atomic.Int32
+	lost             chan error
+}
+
+func newStandingBy(t *testing.T) *standingBy {
+	testenv.Slow(t)
+	t.Parallel()
+	s, store, apply := newSite(t), state.New(), &sync.Mutex{}
+	b := &standingBy{lost: make(chan error, 1)}
+	b.leader, b.follower = unserved(t, "ctl-1", store, apply, false), unserved(t, "ctl-2", store, apply, false)
+	b.follower.leads.Store(false)
+	b.leader.server.config.Members = &b.members
+	for _, r := range []*replica{b.follower, b.leader} {
+		r.server.config.Credentials, r.socket = s.credentials(r.server.config.Name), filepath.Join(t.TempDir(), "s")
+		r.server.config.Agents = welcomingAgents{name: r.server.config.Name}
+		r.serve()
+		b.members.address.Store(b.follower.address)
+	}
+	var o rpc.Options
+	s.as(pki.Agent, "n1", time.Now().Add(-time.Minute))(&o)
+	verify := o.TLS.VerifyConnection
+	o.TLS.VerifyConnection = func(state tls.ConnectionState) error {
+		b.handshakes.Add(1)
+		return verify(state)
+	}
+	b.dial = StandbyDialer(t.Context(), WithTLS(o.TLS))
+	stream := b.register(t, b.leader.address, "ctl-1")
+	go func() {
+		_, err := stream.Receive()
+		b.lost <- err
+	}()
+	b.awaitStandbys(t, 1)
+	return b
+}
+
+type welcomingAgents struct {
+	Agents
+	name string
+}
+
+func (a welcomingAgents) Serve(ctx context.Context, _ string, stream dispatch.Stream) error {
+	if _, err := stream.Receive(); err != nil {
+		return err
+	}
+	err := stream.Send(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Welcome{Welcome: &wire.Welcome{Leader: a.name}}})
+	<-ctx.Done()
+	return err
+}
+
+func (b *standingBy) register(t *testing.T, address, leader string) agent.Stream {
+	t.Helper()
+	stream := valueOf(b.dial(t.Context(), address))
+	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{Node: &wire.RegisterNode{Name: "n1"}}}})
+	same(t, "the leader", valueOf(stream.Receive()).GetWelcome().GetLeader(), leader)
+	return stream
+}
+
+func (b *standingBy) awaitStandbys(t *testing.T, want int) {
+	t.Helper()
+	watch := &b.follower.server.revocations
+	for late := time.Now().Add(standbyCheck / 2); ; time.Sleep(10 * time.Millisecond) {
+		watch.mu.Lock()
+		got := len(watch.timers)
+		watch.mu.Unlock()
+		if got == want {
+			return
+		} else if time.Now().After(late) {
+			t.Fatalf("the follower has %d standby connections, want %d", got, want)
+		}
+	}
+}
+
+func TestFailoverNeedsNoHandshake(t *testing.T) {
+	b := newStandingBy(t)
+	b.follower.leads.Store(true)
+	b.follower.server.revocations.notify()
+	b.leader.stop()
+	var next *agent.NotLeaderError
+	if err := <-b.lost; !errors.As(err, &next) {
+		t.Fatalf("the stream ended with %v, want the new leader", err)
+	}
+	b.register(t, next.Leader, "ctl-2")
+	same(t, "handshakes", b.handshakes.Load(), 2)
+}
+
+func TestStandbyEndsWithItsCertificate(t *testing.T) {
+	b := newStandingBy(t)
+	b.leader.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: b.leader.store.View().AgentCertificate("n1").Serial}}})
+	b.awaitStandbys(t, 0)
+	wantRefusal(t, <-b.lost, core.Denied, "certificate revoked")
+}
+
+func TestAgentLeavesAFollowerThatTheLeaderNoLongerNames(t *testing.T) {
+	b := newStandingBy(t)
+	b.follower.leads.Store(true) // its invitation must not take the agent from a working leader
+	b.members.address.Store("")
+	b.awaitStandbys(t, 0)
+	same(t, "lost streams", len(b.lost), 0)
+}
