@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -16,87 +15,53 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 const controllers = 3
 
-// controller is one controller process. It listens on port and the two ports after it.
+// controller is one controller process.
 type controller struct {
-	name, dir string
-	port      int
-	group     atomic.Int64 // its process group; 0 while it is killed
+	name, dir      string
+	metricsAddress string
+	group          atomic.Int64 // its process group; 0 while it is killed
 }
 
 type cluster struct {
 	options
+	daemons bench.Rowel
 	members [controllers]*controller
 	abort   context.CancelCauseFunc
 }
 
 // The retention is short so that the number of finished jobs in the state levels off early in the run.
-const controllerConfig = `name = %[1]q
-data_dir = %[2]q
-tls {
-  ca   = "tls/ca.pem"
-  cert = "tls/%[1]s.pem"
-  key  = "tls/%[1]s.key"
-}
-api { listen = "127.0.0.1:%[3]d" }
-raft {
-  listen = "127.0.0.1:%[4]d"
-  peers  = ["127.0.0.1:18001", "127.0.0.1:18011", "127.0.0.1:18021"]
-
-  heartbeat_timeout = %[6]q
-  election_timeout  = %[6]q
-}
-probes { enabled = false }
-metrics {
-  listen = "127.0.0.1:%[5]d"
-  pprof  = true
-}
-jobs { retention = "1m" }
-`
+const retention = `jobs { retention = "1m" }`
 
 func startCluster(o options, abort context.CancelCauseFunc) (*cluster, error) {
+	site := &bench.Site{Title: o.Rowel, Dir: o.Work}
 	c := &cluster{options: o, abort: abort}
-	for _, args := range [][]string{{"tls", "init", "rowel"}, {"tls", "issue", "controller", "c[0-2]"}} {
-		if out, err := c.command(args...).CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("rowel %s: %w: %s", strings.Join(args, " "), err, out)
-		}
+	c.daemons = bench.Rowel{Site: site, Binary: o.Rowel, Port: 18000, Controllers: controllers, TLS: true}
+	if err := c.daemons.Install(); err != nil {
+		return nil, err
 	}
-	for i := range c.members {
+	for i, address := range c.daemons.Addresses(bench.Metrics) {
 		name := fmt.Sprint("c", i)
-		m := &controller{name: name, dir: filepath.Join(o.Work, name), port: 18000 + 10*i}
-		c.members[i] = m
-		config := fmt.Appendf(nil, controllerConfig, name, m.dir, m.port, m.port+1, m.port+2, o.RaftTimeout)
-		if err := os.WriteFile(m.dir+".hcl", config, 0o644); err != nil {
-			return nil, err
-		}
-		if err := c.start(m); err != nil {
+		c.members[i] = &controller{name: name, dir: filepath.Join(o.Work, name), metricsAddress: address}
+		if err := c.start(i); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
 }
 
-func (c *cluster) command(args ...string) *exec.Cmd {
-	command := exec.Command(c.Rowel, args...)
-	command.Dir, command.Env = c.Work, []string{"HOME=" + c.Work}
-	return command
-}
-
 // start starts a controller. The run is aborted if it exits without having been killed.
-func (c *cluster) start(m *controller) error {
-	log, err := os.OpenFile(m.dir+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+func (c *cluster) start(i int) error {
+	timeouts := fmt.Sprintf("heartbeat_timeout = %q\nelection_timeout = %[1]q", c.RaftTimeout)
+	process, err := c.daemons.StartController(i, timeouts, retention)
 	if err != nil {
 		return err
 	}
-	defer log.Close()
-	process := c.command("controller", "--config", m.dir+".hcl")
-	process.Stdout, process.Stderr, process.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
-	if err := process.Start(); err != nil {
-		return err
-	}
+	m := c.members[i]
 	group := int64(process.Process.Pid)
 	m.group.Store(group)
 	go func() {
@@ -117,7 +82,7 @@ func (m *controller) log() string {
 
 // get reads a page of the metrics port.
 func (m *controller) get(path string) ([]byte, error) {
-	response, err := (&http.Client{Timeout: time.Minute}).Get(fmt.Sprint("http://127.0.0.1:", m.port+2, path))
+	response, err := (&http.Client{Timeout: time.Minute}).Get("http://" + m.metricsAddress + path)
 	if err != nil {
 		return nil, err
 	}
@@ -159,12 +124,7 @@ func (c *cluster) leader(ctx context.Context) (at int, err error) {
 	return at, err
 }
 
-func (c *cluster) addresses() (all []string) {
-	for _, m := range c.members {
-		all = append(all, fmt.Sprint("127.0.0.1:", m.port))
-	}
-	return all
-}
+func (c *cluster) addresses() []string { return c.daemons.Addresses(bench.API) }
 
 // client returns a client of the controllers' Unix sockets that starts with the given one.
 func (c *cluster) client(first int) (*client.Client, error) {

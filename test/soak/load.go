@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"math"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 const (
@@ -28,6 +27,17 @@ type load struct {
 	abort   context.CancelCauseFunc
 
 	submit, job, nodes, user latencies
+
+	slowLimit int64 // the load stops when this many calls of one kind have exceeded latencyTarget; 0: never
+}
+
+func (r *run) newLoad(turnover float64) (l *load, err error) {
+	l = &load{options: r.options, ledger: r.ledger, abort: r.abort}
+	l.Turnover = turnover
+	for i := 0; i < controllers && err == nil; i++ {
+		l.clients[i], err = r.client(i)
+	}
+	return l, err
 }
 
 // fill submits the queue in batches.
@@ -63,21 +73,27 @@ func (l *load) submitJobs(ctx context.Context, through *client.Client, first, co
 	return err
 }
 
-// run generates the steady load until stop is done, and waits for the calls in progress.
-func (l *load) run(ctx, stop context.Context) {
+// start generates the steady load until running is done. stop ends it, and waits for the calls in progress.
+func (l *load) start(ctx context.Context) (running context.Context, stop func()) {
+	running, cancel := context.WithCancel(ctx)
+	var serial int
+	l.ledger.locked(func() { serial = len(l.ledger.all) })
 	interval := time.Duration(float64(time.Second) / l.Turnover)
 	var all sync.WaitGroup
 	repeat := func(name string, interval time.Duration, into *latencies, call func(*client.Client, int) error) {
 		all.Go(func() {
-			openLoop(stop, interval, into, func(i int) {
+			openLoop(running, interval, into, func(i int) {
 				if err := call(l.clients[i%controllers], i); err != nil {
 					l.abort(fmt.Errorf("%s: %w", name, err))
+				}
+				if l.slowLimit > 0 && max(l.submit.slow.Load(), l.job.slow.Load()) >= l.slowLimit {
+					cancel()
 				}
 			})
 		})
 	}
-	all.Go(func() { openLoop(stop, interval, new(latencies), func(int) { l.ledger.endOne() }) })
-	repeat("submit", interval, &l.submit, func(c *client.Client, i int) error { return l.submitJobs(ctx, c, l.Jobs+i, 1) })
+	all.Go(func() { openLoop(running, interval, new(latencies), func(int) { l.ledger.endOne() }) })
+	repeat("submit", interval, &l.submit, func(c *client.Client, i int) error { return l.submitJobs(ctx, c, serial+i, 1) })
 	repeat("squeue -j", interval, &l.job, func(c *client.Client, _ int) error {
 		id := l.ledger.pick()
 		jobs, err := c.Jobs(ctx, client.JobFilter{IDs: []core.JobID{id}})
@@ -101,7 +117,10 @@ func (l *load) run(ctx, stop context.Context) {
 		_, err := c.Jobs(ctx, client.JobFilter{Users: []string{userName(i % len(l.ledger.workload.environments))}})
 		return err
 	})
-	all.Wait()
+	return running, func() {
+		cancel()
+		all.Wait()
+	}
 }
 
 // openLoop starts calls on a fixed schedule, whether or not earlier ones have returned. Latency counts from the time
@@ -124,6 +143,7 @@ func openLoop(stop context.Context, interval time.Duration, into *latencies, cal
 }
 
 type latencies struct {
+	slow  atomic.Int64 // calls above latencyTarget
 	mu    sync.Mutex
 	calls []timedCall // guarded by mu
 }
@@ -134,6 +154,9 @@ type timedCall struct {
 }
 
 func (l *latencies) add(due time.Time, took time.Duration) {
+	if took > latencyTarget*time.Millisecond {
+		l.slow.Add(1)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.calls = append(l.calls, timedCall{due, took})
@@ -172,14 +195,6 @@ func (l *latencies) summary(killed, settled time.Time) (s latency) {
 			outside = append(outside, took)
 		}
 	}
-	s.Median, s.P99, s.SettledP99 = quantile(outside, 0.5), quantile(outside, 0.99), quantile(calm, 0.99)
+	s.Median, s.P99, s.SettledP99 = bench.Quantile(outside, 0.5), bench.Quantile(outside, 0.99), bench.Quantile(calm, 0.99)
 	return s
-}
-
-// quantile sorts the values. It returns 0 if there are none.
-func quantile(values []float64, share float64) float64 {
-	if slices.Sort(values); len(values) == 0 {
-		return 0
-	}
-	return values[int(math.Ceil(share*float64(len(values))))-1]
 }

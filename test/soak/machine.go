@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
-	"strings"
 	"syscall"
+
+	"github.com/prometheus/procfs"
 )
 
 // A run stops before it leaves the machine less than these.
@@ -15,6 +15,8 @@ const (
 	memoryReserve = 1 << 30
 	diskReserve   = 1 << 30
 )
+
+var proc, _ = procfs.NewDefaultFS() // without /proc, checkFree fails
 
 // checkMachine compares a generous estimate of a run's needs with the machine.
 func checkMachine(o options) error {
@@ -31,7 +33,11 @@ func checkMachine(o options) error {
 
 // checkFree returns an error unless that many bytes of memory and of disk in dir are free, besides the reserves.
 func checkFree(dir string, memory, disk float64) error {
-	if free, need := procBytes("/proc/meminfo", "MemAvailable:"), memory+memoryReserve; free < need {
+	info, err := proc.Meminfo()
+	if err != nil {
+		return err
+	}
+	if free, need := float64(*info.MemAvailableBytes), memory+memoryReserve; free < need {
 		return fmt.Errorf("out of memory: %.0f MB are available, %.0f MB are required: lower -jobs or -nodes", free/1e6, need/1e6)
 	}
 	var stat syscall.Statfs_t
@@ -44,43 +50,10 @@ func checkFree(dir string, memory, disk float64) error {
 	return nil
 }
 
-// procBytes returns a field that the kernel gives in KiB, or 0 if the process has exited.
-func procBytes(file, field string) float64 {
-	text, _ := os.ReadFile(file)
-	_, rest, _ := strings.Cut(string(text), field)
-	var kib float64
-	_, _ = fmt.Sscan(rest, &kib)
-	return kib * 1024
-}
-
 // stolenSeconds returns the CPU time that a hypervisor has withheld from this machine since its boot.
 func stolenSeconds() float64 {
-	text, _ := os.ReadFile("/proc/stat")
-	fields := strings.Fields(string(text))
-	if len(fields) < 9 {
-		return 0
-	}
-	ticks, _ := strconv.ParseFloat(fields[8], 64) // steal of all CPUs, in hundredths of a second
-	return ticks / 100
-}
-
-// groupUsage returns the CPU seconds, RSS and anonymous RSS of a process group: a controller and its guard.
-func groupUsage(group int) (cpu, resident, anonymous float64) {
-	processes, _ := filepath.Glob("/proc/[0-9]*")
-	for _, dir := range processes {
-		stat, _ := os.ReadFile(dir + "/stat")
-		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		if len(fields) < 13 || fields[2] != strconv.Itoa(group) {
-			continue
-		}
-		for _, field := range fields[11:13] { // utime and stime, in hundredths of a second
-			ticks, _ := strconv.ParseFloat(field, 64)
-			cpu += ticks / 100
-		}
-		resident += procBytes(dir+"/status", "VmRSS:")
-		anonymous += procBytes(dir+"/status", "RssAnon:")
-	}
-	return cpu, resident, anonymous
+	stat, _ := proc.Stat()
+	return stat.CPUTotal.Steal
 }
 
 // diskUsage returns the bytes allocated below dir. Files that disappear meanwhile are left out.

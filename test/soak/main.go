@@ -1,13 +1,16 @@
 // Command soak runs three controllers with mTLS under a steady load, kills the leader, and prints what it measured as
 // a Markdown table. Agents and clients are simulated in this process and use the real protocol. Each size runs in
-// private network and PID namespaces. It exits 1 if a target is missed. Run it with `make soak`.
+// private network and PID namespaces. It exits 1 if a guarantee is broken, or if no load holds the latency bound.
+// Run it with `make soak`.
 //
 // A run connects the agents, fills the queue, and then ends and submits jobs at the turnover rate for the duration.
-// The leader is killed after a quarter of the duration, and restarted once scheduling has resumed.
+// The leader is killed after a quarter of the duration, and restarted once scheduling has resumed. Trials at other
+// turnovers then search for the highest that holds the bound.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,31 +18,31 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"os/signal"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 // optionsVariable holds the options, as JSON, in the process that runs inside the namespaces.
 const optionsVariable = "ROWEL_SOAK_OPTIONS"
 
 type options struct {
-	Rowel       string
-	Baseline    bool // Rowel is the binary to compare with; the targets do not apply to it
-	Nodes, Jobs int
-	Turnover    float64
-	Duration    time.Duration
-	RaftTimeout time.Duration
-	Environment int
-	Handshakes  int
-	Keep        string
-	Work        string // the temporary directory
+	Rowel        string
+	Baseline     bool // Rowel is the binary to compare with; the targets do not apply to it
+	Nodes, Jobs  int
+	Turnover     float64
+	Duration     time.Duration
+	RaftTimeout  time.Duration
+	Environment  int
+	Handshakes   int
+	Trials       int
+	Trial        time.Duration
+	FailoverOnly bool
+	Keep         string
+	Work         string // the temporary directory
 }
 
 func main() {
@@ -68,16 +71,23 @@ func runAll() error {
 	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
 		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
 	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs, the leader's Go profiles and each submission's latency in this `directory` (default: none)")
+	flag.IntVar(&o.Trials, "trials", 6, "trials in the search for the highest turnover with a p99 of at most 100 ms; 0: no search")
+	flag.DurationVar(&o.Trial, "trial", 0, "length of a trial, in which each controller writes a snapshot (default: a tenth of -duration)")
+	flag.BoolVar(&o.FailoverOnly, "failover", false, "measure only a follower's memory and the failover, which follows a quarter of -duration")
 	tenth := flag.Bool("tenth", true, "first run a tenth of the nodes, jobs and turnover, and print the growth of each cost")
 	baseline := flag.String("baseline", "",
 		"first run the full size with this other rowel `binary` instead of a tenth, and print the ratios (default: none)")
 	flag.Parse()
+	o.Trial = cmp.Or(o.Trial, o.Duration/10)
+	if o.FailoverOnly {
+		o.Trials, *tenth = 0, false
+	}
 	sizes := []options{o}
 	if *baseline != "" {
 		o.Rowel, o.Baseline = *baseline, true
 		sizes = []options{o, sizes[0]}
 	} else if *tenth {
-		o.Nodes, o.Jobs, o.Turnover = o.Nodes/10, o.Jobs/10, o.Turnover/10
+		o.Nodes, o.Jobs, o.Turnover, o.Trials = o.Nodes/10, o.Jobs/10, o.Turnover/10, 0
 		sizes = []options{o, sizes[0]}
 	}
 	if flag.NArg() > 0 {
@@ -89,13 +99,11 @@ func runAll() error {
 			return err
 		}
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
 	var results []*result
 	var failure error
 	for _, size := range sizes {
 		var r *result
-		if r, failure = isolate(ctx, size); failure != nil {
+		if r, failure = isolate(context.Background(), size); failure != nil {
 			break
 		}
 		results = append(results, r)
@@ -105,15 +113,14 @@ func runAll() error {
 
 func (o options) validate() error {
 	if o.Nodes < widestJob || o.Jobs < 10*o.Nodes || !(o.Turnover >= 0.1 && o.Turnover <= 10_000) ||
-		o.Duration < time.Second || o.Environment < 0 || o.Environment > 1<<20 || o.Handshakes < 0 {
+		o.Duration < time.Second || o.Environment < 0 || o.Environment > 1<<20 || o.Handshakes < 0 || o.Trials < 0 || o.Trial < 0 {
 		return fmt.Errorf("invalid size: each run, also the tenth, requires at least %d nodes, 10 jobs per node, a turnover "+
 			"of 0.1 to 10,000, a duration of at least 1s, an environment of at most 1 MiB, and no negative value", widestJob)
 	}
 	return nil
 }
 
-// isolate runs one size in a copy of this program. It is the first process of a PID namespace, so the controllers
-// end with it.
+// isolate runs one size in a copy of this program. The controllers end with it.
 func isolate(ctx context.Context, o options) (_ *result, err error) {
 	if o.Rowel, err = filepath.Abs(o.Rowel); err != nil {
 		return nil, err
@@ -133,15 +140,8 @@ func isolate(ctx context.Context, o options) (_ *result, err error) {
 		return nil, err
 	}
 	var output bytes.Buffer
-	self := exec.CommandContext(ctx, "/proc/self/exe")
-	self.Env, self.Stdout, self.Stderr = []string{optionsVariable + "=" + string(encoded)}, &output, os.Stderr
-	self.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL,
-	}
-	if err := self.Run(); errors.Is(err, os.ErrPermission) {
-		return nil, fmt.Errorf("requires root, to create namespaces: %w", err)
-	} else if err != nil {
-		return nil, fmt.Errorf("run with %d nodes: %w", o.Nodes, errors.Join(err, context.Cause(ctx)))
+	if err := bench.Isolate(ctx, &output, []string{"HOME=" + o.Work, optionsVariable + "=" + string(encoded)}); err != nil {
+		return nil, fmt.Errorf("run with %d nodes: %w", o.Nodes, err)
 	}
 	r := new(result)
 	return r, json.Unmarshal(output.Bytes(), r)
@@ -152,11 +152,8 @@ func runIsolated(encoded string) error {
 	if err := json.Unmarshal([]byte(encoded), &o); err != nil {
 		return err
 	}
-	if os.Getpid() != 1 {
+	if os.Getppid() != 1 {
 		return errors.New(optionsVariable + " is set outside the namespaces: unset it")
-	}
-	if err := errors.Join(unix.Mount("proc", "/proc", "proc", 0, ""), raiseLoopback()); err != nil {
-		return fmt.Errorf("set up the namespaces: %w", err)
 	}
 	debug.SetGCPercent(200) // the driver competes with the controllers for CPU time
 	r, err := soak(o)
@@ -164,20 +161,6 @@ func runIsolated(encoded string) error {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(r)
-}
-
-func raiseLoopback() error {
-	socket, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
-	if err != nil {
-		return err
-	}
-	defer unix.Close(socket)
-	request, err := unix.NewIfreq("lo")
-	if err != nil {
-		return err
-	}
-	request.SetUint16(unix.IFF_UP)
-	return unix.IoctlIfreq(socket, unix.SIOCSIFFLAGS, request)
 }
 
 func progress(format string, args ...any) {

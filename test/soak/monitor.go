@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 const scrapeInterval = 5 * time.Second
@@ -23,8 +25,8 @@ type sample struct {
 }
 
 type usage struct {
-	cpu                       float64 // seconds since the process started
-	resident, anonymous, disk float64 // bytes
+	bench.Usage
+	disk float64 // bytes
 }
 
 func (m *monitor) run(ctx context.Context) {
@@ -41,7 +43,7 @@ func (m *monitor) sample() sample {
 	for i, member := range m.cluster.members {
 		u := &s.of[i]
 		if group := member.group.Load(); group != 0 {
-			u.cpu, u.resident, u.anonymous = groupUsage(int(group))
+			u.Usage = bench.UsageOf(bench.Group(int(group)))
 		}
 		u.disk = diskUsage(member.dir)
 	}
@@ -57,7 +59,7 @@ func (m *monitor) peak() (highest usage) {
 	defer m.mu.Unlock()
 	for _, s := range m.samples {
 		for _, u := range s.of {
-			highest.resident, highest.disk = max(highest.resident, u.resident), max(highest.disk, u.disk)
+			highest.Resident, highest.disk = max(highest.Resident, u.Resident), max(highest.disk, u.disk)
 		}
 	}
 	return highest
@@ -71,7 +73,7 @@ func (m *monitor) meanMemory(member int, from, to time.Time) float64 {
 	var sum, count float64
 	for _, s := range m.samples {
 		if !s.at.Before(from) && !s.at.After(to) {
-			sum, count = sum+s.of[member].anonymous, count+1
+			sum, count = sum+s.of[member].Anonymous, count+1
 		}
 	}
 	return sum / max(count, 1)

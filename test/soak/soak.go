@@ -27,7 +27,8 @@ type run struct {
 // soak runs one size. The controllers and agents end with the process.
 func soak(o options) (*result, error) {
 	// The deadline only bounds a run that hangs.
-	ctx, cancel := context.WithTimeout(context.Background(), o.Duration+20*time.Minute+time.Duration(o.Jobs)*5*time.Millisecond)
+	planned := o.Duration + time.Duration(o.Trials)*o.Trial
+	ctx, cancel := context.WithTimeout(context.Background(), planned+20*time.Minute+time.Duration(o.Jobs)*5*time.Millisecond)
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
@@ -36,18 +37,15 @@ func soak(o options) (*result, error) {
 		return nil, err
 	}
 	r := &run{cluster: c, ledger: newLedger(newWorkload(o)), monitor: &monitor{cluster: c}, result: result{Options: o}}
-	r.load = &load{options: o, ledger: r.ledger, abort: abort}
-	for i := range c.members {
-		if r.load.clients[i], err = c.client(i); err != nil {
-			return nil, err
-		}
+	if r.load, err = r.newLoad(o.Turnover); err != nil {
+		return nil, err
 	}
 	go r.monitor.run(ctx)
 	watching, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
 	var watcher sync.WaitGroup
 	watcher.Go(func() { r.result.SnapshotBytes, r.result.SnapshotSeconds = watchSnapshots(watching, c) })
-	for _, phase := range []func(context.Context) error{r.connect, r.fill, r.steady, r.verify} {
+	for _, phase := range []func(context.Context) error{r.connect, r.fill, r.steady, r.search, r.verify} {
 		if err := phase(ctx); err != nil || ctx.Err() != nil {
 			return nil, cmp.Or(context.Cause(ctx), err)
 		}
@@ -81,6 +79,8 @@ func (r *run) fill(ctx context.Context) error {
 		return err
 	}
 	r.result.FillSeconds = time.Since(began).Seconds()
+	// Agents spread their standby connections over 5 ms for each node.
+	sleep(ctx, 5*time.Second+time.Duration(r.Nodes)*6*time.Millisecond-time.Since(began))
 	return await(ctx, "the first job to start", func() (started bool) {
 		r.ledger.locked(func() { started = len(r.ledger.running) > 0 })
 		return started
@@ -91,13 +91,11 @@ func (r *run) fill(ctx context.Context) error {
 // for measuring CPU and memory. A slow recovery makes the run longer.
 func (r *run) steady(ctx context.Context) error {
 	progress("steady load for %v", r.Duration)
-	stop, stopLoad := context.WithCancel(ctx)
-	var clients sync.WaitGroup
-	clients.Go(func() { r.load.run(ctx, stop) })
-	defer func() { stopLoad(); clients.Wait() }()
+	_, stop := r.load.start(ctx)
+	defer stop()
 	began, quarter, stolen := time.Now(), r.Duration/4, stolenSeconds()
 	sleep(ctx, quarter)
-	if err := r.failover(ctx); err != nil {
+	if err := r.failover(ctx); err != nil || r.FailoverOnly {
 		return err
 	}
 	sleep(ctx, time.Until(began.Add(2*quarter)))
@@ -106,10 +104,8 @@ func (r *run) steady(ctx context.Context) error {
 		return err
 	}
 	first, before := r.monitor.sample(), r.members[leader].metrics()
-	clients.Go(func() {
-		r.keepProfile(r.members[leader], "steady", fmt.Sprint("profile?seconds=", min(30, 1+int(quarter.Seconds()))))
-	})
-	sleep(ctx, 2*quarter)
+	r.keepProfile(r.members[leader], "steady", fmt.Sprint("profile?seconds=", min(30, 1+int(quarter.Seconds()))))
+	sleep(ctx, time.Until(first.at.Add(2*quarter)))
 	r.measure(leader, first, before)
 	r.result.StolenSeconds = stolenSeconds() - stolen
 	r.keepProfile(r.members[leader], "heap", "heap")
@@ -124,8 +120,10 @@ func (r *run) failover(ctx context.Context) error {
 	}
 	victim := r.members[leader]
 	progress("killing the leader, %s", victim.name)
-	for _, m := range r.members {
+	now := r.monitor.sample().at
+	for i, m := range r.members {
 		if m != victim {
+			r.result.StandbyMemory += r.monitor.meanMemory(i, now.Add(-r.Duration/8), now) / (controllers - 1)
 			go r.keepProfile(m, "failover-"+m.name, "profile?seconds=10")
 		}
 	}
@@ -134,19 +132,21 @@ func (r *run) failover(ctx context.Context) error {
 	}
 	killed := time.Now()
 	r.ledger.locked(func() { r.ledger.killed = killed })
-	if err := await(ctx, "scheduling to resume", func() bool {
+	resumed := func() bool {
 		r.ledger.locked(func() { r.result.ResumeSeconds = r.ledger.resumed.Seconds() })
 		return r.result.ResumeSeconds > 0
-	}); err != nil {
-		return err
 	}
-	if err := r.fleet.await(ctx, r.Nodes); err != nil {
+	noticed := func() bool { return r.fleet.connected.Load() < int64(r.Nodes) || resumed() }
+	if err := cmp.Or(await(ctx, "the agents to disconnect", noticed), r.fleet.await(ctx, r.Nodes)); err != nil {
 		return err
 	}
 	r.result.ReconnectSeconds = time.Since(killed).Seconds()
+	if err := await(ctx, "scheduling to resume", resumed); err != nil || r.FailoverOnly {
+		return err
+	}
 	progress("scheduling resumed after %.1f s, all agents after %.1f s; restarting %s", r.result.ResumeSeconds, r.result.ReconnectSeconds, victim.name)
 	restarted := time.Now()
-	if err := r.start(victim); err != nil {
+	if err := r.start(leader); err != nil {
 		return err
 	}
 	err = await(ctx, victim.name+" to be ready", victim.ready)
@@ -162,7 +162,7 @@ func (r *run) measure(leader int, first sample, before map[string]float64) {
 	middle := first.at.Add(period / 2)
 	out.MemoryGrowth = -1
 	for i := range controllers {
-		cpu, memory := (last.of[i].cpu-first.of[i].cpu)/period.Seconds(), r.monitor.meanMemory(i, middle, last.at)
+		cpu, memory := (last.of[i].CPU-first.of[i].CPU)/period.Seconds(), r.monitor.meanMemory(i, middle, last.at)
 		if i == leader {
 			out.LeaderCPU, out.LeaderMemory = cpu, memory
 		} else {
@@ -175,7 +175,7 @@ func (r *run) measure(leader int, first sample, before map[string]float64) {
 	out.CycleSeconds = (rise(`rowel_scheduler_seconds_total{phase="picture"}`) + rise(`rowel_scheduler_seconds_total{phase="policy"}`)) /
 		max(1, rise("rowel_scheduler_cycles_total"))
 	peak := r.monitor.peak()
-	out.PeakRSS, out.Disk = peak.resident, peak.disk
+	out.PeakRSS, out.Disk = peak.Resident, peak.disk
 }
 
 // verify compares the controllers' records with the ledger once the load has stopped.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"os"
 	"strings"
 	"testing"
@@ -25,12 +26,13 @@ func TestTinyRunLosesNoJob(t *testing.T) {
 	testenv.Root(t, "create namespaces")
 	r, err := isolate(t.Context(), options{
 		Rowel: testenv.Binary(t), Nodes: 20, Jobs: 400, Turnover: 20, Duration: 2 * time.Second, Environment: 16 << 10,
-		RaftTimeout: 2 * time.Second,
+		RaftTimeout: 2 * time.Second, Trials: 1, Trial: time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Faults != 0 || r.Finished == 0 || r.Elections < 2 || r.ResumeSeconds == 0 || r.PeakRSS == 0 || r.Disk == 0 {
+	if r.Faults != 0 || r.Finished == 0 || r.Elections < 2 || r.ResumeSeconds == 0 || r.PeakRSS == 0 || r.Disk == 0 ||
+		r.HeldLoad+r.FailedLoad != 20 || r.SnapshotBytes == 0 || r.StandbyMemory == 0 || r.LeaderCPU == 0 {
 		t.Errorf("result: %+v", r)
 	}
 }
@@ -70,11 +72,34 @@ func TestPercentilesLeaveOutOnlyTheFailoverWindow(t *testing.T) {
 func TestTableReportsGrowthAndMisses(t *testing.T) {
 	var table strings.Builder
 	err := printTable(&table, []*result{{ResumeSeconds: 2}, {ResumeSeconds: 6}})
-	if want := "| 2.0 | 6.0 **missed** | 3.00 times | at most 5 |"; err == nil || !strings.Contains(table.String(), want) {
-		t.Errorf("error %v, and no %q in:\n%s", err, want, &table)
+	if want := "| 2.0 | 6.0 **missed** | 3.00 times | at most 5 |"; err != nil || !strings.Contains(table.String(), want) {
+		t.Errorf("error %v, or no %q in:\n%s", err, want, &table)
 	}
 	err = printTable(&table, []*result{{ResumeSeconds: 6, Options: options{Baseline: true}}, {ResumeSeconds: 2}})
 	if want := "| 6.0 | 2.0 | 0.33 times |"; err != nil || !strings.Contains(table.String(), want) {
 		t.Errorf("beside a baseline: error %v, or no %q in:\n%s", err, want, &table)
+	}
+}
+
+func TestOnlyBrokenGuaranteesAndTheLowestLoadFailARun(t *testing.T) {
+	for r, fails := range map[*result]bool{
+		{Faults: 1}:     true,
+		{NodesDown: 1}:  true,
+		{FailedLoad: 3}: true,
+		{Faults: 1, Options: options{FailoverOnly: true}}:          true,
+		{FailedLoad: 3, Options: options{Baseline: true}}:          false,
+		{HeldLoad: 50, FailedLoad: 100, Submit: latency{P99: 300}}: false,
+	} {
+		if err := printTable(io.Discard, []*result{r}); (err != nil) != fails {
+			t.Errorf("error %v for %+v", err, r)
+		}
+	}
+}
+
+func TestSearchWidensAndThenBisects(t *testing.T) {
+	for _, c := range []struct{ held, failed, want float64 }{{0, 0, 100}, {200, 0, 400}, {0, 50, 25}, {100, 400, 200}} {
+		if got := nextTurnover(100, c.held, c.failed); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
 	}
 }

@@ -5,8 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
+
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 // Targets.
@@ -31,6 +32,9 @@ type result struct {
 	Starts, CycleSeconds, LeaderCPU, FollowerCPU                 float64
 	LeaderMemory, FollowerMemory, MemoryGrowth, PeakRSS          float64
 	SnapshotBytes, SnapshotSeconds, Disk, StolenSeconds          float64
+
+	StandbyMemory        float64 // of a follower before the kill
+	HeldLoad, FailedLoad float64 // the highest and the lowest such turnover among the trials; 0: none
 }
 
 type row struct {
@@ -39,6 +43,7 @@ type row struct {
 	value  float64
 	target string // empty: none
 	missed bool
+	fatal  bool // a miss fails the run
 }
 
 func (r *result) rows() []row {
@@ -46,21 +51,32 @@ func (r *result) rows() []row {
 		return row{title: title, digits: digits, value: value}
 	}
 	atMost := func(title string, digits int, value, limit float64) row {
-		return row{title, digits, value, fmt.Sprint("at most ", limit), value > limit}
+		return row{title, digits, value, fmt.Sprint("at most ", limit), value > limit, false}
 	}
+	never := func(title string, count int) row { return row{title, 0, float64(count), "0", count > 0, true} }
 	growth := atMost("memory growth, %", 1, 100*r.MemoryGrowth, growthTarget)
 	if r.Options.Duration < shortestMemoryRun {
 		growth.target, growth.missed = "none in a run under 10 minutes", false
 	}
-	return []row{
+	failover := []row{
 		plain("nodes", 0, float64(r.Options.Nodes)),
 		plain("queued jobs", 0, float64(r.Options.Jobs)),
 		plain("running jobs at the end", 0, float64(r.Running)),
 		plain("turnover, jobs/s", 1, r.Options.Turnover),
-		plain("job starts/s", 1, r.Starts),
-		atMost("lost, twice-started or altered jobs", 0, float64(r.Faults), 0),
-		atMost("node-down log lines", 0, float64(r.NodesDown), 0),
+		never("lost, twice-started or altered jobs", r.Faults),
+		never("node-down log lines", r.NodesDown),
 		plain("leaders elected (2 are planned; more distort CPU, job starts and memory)", 0, float64(r.Elections)),
+		atMost("kill to the next job start, s", 1, r.ResumeSeconds, resumeTarget.Seconds()),
+		plain("kill to all agents reconnected, s", 1, r.ReconnectSeconds),
+		plain("follower memory before the kill, MB", 0, r.StandbyMemory/1e6),
+	}
+	if r.Options.FailoverOnly {
+		return failover
+	}
+	return append(failover,
+		row{"highest load with both p99 within 100 ms, jobs/s (0: none)", 1, r.HeldLoad, "above 0", r.HeldLoad == 0 && r.FailedLoad > 0, true},
+		plain("lowest load that failed a trial, jobs/s (0: none)", 1, r.FailedLoad),
+		plain("job starts/s", 1, r.Starts),
 		plain("CPU steal time during the load, s (it distorts all times)", 0, r.StolenSeconds),
 		plain("submit, median ms", 1, r.Submit.Median),
 		atMost("submit, p99 ms", 1, r.Submit.P99, latencyTarget),
@@ -70,8 +86,6 @@ func (r *result) rows() []row {
 		plain("`sinfo`, median ms", 1, r.NodeList.Median),
 		plain("`squeue -u`, median ms", 1, r.UserList.Median),
 		plain("longest submit or `squeue -j` in the failover window, ms", 0, max(r.Submit.Failover, r.Job.Failover)),
-		atMost("kill to the next job start, s", 1, r.ResumeSeconds, resumeTarget.Seconds()),
-		plain("kill to all agents reconnected, s", 1, r.ReconnectSeconds),
 		plain("restart to ready, s", 1, r.RestartSeconds),
 		plain("filling the queue, s", 1, r.FillSeconds),
 		plain("scheduling cycle, mean ms", 1, 1000*r.CycleSeconds),
@@ -84,7 +98,7 @@ func (r *result) rows() []row {
 		plain("largest snapshot, MB (0: none was due)", 1, r.SnapshotBytes/1e6),
 		plain("writing that snapshot, s", 1, r.SnapshotSeconds),
 		plain("peak disk use of a controller, MB", 0, r.Disk/1e6),
-	}
+	)
 }
 
 const method = `
@@ -96,7 +110,7 @@ CPU and job starts are means over the second half. Memory is the mean anonymous 
 Its growth is that over the third quarter's mean, for the controller that grew most.
 `
 
-// printTable prints a column for each size, and returns the missed targets as an error.
+// printTable prints a column for each size, and returns the fatal misses as an error.
 func printTable(w io.Writer, results []*result) error {
 	if len(results) == 0 {
 		return nil
@@ -107,9 +121,7 @@ func printTable(w io.Writer, results []*result) error {
 	} else if len(results) == 2 {
 		header = []string{"", "a tenth", "full size", "growth", "target"}
 	}
-	line := func(cells []string) { fmt.Fprintf(w, "| %s |\n", strings.Join(cells, " | ")) }
-	line(header)
-	fmt.Fprintf(w, "|%s\n", strings.Repeat(" --- |", len(header)))
+	fmt.Fprint(w, bench.Header(header...))
 	var misses []error
 	for i, first := range results[0].rows() {
 		cells, last := []string{first.title}, first
@@ -117,7 +129,9 @@ func printTable(w io.Writer, results []*result) error {
 			last = r.rows()[i]
 			cell := fmt.Sprintf("%.*f", last.digits, last.value)
 			if last.missed && !r.Options.Baseline {
-				misses = append(misses, fmt.Errorf("target missed with %d nodes: %s is %s, not %s", r.Options.Nodes, last.title, cell, last.target))
+				if last.fatal {
+					misses = append(misses, fmt.Errorf("target missed with %d nodes: %s is %s, not %s", r.Options.Nodes, last.title, cell, last.target))
+				}
 				cell += " **missed**"
 			}
 			cells = append(cells, cell)
@@ -129,9 +143,10 @@ func printTable(w io.Writer, results []*result) error {
 			}
 			cells = append(cells, growth)
 		}
-		line(append(cells, first.target))
+		fmt.Fprint(w, bench.Line(append(cells, first.target)...))
 	}
-	o := results[len(results)-1].Options
-	fmt.Fprintf(w, method, o.RaftTimeout, o.Environment, o.Duration, cmp.Or(o.Handshakes, o.Nodes), resumeTarget)
+	if o := results[len(results)-1].Options; !o.FailoverOnly {
+		fmt.Fprintf(w, method, o.RaftTimeout, o.Environment, o.Duration, cmp.Or(o.Handshakes, o.Nodes), resumeTarget)
+	}
 	return errors.Join(misses...)
 }
