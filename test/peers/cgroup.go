@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/procfs"
 )
 
 // cgroup counts the CPU time of all processes of a system, including those that have exited. It limits nothing.
@@ -33,7 +35,7 @@ func newCgroup() (*cgroup, error) {
 		dir, err := os.Open(name)
 		return &cgroup{dir}, err
 	}
-	return nil, errors.New("cgroup v2 is not mounted: the wide suite requires it to count CPU time")
+	return nil, errors.New("cgroup v2 is not mounted: the wide and idle suites require it to count CPU time")
 }
 
 func (g *cgroup) read(name string) (string, error) {
@@ -51,23 +53,19 @@ func (g *cgroup) cpuSeconds() (float64, error) {
 	return microseconds / 1e6, err
 }
 
-func (g *cgroup) processes() (pids []int, _ error) {
-	text, err := g.read("cgroup.procs")
-	for field := range strings.FieldsSeq(text) {
-		if pid, _ := strconv.Atoi(field); pid > 0 { // 0: of another PID namespace
-			pids = append(pids, pid)
-		}
-	}
-	return pids, err
+func (g *cgroup) processes() procfs.Procs {
+	text, _ := g.read("cgroup.procs") // it exists until remove
+	members := strings.Fields(text)
+	all, _ := procfs.AllProcs()
+	return slices.DeleteFunc(all, func(p procfs.Proc) bool { return !slices.Contains(members, strconv.Itoa(p.PID)) })
 }
 
 // remove kills the cgroup's processes and deletes it.
 func (g *cgroup) remove() (err error) {
 	defer g.dir.Close()
 	for range 300 {
-		pids, _ := g.processes() // Remove reports what is left
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
+		for _, p := range g.processes() {
+			_ = syscall.Kill(p.PID, syscall.SIGKILL) // it may have exited
 		}
 		if err = os.Remove(g.dir.Name()); err == nil {
 			break
@@ -78,7 +76,7 @@ func (g *cgroup) remove() (err error) {
 }
 
 // mostConnections returns the largest number of established TCP connections of one controller, and of one other process.
-func (s *system) mostConnections() (controller, other float64, _ error) {
+func (s *wideSystem) mostConnections() (controller, other float64) {
 	established := map[string]bool{}
 	for _, file := range []string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		table, _ := os.ReadFile(file) // IPv6 may be off
@@ -88,24 +86,20 @@ func (s *system) mostConnections() (controller, other float64, _ error) {
 			}
 		}
 	}
-	controllers, err := s.controllers()
-	if err != nil {
-		return 0, 0, err
-	}
-	pids, err := s.cgroup.processes()
-	for _, pid := range pids {
+	controllers := slices.Concat(s.controllers()...)
+	for _, p := range s.cgroup.processes() {
 		var count float64
-		descriptors, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-		for _, descriptor := range descriptors {
-			if target, _ := os.Readlink(descriptor); established[target] { // it may have been closed
+		targets, _ := p.FileDescriptorTargets() // it may have exited
+		for _, target := range targets {
+			if established[target] {
 				count++
 			}
 		}
-		if slices.Contains(slices.Concat(controllers...), pid) {
+		if slices.Contains(controllers, p) {
 			controller = max(controller, count)
 		} else {
 			other = max(other, count)
 		}
 	}
-	return controller, other, err
+	return controller, other
 }

@@ -1,10 +1,12 @@
 // Command peers runs the same commands on Slurm and on Rowel, in turn, and prints the medians as a Markdown table.
-// Each system has four nodes of 16 CPUs, or up to 256 in the wide suite, on loopback, without cgroups for jobs, in
-// private namespaces. Run it with `make bench-peers`, which unpacks Slurm. It requires Debian, root and gcc, and for
-// the wide suite libpmix-dev and pkg-config.
+// Each system has four nodes of 16 CPUs, up to 256 in the wide suite and one in the idle suite, on loopback, without
+// cgroups for jobs, in private namespaces. Run it with `make bench-peers`, which unpacks Slurm. It requires Debian, root
+// and gcc, and for the wide suite libpmix-dev and pkg-config.
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,8 +17,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 // isolatedVariable is set in the process that runs inside the namespaces.
@@ -33,24 +36,28 @@ const maxNodes = 1000
 
 type options struct {
 	rowel, setups string
+	baseline      string
 	rows          *regexp.Regexp
 	runs, pending int
 	shell         string
 	suites        string
 	seed          uint64
-	window        time.Duration
+	window, idle  time.Duration
 	widths        []int
+	contenders    []contender // Slurm, the setups, and then the baseline
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.rowel, "rowel", "bin/rowel", "the rowel `binary`")
 	flag.StringVar(&o.setups, "setups", "ha,tls", "comma-separated Rowel setups: plain, tls, ha")
+	flag.StringVar(&o.baseline, "baseline", "", "also measure the first setup with this other rowel `binary`, and print the ratios (default: none)")
+	flag.DurationVar(&o.idle, "idle", time.Minute, "length of each measurement of the idle suite")
 	rows := flag.String("rows", "", "measure only the rows whose title matches this `regexp`")
 	flag.IntVar(&o.runs, "runs", 5, "runs of each slow measurement; quick commands run ten times as often")
 	flag.IntVar(&o.pending, "pending", 50_000, "jobs in the long queue")
 	flag.StringVar(&o.shell, "shell", "", "at the end, run this shell `command` with the first Rowel setup's commands on PATH")
-	flag.StringVar(&o.suites, "suites", "commands,queue,wide,replay", "comma-separated tables; each gets new clusters")
+	flag.StringVar(&o.suites, "suites", "commands,queue,wide,idle,replay", "comma-separated tables; each gets new clusters")
 	flag.Uint64Var(&o.seed, "seed", 1, "of the replayed workload")
 	flag.DurationVar(&o.window, "window", 6*time.Minute, "in which the replayed jobs arrive")
 	o.widths = []int{16, 64, 256}
@@ -67,8 +74,8 @@ func main() {
 	})
 	flag.Parse()
 	var err error
-	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || o.window <= 0 || flag.NArg() > 0) {
-		err = errors.New("-runs, -pending and -window must be positive, and there are no arguments")
+	if o.rows, err = regexp.Compile(*rows); err == nil && (o.runs < 1 || o.pending < 1 || min(o.window, o.idle) <= 0 || flag.NArg() > 0) {
+		err = errors.New("-runs, -pending, -window and -idle must be positive, and there are no arguments")
 	}
 	switch {
 	case err != nil:
@@ -87,40 +94,42 @@ func main() {
 	}
 }
 
-// isolate runs this program again in new namespaces. Every daemon ends with the PID namespace, whose first process is
-// a shell that reaps orphans.
+// isolate runs one suite in new namespaces.
 func isolate(suite string) error {
-	if os.Geteuid() != 0 {
-		return errors.New("requires root, to create namespaces")
-	}
-	path := "/usr/bin:/usr/sbin:/bin:/sbin:" + os.Getenv("PATH")
-	if err := os.Setenv("PATH", path); err != nil {
-		return err
-	}
 	slurm := os.Getenv(slurmVariable)
 	if slurm == "" {
 		return fmt.Errorf("%s is not set: run make bench-peers", slurmVariable)
-	}
-	for _, program := range []string{"munged", "ip", "gcc"} {
-		if _, err := exec.LookPath(program); err != nil {
-			return fmt.Errorf("%s not found: install munge, iproute2 and gcc", program)
-		}
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return err
 	}
 	work, err := os.MkdirTemp("", "peers")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(work)
-	inner := exec.Command("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", `"$@"; exit`, "-", self)
-	inner.Args = append(append(inner.Args, os.Args[1:]...), "-suites", suite)
-	inner.Env = []string{"PATH=" + path, "HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work, slurmVariable + "=" + slurm}
-	inner.Stdout, inner.Stderr = os.Stdout, os.Stderr
-	inner.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	return inner.Run()
+	env := []string{"HOME=" + work, "LC_ALL=C", isolatedVariable + "=" + work, slurmVariable + "=" + slurm}
+	return bench.Isolate(context.Background(), os.Stdout, env, append(os.Args[1:], "-suites", suite)...)
+}
+
+func (o options) listContenders(slurmVersion string) ([]contender, error) {
+	names := strings.Split(o.setups, ",")
+	switch o.suites {
+	case "replay": // one cluster for each policy
+		names = []string{names[0], names[0]}
+	case "wide", "idle":
+		names = []string{"ha"}
+	}
+	all := []contender{{setup: setup{title: "Slurm " + slurmVersion[strings.LastIndex(slurmVersion, " ")+1:]}}}
+	for _, name := range names {
+		if _, ok := setups[name]; !ok {
+			return nil, fmt.Errorf("unknown setup %q: use plain, tls or ha", name)
+		}
+		all = append(all, contender{setups[name], o.rowel})
+	}
+	if o.baseline == "" {
+		return all, nil
+	}
+	binary, err := filepath.Abs(o.baseline)
+	_, missing := exec.LookPath(binary)
+	return append(all, contender{setup{"baseline", all[1].controllers, all[1].tls}, binary}), cmp.Or(err, missing)
 }
 
 func run(o options) (err error) {
@@ -128,30 +137,25 @@ func run(o options) (err error) {
 		return err
 	}
 	suite := map[string]func([]*system, options) error{"commands": compareCommands, "queue": compareQueries, "replay": compareSchedules}[o.suites]
-	if suite == nil && o.suites != "wide" {
-		return fmt.Errorf("unknown suite %q: use commands, queue, wide or replay", o.suites)
-	}
-	if first, _, _ := strings.Cut(o.setups, ","); o.suites == "replay" { // one cluster for each policy
-		o.setups = first + "," + first
+	if suite == nil && o.suites != "wide" && o.suites != "idle" {
+		return fmt.Errorf("unknown suite %q: use commands, queue, wide, idle or replay", o.suites)
 	}
 	work := os.Getenv(isolatedVariable)
-	if err := prepareNamespaces(work); err != nil {
+	version, err := prepareNamespaces(work)
+	if err != nil {
 		return err
 	}
-	if o.suites == "wide" {
+	if o.contenders, err = o.listContenders(version); err != nil {
+		return err
+	}
+	if suite == nil {
 		return compareWide(work, o)
 	}
-	slurm := &system{dir: filepath.Join(work, "slurm"), nodes: nodes}
-	if err := startSlurm(slurm); err != nil {
-		return err
-	}
-	systems := []*system{slurm}
-	for i, name := range strings.Split(o.setups, ",") {
-		rowel, err := startRowel(system{dir: filepath.Join(work, fmt.Sprint(name, i)), nodes: nodes}, o.rowel, name, 18000+100*i)
-		if err != nil {
+	systems := make([]*system, len(o.contenders))
+	for i, c := range o.contenders {
+		if systems[i], err = c.start(i, nodes, nil); err != nil {
 			return err
 		}
-		systems = append(systems, rowel)
 	}
 	time.Sleep(10 * time.Second) // new controllers compile their policy, which would slow down every system
 	if err := suite(systems, o); err != nil {
@@ -164,33 +168,27 @@ func runShell(s *system, o options) error {
 	if o.shell == "" {
 		return nil
 	}
-	shell := s.command("/bin/sh", "-c", o.shell)
+	shell := s.Command("/bin/sh", "-c", o.shell)
 	shell.Stdout, shell.Stderr = os.Stdout, os.Stderr
 	return shell.Run()
 }
 
-func prepareNamespaces(work string) error {
-	host, err := os.Hostname()
-	if err != nil {
-		return err
-	}
+func prepareNamespaces(work string) (slurmVersion string, _ error) {
+	site := bench.Site{Title: "set up the namespaces", Dir: work, Bin: "/bin"}
 	// Slurm resolves no names on a machine that has only 127.0.0.1. It also uses a connection for each request.
-	out, err := exec.Command("sh", "-ec", `
+	return site.Output("bash", "-ec", `
+		hash munged gcc || { echo "install munge and gcc" >&2; exit 1; }
 		chmod 755 "$1"
-		ip link set lo up
 		ip address add 192.0.2.1/32 dev lo
 		echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse
-		echo "127.0.0.1 localhost $2 ${2%%.*} n0 n1 n2 n3" >"$1/hosts"
+		echo "127.0.0.1 localhost $HOSTNAME ${HOSTNAME%%.*} n0 n1 n2 n3" >"$1/hosts"
 		mount --bind "$1/hosts" /etc/hosts
 		cp /etc/passwd "$1/passwd"
-		for i in $(seq 0 99); do echo "user$i:x:$(($3 + i)):100::/:/bin/sh"; done >>"$1/passwd"
+		for i in $(seq 0 99); do echo "user$i:x:$(($2 + i)):100::/:/bin/sh"; done >>"$1/passwd"
 		mount --bind "$1/passwd" /etc/passwd
 		mount -t tmpfs -o mode=755 none /run
 		mkdir /run/munge
 		mount -t overlay overlay -o "lowerdir=$ROWEL_TEST_SLURM/usr:/usr" /usr
-		mount --bind "$ROWEL_TEST_SLURM"/usr/lib/*/slurm-wlm /usr/lib/*/slurm-wlm`, "-", work, host, fmt.Sprint(firstUID)).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("set up the namespaces: %w: %s", err, out)
-	}
-	return nil
+		mount --bind "$ROWEL_TEST_SLURM"/usr/lib/*/slurm-wlm /usr/lib/*/slurm-wlm
+		slurmd -V`, "-", work, fmt.Sprint(firstUID))
 }

@@ -41,7 +41,7 @@ func mixedQueue(n int) (jobs []queuedJob) {
 // compareQueries measures queries on a mixed queue, while job 1 holds all nodes.
 func compareQueries(systems []*system, o options) error {
 	for _, s := range slices.Backward(systems) {
-		if _, err := s.output("sbatch", "-N4", "--exclusive", "-t", "600", "--wrap", "sleep 36000"); err != nil {
+		if _, err := s.Output("sbatch", "-N4", "--exclusive", "-t", "600", "--wrap", "sleep 36000"); err != nil {
 			return err
 		}
 		if err := s.await("1", "squeue", "-h", "-t", "R", "-o", "%i"); err != nil {
@@ -71,20 +71,20 @@ func fillSlurm(s *system, jobs []queuedJob) error {
 	for _, j := range jobs {
 		lines = fmt.Appendln(lines, firstUID+j.user, usersGID, j.name, j.partition, j.cpus, j.minutes, j.state)
 	}
-	if err := errors.Join(s.tune(settings), os.WriteFile(filepath.Join(s.dir, "jobs"), lines, 0o644)); err != nil {
+	if err := errors.Join(s.tune(settings), os.WriteFile(filepath.Join(s.Dir, "jobs"), lines, 0o644)); err != nil {
 		return err
 	}
-	_, err := s.output(filepath.Join(s.dir, "submit"), "jobs")
+	_, err := s.Output(filepath.Join(s.Dir, "submit"), "jobs")
 	return err
 }
 
 func (c *rowelCluster) fillQueue(jobs []queuedJob) error {
 	for _, name := range partitions[1:] {
-		if _, err := c.output("scontrol", "create", "PartitionName="+name, "Nodes=ALL"); err != nil {
+		if _, err := c.Output("scontrol", "create", "PartitionName="+name, "Nodes=ALL"); err != nil {
 			return err
 		}
 	}
-	root, err := client.New([]string{"unix:" + filepath.Join(c.dir, "c0", "rowel.sock")})
+	root, err := client.New([]string{"unix:" + filepath.Join(c.Dir, "c0", "rowel.sock")})
 	if err != nil {
 		return err
 	}

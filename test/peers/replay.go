@@ -39,8 +39,8 @@ type schedule struct{ meanWait, longestWait, utilisation float64 }
 
 // compareSchedules replays the workload on Slurm, backfill and predict. The jobs sleep, so all run at once.
 func compareSchedules(systems []*system, o options) error {
-	systems[1].title, systems[2].title = "`backfill`", "`predict`"
-	_, err := systems[2].output("/bin/sh", "-ec", `rowel plugin install "$1"; rowel plugin activate predict`, "-",
+	systems[1].Title, systems[2].Title = "`backfill`", "`predict`"
+	err := systems[2].Script(`rowel plugin install "$1"; rowel plugin activate predict`,
 		filepath.Join(filepath.Dir(o.rowel), "plugins", "predict.wasm"))
 	if err := errors.Join(err, systems[0].tune(slurmForBackfill)); err != nil {
 		return err
@@ -59,20 +59,20 @@ func compareSchedules(systems []*system, o options) error {
 	fmt.Printf("\n| %d jobs, seed %d | mean wait | longest wait | utilisation |\n| --- | --- | --- | --- |\n", len(jobs), o.seed)
 	for i, r := range results {
 		fmt.Printf("| %s | %.1f s (%+.0f%%) | %.0f s | %.1f%% |\n",
-			systems[i].title, r.meanWait, 100*(r.meanWait/results[0].meanWait-1), r.longestWait, 100*r.utilisation)
+			systems[i].Title, r.meanWait, 100*(r.meanWait/results[0].meanWait-1), r.longestWait, 100*r.utilisation)
 	}
 	return nil
 }
 
 // replay takes the times from the jobs themselves, so a wait includes sbatch and the launch.
 func replay(s *system, jobs []simulation.Job) (result schedule, _ error) {
-	if _, err := s.output("/bin/mkdir", "-m", "1777", "out"); err != nil {
+	if _, err := s.Output("/bin/mkdir", "-m", "1777", "out"); err != nil {
 		return result, err
 	}
 	began := time.Now()
 	for i, job := range jobs {
 		time.Sleep(time.Until(began.Add(job.Submit)))
-		if _, err := s.output("/usr/bin/setpriv", "--reuid", job.User, "--regid", fmt.Sprint(usersGID), "--clear-groups",
+		if _, err := s.Output("/usr/bin/setpriv", "--reuid", job.User, "--regid", fmt.Sprint(usersGID), "--clear-groups",
 			"sbatch", "-o", fmt.Sprint("out/", i), "-n", fmt.Sprint(job.Tasks), "-t", fmt.Sprint(job.Limit.Minutes()),
 			"--wrap", fmt.Sprintf("date +%%s.%%N; sleep %v; date +%%s.%%N", job.Run.Seconds())); err != nil {
 			return result, err
@@ -84,9 +84,9 @@ func replay(s *system, jobs []simulation.Job) (result schedule, _ error) {
 	var work, makespan float64
 	for i, job := range jobs {
 		var start, end float64
-		text, _ := os.ReadFile(filepath.Join(s.dir, "out", fmt.Sprint(i)))
+		text, _ := os.ReadFile(filepath.Join(s.Dir, "out", fmt.Sprint(i)))
 		if _, err := fmt.Sscan(string(text), &start, &end); err != nil {
-			return result, fmt.Errorf("%s: job %d did not finish: %s", s.title, i+1, text)
+			return result, fmt.Errorf("%s: job %d did not finish: %s", s.Title, i+1, text)
 		}
 		zero := float64(began.UnixMicro()) / 1e6
 		wait := start - zero - job.Submit.Seconds()

@@ -13,7 +13,7 @@ import (
 // row is one measurement.
 type row struct {
 	title   string
-	unit    string  // "ms" and "MB" are better when low, rates when high
+	unit    string  // "/s" and "MB/s" are better when high, the others when low
 	target  float64 // times better than Slurm; 0: none
 	runs    int
 	queued  bool          // needs the long queue; other rows start on an idle cluster
@@ -35,7 +35,7 @@ func compareCommands(systems []*system, o options) error { return printTable(sys
 // rows returns the measurements in the order in which they must run.
 func rows(o options) []row {
 	quick, slow := 10*o.runs, (o.runs+1)/2
-	var job jobIDs
+	job := jobIDs{}
 	return []row{
 		{title: "`srun -n1 true`", unit: "ms", runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
 		{title: "`srun -N4 -n64 true`", unit: "ms", runs: o.runs, measure: milliseconds("srun", "-N4", "-n64", "true")},
@@ -66,41 +66,38 @@ func milliseconds(program string, args ...string) func(*system) (float64, error)
 type jobIDs map[*system]string
 
 // milliseconds times a command whose last argument is that ID.
-func (ids *jobIDs) milliseconds(program string, args ...string) func(*system) (float64, error) {
+func (ids jobIDs) milliseconds(program string, args ...string) func(*system) (float64, error) {
 	return func(s *system) (_ float64, err error) {
-		if *ids == nil {
-			*ids = jobIDs{}
-		}
-		if (*ids)[s] == "" {
-			if (*ids)[s], err = s.output("sbatch", "--parsable", "-H", "--wrap", "true"); err != nil {
+		if ids[s] == "" {
+			if ids[s], err = s.Output("sbatch", "--parsable", "-H", "--wrap", "true"); err != nil {
 				return 0, err
 			}
 		}
-		return milliseconds(program, append(args[:len(args):len(args)], (*ids)[s])...)(s)
+		return milliseconds(program, append(args[:len(args):len(args)], ids[s])...)(s)
 	}
 }
 
 func stepRate(s *system) (float64, error) {
 	script := fmt.Sprintf(`set -e; srun -n1 true; date +%%s.%%N; for i in $(seq %d); do srun -Q -n1 true; done; date +%%s.%%N`, stepsInARow)
-	if _, err := s.output("sbatch", "-n1", "-o", "steps.out", "--wrap", script); err != nil {
+	if _, err := s.Output("sbatch", "-n1", "-o", "steps.out", "--wrap", script); err != nil {
 		return 0, err
 	}
 	if err := s.awaitIdle(); err != nil {
 		return 0, err
 	}
-	text, err := os.ReadFile(filepath.Join(s.dir, "steps.out"))
+	text, err := os.ReadFile(filepath.Join(s.Dir, "steps.out"))
 	if err != nil {
 		return 0, err
 	}
 	var began, ended float64
 	if _, err := fmt.Sscan(string(text), &began, &ended); err != nil {
-		return 0, fmt.Errorf("%s: the steps failed: %s", s.title, text)
+		return 0, fmt.Errorf("%s: the steps failed: %s", s.Title, text)
 	}
 	return stepsInARow / (ended - began), nil
 }
 
 func outputRate(s *system) (float64, error) {
-	lines := filepath.Join(s.dir, "lines")
+	lines := filepath.Join(s.Dir, "lines")
 	if err := os.WriteFile(lines, bytes.Repeat([]byte(strings.Repeat("x", 79)+"\n"), outputMB*1e6/80), 0o644); err != nil {
 		return 0, err
 	}
@@ -112,7 +109,7 @@ func outputRate(s *system) (float64, error) {
 // arrayRate polls the queue until it is empty, and then verifies that every element has succeeded.
 func arrayRate(s *system) (float64, error) {
 	began := time.Now()
-	id, err := s.output("sbatch", "--parsable", "-o", "/dev/null", "--array", "1-"+strconv.Itoa(arraySize), "--wrap", "true")
+	id, err := s.Output("sbatch", "--parsable", "-o", "/dev/null", "--array", "1-"+strconv.Itoa(arraySize), "--wrap", "true")
 	if err != nil {
 		return 0, err
 	}
@@ -120,9 +117,9 @@ func arrayRate(s *system) (float64, error) {
 		return 0, err
 	}
 	rate := arraySize / time.Since(began).Seconds()
-	states, err := s.output("squeue", "-h", "-r", "-t", "all", "-j", id, "-o", "%T")
+	states, err := s.Output("squeue", "-h", "-r", "-t", "all", "-j", id, "-o", "%T")
 	if completed := strings.Count(states, "COMPLETED"); err == nil && completed != arraySize {
-		err = fmt.Errorf("%s: %d of %d elements completed", s.title, completed, arraySize)
+		err = fmt.Errorf("%s: %d of %d elements completed", s.Title, completed, arraySize)
 	}
 	return rate, err
 }

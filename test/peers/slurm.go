@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 //go:embed testdata/submit.c
@@ -43,7 +46,7 @@ const (
 
 // startSlurm starts a system whose directory, size and cgroup are set.
 func startSlurm(s *system) error {
-	dir := s.dir
+	dir := s.Dir
 	host, err := os.Hostname()
 	if err != nil {
 		return err
@@ -54,18 +57,16 @@ func startSlurm(s *system) error {
 	configure := func(scheduler string) error {
 		return os.WriteFile(path, []byte(values.Replace(slurmConf)+scheduler), 0o644)
 	}
-	s.title, s.bin, s.env = "Slurm", "/usr/bin", []string{"SLURM_CONF=" + path}
+	s.Bin, s.Env = "/usr/bin", []string{"SLURM_CONF=" + path}
 	s.submit = func(jobs, connections int) error {
-		_, err := s.output(filepath.Join(dir, "submit"), strconv.Itoa(jobs), strconv.Itoa(connections))
+		_, err := s.Output(filepath.Join(dir, "submit"), strconv.Itoa(jobs), strconv.Itoa(connections))
 		return err
 	}
-	s.controllers = func() ([][]int, error) {
-		text, err := os.ReadFile(filepath.Join(dir, "controller.pid"))
-		if err != nil {
-			return nil, err
-		}
-		pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
-		return [][]int{{pid}}, err
+	s.controllers = func() []procfs.Procs {
+		text, _ := os.ReadFile(filepath.Join(dir, "controller.pid")) // each reconfiguration starts a new process
+		pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
+		all, _ := procfs.AllProcs()
+		return []procfs.Procs{slices.DeleteFunc(all, func(p procfs.Proc) bool { return p.PID != pid })}
 	}
 	s.fill = func(jobs []queuedJob) error { return fillSlurm(s, jobs) }
 	current := slurmForRunning
@@ -77,28 +78,20 @@ func startSlurm(s *system) error {
 		if err := configure(settings); err != nil {
 			return err
 		}
-		_, err := s.output("scontrol", "reconfigure")
-		return err
-	}
-	if err := os.Mkdir(dir, 0o755); err != nil {
+		_, err := s.Output("scontrol", "reconfigure")
 		return err
 	}
 	if err := configure(slurmForRunning); err != nil {
 		return err
 	}
-	if _, err := s.output("/bin/sh", "-ec", `
+	if err := s.Script(`
 		printf %s "$1" | gcc -O2 -x c -o submit - -lslurm
 		(umask 077 && head -c 128 /dev/urandom >key)
 		munged --force --num-threads=8 --key-file="$PWD/key" --log-file="$PWD/munge.log" --seed-file="$PWD/seed"
 		slurmctld -c
 		for node in $(scontrol show hostnames "$2"); do mkdir $node && slurmd -N $node; done`,
-		"-", submitSource, s.nodeList()); err != nil {
+		submitSource, s.nodeList()); err != nil {
 		return fmt.Errorf("start Slurm: %w", err)
 	}
-	version, err := s.output("sinfo", "--version")
-	if err != nil {
-		return err
-	}
-	s.title = "Slurm " + version[strings.LastIndex(version, " ")+1:]
 	return s.awaitIdle()
 }

@@ -5,16 +5,24 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
+
+func printHeader(o options) {
+	header := []string{"", "target"}
+	for _, c := range o.contenders {
+		header = append(header, c.title)
+	}
+	if o.baseline != "" {
+		header = append(header, "times better than the baseline")
+	}
+	fmt.Print("\nIn parentheses: times better than Slurm.\n\n", bench.Header(header...))
+}
 
 // printTable measures the selected rows. The first system is Slurm.
 func printTable(systems []*system, all []row, o options) error {
-	header := "| | target |"
-	for _, s := range systems {
-		header += " " + s.title + " |"
-	}
-	fmt.Print("\nIn parentheses: times better than Slurm.\n\n")
-	fmt.Printf("%s\n|%s\n", header, strings.Repeat(" --- |", 2+len(systems)))
+	printHeader(o)
 	needsQueue := slices.ContainsFunc(all, func(r row) bool { return r.queued && o.rows.MatchString(r.title) })
 	for _, r := range all {
 		if !o.rows.MatchString(r.title) && !(r.fills && needsQueue) {
@@ -24,7 +32,7 @@ func printTable(systems []*system, all []row, o options) error {
 		if err != nil {
 			return err
 		}
-		fmt.Println(r.format(medians))
+		fmt.Print(r.format(medians, o))
 	}
 	return nil
 }
@@ -47,31 +55,36 @@ func (r row) medians(systems []*system) ([]float64, error) {
 	}
 	medians := make([]float64, len(systems))
 	for i := range values {
-		medians[i] = median(values[i])
+		medians[i] = bench.Quantile(values[i], 0.5)
 	}
 	return medians, nil
 }
 
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
-
-func (r row) format(medians []float64) string {
-	line := "| " + r.title + " | |"
+// format takes a value for each contender.
+func (r row) format(values []float64, o options) string {
+	cells := []string{r.title, ""}
 	if r.target > 0 {
-		line = fmt.Sprintf("| %s | %g |", r.title, r.target)
+		cells[1] = fmt.Sprint(r.target)
 	}
-	for i, value := range medians {
+	for i, value := range values {
 		text := fmt.Sprintf("%.0f %s", value, r.unit)
-		if value < 20 {
-			text = fmt.Sprintf("%.1f %s", value, r.unit)
+		if value < 100 {
+			text = fmt.Sprintf("%.3g %s", value, r.unit)
 		}
-		ratio := medians[0] / value
-		if strings.HasSuffix(r.unit, "/s") {
-			ratio = 1 / ratio
+		if i > 0 {
+			text += " (" + r.timesBetter(value, values[0]) + ")"
 		}
-		if line += " " + strings.Replace(text, " /", "/", 1); i > 0 {
-			line += fmt.Sprintf(" (%.2f)", ratio)
-		}
-		line += " |"
+		cells = append(cells, strings.Replace(text, " /", "/", 1))
 	}
-	return line
+	if o.baseline != "" {
+		cells = append(cells, r.timesBetter(values[1], values[len(values)-1]))
+	}
+	return bench.Line(cells...)
+}
+
+func (r row) timesBetter(value, other float64) string {
+	if r.unit == "/s" || r.unit == "MB/s" {
+		value, other = other, value
+	}
+	return fmt.Sprintf("%.2f", other/value)
 }

@@ -8,10 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
 //go:embed testdata/exchange.c
@@ -21,160 +24,166 @@ var exchangeSource string
 // fail to reach their PMIx server. A failure of Rowel always ends the benchmark.
 const slurmRetries = 2
 
+// The row of wideSteps steps runs on clusters of up to stepNodes nodes.
+const wideSteps, stepNodes = 50, 16
+
 // wideRow is a job with one task on every node.
 type wideRow struct {
-	title string
-	run   func(*wideSystem) (wall, cpu float64, _ error)
+	title  string
+	run    func() (wall, cpu float64, _ error)
+	target map[int]float64 // by size
 }
 
 // wideSystem is a system whose CPU time is counted.
 type wideSystem struct {
 	*system
+	cgroup   *cgroup
 	observer *system // the same, for commands that are not counted
 	idleRate float64 // CPU seconds per second without jobs
+	record   func(row, float64)
 
-	wall, cpu                               []float64 // median milliseconds, by row
-	controllerConnections, otherConnections float64   // the most that one process has held
+	controllerConnections, otherConnections float64 // the most that one process has held
 }
 
 // compareWide measures new clusters of each size, and prints how the CPU time grows from the first to the last.
 func compareWide(work string, o options) error {
-	rows := slices.DeleteFunc([]wideRow{
-		{"`scancel`", (*wideSystem).cancel}, // first: starting its job warms up the nodes
-		{"`srun true`", (*wideSystem).launch},
-		{"PMIx exchange", (*wideSystem).exchange},
-	}, func(r wideRow) bool { return !o.rows.MatchString(r.title) })
-	builder := &system{title: "build the PMIx programs", dir: work, bin: work}
-	if _, err := builder.output("/bin/sh", "-ec", `
-		printf %s "$1" | gcc -O2 -x c -o exchange - $(pkg-config --cflags --libs pmix)
-		"$2" pmix-helper .`, "-", exchangeSource, o.rowel); err != nil {
-		return fmt.Errorf("%w; install libpmix-dev and pkg-config", err)
-	}
-	if err := errors.Join(os.Setenv("ROWEL_PMIX_HELPER", filepath.Join(work, "rowel-pmix")),
-		os.Setenv("ROWEL_CODE_CACHE", filepath.Join(work, "code"))); err != nil {
+	if err := os.Setenv("ROWEL_CODE_CACHE", filepath.Join(work, "code")); err != nil {
 		return err
 	}
-	fmt.Print("\nIn parentheses: times better than Slurm.\n\n")
-	fmt.Print("| | target | Slurm | ", setups["ha"].title, " |\n| --- | --- | --- | --- |\n")
-	var slurm, rowel []*wideSystem // by size
-	for i, size := range o.widths {
+	if o.suites == "idle" {
+		o.widths = []int{1}
+	}
+	printHeader(o)
+	var rows []row
+	values := map[int]map[string][]float64{} // by size, title and contender
+	for _, size := range o.widths {
+		values[size] = map[string][]float64{}
 		// One system runs at a time: hundreds of idle daemons would slow down the other.
-		for name, all := range []*[]*wideSystem{&slurm, &rowel} {
-			s, err := measureWide(filepath.Join(work, fmt.Sprint(size, "-", name)), all == &slurm, size, rows, o)
-			if err != nil {
+		for i := range o.contenders {
+			rows = nil
+			if err := measureAlone(i, size, o, func(r row, value float64) {
+				rows = append(rows, r)
+				values[size][r.title] = append(values[size][r.title], value)
+			}); err != nil {
 				return err
 			}
-			*all = append(*all, s)
 		}
-		printWide(rows, slurm[i], rowel[i])
+		for _, r := range rows {
+			measured := values[size][r.title]
+			if size > 1 {
+				r.title = fmt.Sprint(size, " nodes: ", r.title)
+			}
+			fmt.Print(r.format(measured, o))
+		}
 	}
-	last := len(o.widths) - 1
-	for i := 0; i < len(rows) && last > 0; i++ {
-		fmt.Printf("| %s, growth of CPU time from %d to %d nodes | at most %g | %.1f | %.1f |\n",
-			rows[i].title, o.widths[0], o.widths[last], 1.25*float64(o.widths[last])/float64(o.widths[0]),
-			slurm[last].cpu[i]/slurm[0].cpu[i], rowel[last].cpu[i]/rowel[0].cpu[i])
+	first, last := o.widths[0], o.widths[len(o.widths)-1]
+	for _, r := range rows {
+		var growth []float64
+		for i, base := range values[first][r.title] {
+			growth = append(growth, values[last][r.title][i]/base)
+		}
+		if first != last && growth != nil && strings.HasSuffix(r.title, "CPU time") {
+			title := fmt.Sprintf("%s, growth from %d to %d nodes (at most %g)", r.title, first, last, 1.125*float64(last)/float64(first))
+			fmt.Print(row{title: title, unit: "times"}.format(growth, o))
+		}
 	}
 	return nil
 }
 
-func printWide(rows []wideRow, slurm, rowel *wideSystem) {
-	prefix := fmt.Sprint(slurm.nodes, " nodes: ")
-	for i, r := range rows {
-		line := row{title: prefix + r.title, unit: "ms"}
-		if slurm.nodes >= 256 {
-			line.target = 2
-		}
-		fmt.Println(line.format([]float64{slurm.wall[i], rowel.wall[i]}))
-		line.title += ", CPU time"
-		fmt.Println(line.format([]float64{slurm.cpu[i], rowel.cpu[i]}))
+// measureAlone starts the cluster of contender i, measures the suite's rows and ends it.
+func measureAlone(i, size int, o options, record func(row, float64)) (err error) {
+	s := &wideSystem{record: record}
+	if s.cgroup, err = newCgroup(); err != nil {
+		return err
 	}
-	fmt.Printf("| %sidle CPU time, subtracted above | | %.0f ms/s | %.0f ms/s |\n", prefix, 1000*slurm.idleRate, 1000*rowel.idleRate)
-	if rowel.controllerConnections > 0 {
-		const format = "| %smost connections of %s | | %.0f | %.0f |\n"
-		fmt.Printf(format, prefix, "a controller", slurm.controllerConnections, rowel.controllerConnections)
-		fmt.Printf(format, prefix, "any other process", slurm.otherConnections, rowel.otherConnections)
+	defer func() { err = errors.Join(err, s.cgroup.remove()) }()
+	if s.system, err = o.contenders[i].start(i, size, s.cgroup.dir); err != nil {
+		return err
 	}
-}
-
-// measureWide starts a cluster, measures the rows and ends it. Larger clusters get fewer runs.
-func measureWide(dir string, isSlurm bool, size int, rows []wideRow, o options) (_ *wideSystem, err error) {
-	group, err := newCgroup()
-	if err != nil {
-		return nil, err
+	if err := s.prepare(); err != nil {
+		return err
 	}
-	defer func() { err = errors.Join(err, group.remove()) }()
-	s := &wideSystem{system: &system{dir: dir, nodes: size, cgroup: group}}
-	idleWindow := 5 * time.Second // the interval of agents' heartbeats
-	if isSlurm {
-		idleWindow = time.Second
-		err = startSlurm(s.system)
+	if o.suites == "idle" {
+		err = s.measureIdle(o)
 	} else {
-		s.system, err = startRowel(*s.system, o.rowel, "ha", 18000)
+		err = s.measureWide(i == 0, o)
 	}
-	if err == nil {
-		err = s.prepare(idleWindow)
+	if err != nil || i != 1 {
+		return err
 	}
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range rows {
-		var walls, cpus []float64
-		for range max(1, min(o.runs, 16*o.runs/size)) {
-			wall, cpu, err := r.run(s)
-			for retry := 0; err != nil && isSlurm && retry < slurmRetries; retry++ {
-				fmt.Fprintf(os.Stderr, "repeating a run that failed: %.200q\n", err)
-				if err = s.observer.awaitIdle(); err == nil {
-					wall, cpu, err = r.run(s)
-				}
-			}
-			if err != nil {
-				return nil, err
-			}
-			walls, cpus = append(walls, wall), append(cpus, cpu)
-		}
-		s.wall, s.cpu = append(s.wall, 1000*median(walls)), append(s.cpu, 1000*median(cpus))
-	}
-	if isSlurm {
-		return s, nil
-	}
-	return s, runShell(s.system, o)
+	return runShell(s.system, o)
 }
 
-// favourControllers gives controllers a high priority, in place of machines of their own: among hundreds of busy nodes
-// on few cores they would miss heartbeats.
-func (s *system) favourControllers() error {
-	controllers, err := s.controllers()
-	for _, pid := range slices.Concat(controllers...) {
-		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
-		for _, thread := range threads {
-			id, _ := strconv.Atoi(thread.Name())
-			_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, -20) // it may have exited
-		}
+// measureWide measures the idle system for a while, and then the rows. Larger clusters get fewer runs.
+func (s *wideSystem) measureWide(isSlurm bool, o options) error {
+	s.Env = append(s.Env, "ROWEL_PMIX_HELPER="+filepath.Join(s.Dir, "rowel-pmix"))
+	if err := s.Script(`
+		printf %s "$1" | gcc -O2 -x c -o exchange - $(pkg-config --cflags --libs pmix)
+		[ ! -e bin/rowel ] || rowel pmix-helper .`, exchangeSource); err != nil {
+		return fmt.Errorf("%w; install libpmix-dev and pkg-config", err)
 	}
-	return err
-}
-
-// prepare waits for a first small job, and measures the idle system for a while.
-func (s *wideSystem) prepare(window time.Duration) error {
-	observer := *s.system
-	observer.cgroup, s.observer = nil, &observer
-	if err := s.favourControllers(); err != nil {
-		return err
-	}
-	if _, err := s.output("srun", "true"); err != nil {
-		return err
-	}
-	// Followers may still compile the policy.
-	if err := s.await("0", "/bin/sh", "-c", "grep -ls 'compile-plugi[n]' /proc/[0-9]*/cmdline | wc -l"); err != nil {
-		return err
-	}
+	const window = 5 * time.Second // the interval of agents' heartbeats
 	time.Sleep(window / 5)
 	began := time.Now()
 	before, err := s.cgroup.cpuSeconds()
 	time.Sleep(window)
 	after, failed := s.cgroup.cpuSeconds()
 	s.idleRate = (after - before) / time.Since(began).Seconds()
+	rows := []wideRow{
+		{"`scancel`", s.cancel, map[int]float64{256: 2}}, // first: starting its job warms up the nodes
+		{"`srun true`", s.launch, map[int]float64{256: 2}},
+		{"PMIx exchange", s.exchange, map[int]float64{256: 2}},
+	}
+	if s.nodes <= stepNodes {
+		rows = append(rows, wideRow{fmt.Sprint(wideSteps, " steps in one allocation"), s.steps, map[int]float64{stepNodes: 4}})
+	}
+	for _, r := range slices.DeleteFunc(rows, func(r wideRow) bool { return !o.rows.MatchString(r.title) }) {
+		var walls, cpus []float64
+		for range max(1, min(o.runs, 16*o.runs/s.nodes)) {
+			wall, cpu, err := r.run()
+			for retry := 0; err != nil && isSlurm && retry < slurmRetries; retry++ {
+				fmt.Fprintf(os.Stderr, "repeating a run that failed: %.200q\n", err)
+				if err = s.observer.awaitIdle(); err == nil {
+					wall, cpu, err = r.run()
+				}
+			}
+			if err != nil {
+				return err
+			}
+			walls, cpus = append(walls, wall), append(cpus, cpu)
+		}
+		s.record(row{title: r.title, unit: "ms", target: r.target[s.nodes]}, 1000*bench.Quantile(walls, 0.5))
+		s.record(row{title: r.title + ", CPU time", unit: "ms", target: r.target[s.nodes]}, 1000*bench.Quantile(cpus, 0.5))
+	}
+	s.record(row{title: "idle CPU time, subtracted above", unit: "ms/s"}, 1000*s.idleRate)
+	if o.rows.MatchString("`scancel`") {
+		s.record(row{title: "busiest controller", unit: "connections"}, s.controllerConnections)
+		s.record(row{title: "busiest other process", unit: "connections"}, s.otherConnections)
+	}
 	return errors.Join(err, failed)
+}
+
+// favourControllers gives controllers a high priority, in place of machines of their own: among hundreds of busy nodes
+// on few cores they would miss heartbeats.
+func (s *system) favourControllers() {
+	for _, p := range slices.Concat(s.controllers()...) {
+		threads, _ := procfs.AllThreads(p.PID)
+		for _, thread := range threads {
+			_ = syscall.Setpriority(syscall.PRIO_PROCESS, thread.PID, -20) // it may have exited
+		}
+	}
+}
+
+// prepare waits for a first small job.
+func (s *wideSystem) prepare() error {
+	observer := *s.system
+	observer.Cgroup, s.observer = nil, &observer
+	s.favourControllers()
+	if _, err := s.Output("srun", "true"); err != nil {
+		return err
+	}
+	// Followers may still compile the policy.
+	return s.await("0", "/bin/sh", "-c", "grep -ls 'compile-plugi[n]' /proc/[0-9]*/cmdline | wc -l")
 }
 
 // measure returns the seconds that do takes, and the CPU seconds beyond the idle rate until the nodes have cleaned up.
@@ -203,18 +212,24 @@ func (s *wideSystem) everyNode() string { return fmt.Sprint("-N", s.nodes) }
 
 func (s *wideSystem) launch() (wall, cpu float64, _ error) {
 	return s.measure(func() error {
-		_, err := s.output("srun", s.everyNode(), "true")
+		_, err := s.Output("srun", s.everyNode(), "true")
 		return err
+	})
+}
+
+func (s *wideSystem) steps() (wall, cpu float64, _ error) {
+	return s.measure(func() error {
+		return s.Script(`salloc "$1" sh -ec "$2"`, s.everyNode(), strings.Repeat("srun "+s.everyNode()+" true\n", wideSteps))
 	})
 }
 
 func (s *wideSystem) exchange() (wall, cpu float64, _ error) {
 	return s.measure(func() error {
-		out, err := s.output("srun", s.everyNode(), "--mpi=pmix", "--kill-on-bad-exit", "../exchange")
+		out, err := s.Output("srun", s.everyNode(), "--mpi=pmix", "--kill-on-bad-exit", "./exchange")
 		lines := strings.Split(out, "\n")
 		for rank := 0; rank < s.nodes && err == nil; rank++ {
 			if !slices.Contains(lines, fmt.Sprintf("%d of %d", rank, s.nodes)) {
-				err = fmt.Errorf("%s: rank %d did not complete the exchange: %.200q", s.title, rank, out)
+				err = fmt.Errorf("%s: rank %d did not complete the exchange: %.200q", s.Title, rank, out)
 			}
 		}
 		return err
@@ -223,7 +238,7 @@ func (s *wideSystem) exchange() (wall, cpu float64, _ error) {
 
 // cancel starts a job, counts the connections while all its tasks run, and times scancel until the nodes are idle.
 func (s *wideSystem) cancel() (wall, cpu float64, _ error) {
-	srun := s.command("srun", s.everyNode(), "sh", "-c", "echo $SLURM_JOB_ID; exec sleep 600")
+	srun := s.Command("srun", s.everyNode(), "sh", "-c", "echo $SLURM_JOB_ID; exec sleep 600")
 	complaints := new(strings.Builder)
 	srun.Stderr = complaints
 	out, err := srun.StdoutPipe()
@@ -237,22 +252,19 @@ func (s *wideSystem) cancel() (wall, cpu float64, _ error) {
 	for lines, started := bufio.NewScanner(out), 0; started < s.nodes; started++ {
 		if !lines.Scan() {
 			err := srun.Wait()
-			logs, _ := s.output("/bin/sh", "-c", `grep 'WARN\|ERROR' ./*.log | sort -t: -k2 | head -n 40`)
-			return 0, 0, fmt.Errorf("%s: only %d of %d tasks started: %v\n%.2000s%s", s.title, started, s.nodes, err, complaints, logs)
+			logs, _ := s.Output("/bin/sh", "-c", `grep 'WARN\|ERROR' ./*.log | sort -t: -k2 | head -n 40`)
+			return 0, 0, fmt.Errorf("%s: only %d of %d tasks started: %v\n%.2000s%s", s.Title, started, s.nodes, err, complaints, logs)
 		}
 		job = lines.Text()
 	}
-	controller, other, err := s.mostConnections()
-	if err != nil {
-		return 0, 0, err
-	}
+	controller, other := s.mostConnections()
 	s.controllerConnections, s.otherConnections = max(s.controllerConnections, controller), max(s.otherConnections, other)
 	return s.measure(func() error {
-		if _, err := s.output("scancel", job); err != nil {
+		if _, err := s.Output("scancel", job); err != nil {
 			return err
 		}
 		if srun.Wait() == nil {
-			return fmt.Errorf("%s: srun of a cancelled job succeeded", s.title)
+			return fmt.Errorf("%s: srun of a cancelled job succeeded", s.Title)
 		}
 		return s.observer.awaitIdle()
 	})
