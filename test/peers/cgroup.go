@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -15,7 +16,10 @@ import (
 )
 
 // cgroup counts the CPU time of all processes of a system, including those that have exited. It limits nothing.
-type cgroup struct{ dir *os.File }
+type cgroup struct {
+	dir     *os.File
+	failure error // of the first read that failed; remove returns it
+}
 
 // newCgroup creates a cgroup below that of this process, in the cgroup v2 hierarchy.
 func newCgroup() (*cgroup, error) {
@@ -33,29 +37,26 @@ func newCgroup() (*cgroup, error) {
 			return nil, err
 		}
 		dir, err := os.Open(name)
-		return &cgroup{dir}, err
+		return &cgroup{dir: dir}, err
 	}
 	return nil, errors.New("cgroup v2 is not mounted: the wide and idle suites require it to count CPU time")
 }
 
-func (g *cgroup) read(name string) (string, error) {
+// read returns a file that every cgroup has until it is removed.
+func (g *cgroup) read(name string) string {
 	text, err := os.ReadFile(filepath.Join(g.dir.Name(), name))
-	return string(text), err
+	g.failure = cmp.Or(g.failure, err)
+	return string(text)
 }
 
-func (g *cgroup) cpuSeconds() (float64, error) {
-	text, err := g.read("cpu.stat")
-	if err != nil {
-		return 0, err
-	}
+func (g *cgroup) cpuSeconds() float64 {
 	var microseconds float64
-	_, err = fmt.Sscanf(text, "usage_usec %f", &microseconds)
-	return microseconds / 1e6, err
+	_, _ = fmt.Sscanf(g.read("cpu.stat"), "usage_usec %f", &microseconds) // the kernel's format is fixed
+	return microseconds / 1e6
 }
 
 func (g *cgroup) processes() procfs.Procs {
-	text, _ := g.read("cgroup.procs") // it exists until remove
-	members := strings.Fields(text)
+	members := strings.Fields(g.read("cgroup.procs"))
 	all, _ := procfs.AllProcs()
 	return slices.DeleteFunc(all, func(p procfs.Proc) bool { return !slices.Contains(members, strconv.Itoa(p.PID)) })
 }
@@ -72,7 +73,7 @@ func (g *cgroup) remove() (err error) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return err
+	return errors.Join(g.failure, err)
 }
 
 // mostConnections returns the largest number of established TCP connections of one controller, and of one other process.

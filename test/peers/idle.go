@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -19,15 +20,15 @@ func (s *wideSystem) measureIdle(o options) error {
 	if err := s.Script(`sbatch --wrap 'exec srun sh -c "touch started; exec sleep infinity"'`); err != nil {
 		return err
 	}
-	if err := s.await("started", "/bin/ls", "started"); err != nil {
+	if err := s.Await("started", "/bin/ls", "started"); err != nil {
 		return err
 	}
 	s.watch("daemons of a node with a sleeping step", slices.DeleteFunc(s.cgroup.processes(), func(p procfs.Proc) bool {
 		args, _ := p.CmdLine() // it may have exited
-		return len(args) == 0 || slices.Contains(controllers, p) ||
-			slices.Contains([]string{"srun", "sh", "sleep", "munged", ": slurmscriptd"}, filepath.Base(args[0]))
+		return len(args) == 0 || slices.Contains(controllers, p) || strings.HasSuffix(args[0], "slurmscriptd") ||
+			slices.Contains([]string{"srun", "sh", "sleep", "munged"}, filepath.Base(args[0]))
 	}), o)
-	return s.await("RUNNING", "squeue", "-h", "-o", "%T")
+	return s.Await("RUNNING", "squeue", "-h", "-o", "%T")
 }
 
 // watch lets processes settle, records their CPU time and wake-ups per second, and logs the share of each.

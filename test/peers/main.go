@@ -157,7 +157,9 @@ func run(o options) (err error) {
 			return err
 		}
 	}
-	time.Sleep(10 * time.Second) // new controllers compile their policy, which would slow down every system
+	if err := systems[1].AwaitPolicies(); err != nil {
+		return err
+	}
 	if err := suite(systems, o); err != nil {
 		return err
 	}

@@ -44,13 +44,13 @@ func compareQueries(systems []*system, o options) error {
 		if _, err := s.Output("sbatch", "-N4", "--exclusive", "-t", "600", "--wrap", "sleep 36000"); err != nil {
 			return err
 		}
-		if err := s.await("1", "squeue", "-h", "-t", "R", "-o", "%i"); err != nil {
+		if err := s.Await("1", "squeue", "-h", "-t", "R", "-o", "%i"); err != nil {
 			return err
 		}
 		if err := s.fill(mixedQueue(o.pending)); err != nil {
 			return err
 		}
-		if err := s.await(fmt.Sprint(o.pending), "/bin/sh", "-c", "squeue -h -t PD | wc -l"); err != nil {
+		if err := s.Await(fmt.Sprint(o.pending), "/bin/sh", "-c", "squeue -h -t PD | wc -l"); err != nil {
 			return err
 		}
 	}

@@ -78,7 +78,7 @@ func replay(s *system, jobs []simulation.Job) (result schedule, _ error) {
 			return result, err
 		}
 	}
-	if err := s.await("", "/bin/sh", "-c", "sleep 3; squeue -h"); err != nil {
+	if err := s.Await("", "/bin/sh", "-c", "sleep 3; squeue -h"); err != nil {
 		return result, err
 	}
 	var work, makespan float64

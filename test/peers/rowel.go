@@ -58,12 +58,10 @@ func startRowel(s *system, chosen contender, port int) error {
 		}
 		c.groups = append(c.groups, daemon.Process.Pid)
 	}
-	if err := c.await("", "squeue", "-h"); err != nil { // hundreds of starting agents would delay the election
+	if err := c.Await("", "squeue", "-h"); err != nil { // hundreds of starting agents would delay the election
 		return err
 	}
-	if c.nodes > nodes {
-		c.favourControllers()
-	}
+	c.favourControllers()
 	for i := range c.nodes {
 		if _, err := c.Start("agent", fmt.Sprint("n", i), c.agentConfig(i)); err != nil {
 			return err

@@ -35,7 +35,6 @@ func compareCommands(systems []*system, o options) error { return printTable(sys
 // rows returns the measurements in the order in which they must run.
 func rows(o options) []row {
 	quick, slow := 10*o.runs, (o.runs+1)/2
-	job := jobIDs{}
 	return []row{
 		{title: "`srun -n1 true`", unit: "ms", runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
 		{title: "`srun -N4 -n64 true`", unit: "ms", runs: o.runs, measure: milliseconds("srun", "-N4", "-n64", "true")},
@@ -50,8 +49,8 @@ func rows(o options) []row {
 		{title: "controller RSS, idle", unit: "MB", runs: 1, queued: true, rest: 10 * time.Second, measure: (*system).residentMB},
 		{title: "`sbatch -H --wrap true`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sbatch", "-H", "--wrap", "true")},
 		{title: "`sinfo`", unit: "ms", target: 1, runs: quick, queued: true, measure: milliseconds("sinfo")},
-		{title: "`squeue -j`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("squeue", "-j")},
-		{title: "`scontrol show job`", unit: "ms", target: 1, runs: quick, queued: true, measure: job.milliseconds("scontrol", "show", "job")},
+		{title: "`squeue -j`", unit: "ms", target: 1, runs: quick, queued: true, measure: jobMilliseconds("squeue", "-j")},
+		{title: "`scontrol show job`", unit: "ms", target: 1, runs: quick, queued: true, measure: jobMilliseconds("scontrol", "show", "job")},
 	}
 }
 
@@ -62,18 +61,15 @@ func milliseconds(program string, args ...string) func(*system) (float64, error)
 	}
 }
 
-// jobIDs holds the ID of a pending job in each system.
-type jobIDs map[*system]string
-
-// milliseconds times a command whose last argument is that ID.
-func (ids jobIDs) milliseconds(program string, args ...string) func(*system) (float64, error) {
+// jobMilliseconds times a command whose last argument is the ID of a pending job.
+func jobMilliseconds(program string, args ...string) func(*system) (float64, error) {
 	return func(s *system) (_ float64, err error) {
-		if ids[s] == "" {
-			if ids[s], err = s.Output("sbatch", "--parsable", "-H", "--wrap", "true"); err != nil {
+		if s.heldJob == "" {
+			if s.heldJob, err = s.Output("sbatch", "--parsable", "-H", "--wrap", "true"); err != nil {
 				return 0, err
 			}
 		}
-		return milliseconds(program, append(args[:len(args):len(args)], ids[s])...)(s)
+		return milliseconds(program, append(args[:len(args):len(args)], s.heldJob)...)(s)
 	}
 }
 
@@ -113,7 +109,7 @@ func arrayRate(s *system) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := s.await("", "squeue", "-h", "-o", "%i"); err != nil {
+	if err := s.Await("", "squeue", "-h", "-o", "%i"); err != nil {
 		return 0, err
 	}
 	rate := arraySize / time.Since(began).Seconds()

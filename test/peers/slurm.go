@@ -54,9 +54,7 @@ func startSlurm(s *system) error {
 	host, _, _ = strings.Cut(host, ".")
 	path := filepath.Join(dir, "slurm.conf")
 	values := strings.NewReplacer("HOST", host, "DIR", dir, "NODES", s.nodeList(), "LASTPORT", strconv.Itoa(17000+s.nodes-1))
-	configure := func(scheduler string) error {
-		return os.WriteFile(path, []byte(values.Replace(slurmConf)+scheduler), 0o644)
-	}
+	common := values.Replace(slurmConf)
 	s.Bin, s.Env = "/usr/bin", []string{"SLURM_CONF=" + path}
 	s.submit = func(jobs, connections int) error {
 		_, err := s.Output(filepath.Join(dir, "submit"), strconv.Itoa(jobs), strconv.Itoa(connections))
@@ -75,22 +73,16 @@ func startSlurm(s *system) error {
 			return nil
 		}
 		current = settings
-		if err := configure(settings); err != nil {
-			return err
-		}
-		_, err := s.Output("scontrol", "reconfigure")
-		return err
-	}
-	if err := configure(slurmForRunning); err != nil {
-		return err
+		return s.Script(`printf %s "$1" >slurm.conf; scontrol reconfigure`, common+settings)
 	}
 	if err := s.Script(`
+		printf %s "$3" >slurm.conf
 		printf %s "$1" | gcc -O2 -x c -o submit - -lslurm
 		(umask 077 && head -c 128 /dev/urandom >key)
 		munged --force --num-threads=8 --key-file="$PWD/key" --log-file="$PWD/munge.log" --seed-file="$PWD/seed"
 		slurmctld -c
 		for node in $(scontrol show hostnames "$2"); do mkdir $node && slurmd -N $node; done`,
-		submitSource, s.nodeList()); err != nil {
+		submitSource, s.nodeList(), common+current); err != nil {
 		return fmt.Errorf("start Slurm: %w", err)
 	}
 	return s.awaitIdle()

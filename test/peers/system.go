@@ -18,7 +18,8 @@ const nodes = 4
 // system is a running cluster.
 type system struct {
 	bench.Site
-	nodes int
+	nodes   int
+	heldJob string // the ID of a pending job, once a row needs one
 
 	// submit submits held jobs through the API, from that many connections at once.
 	submit func(jobs, connections int) error
@@ -60,29 +61,15 @@ func (s *system) seconds(program string, args ...string) (float64, error) {
 	return time.Since(began).Seconds(), nil
 }
 
-// await polls a command until it prints want.
-func (s *system) await(want string, program string, args ...string) error {
-	for deadline := time.Now().Add(10 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		got, err := s.Output(program, args...)
-		if err == nil && got == want {
-			return nil
-		}
-		if time.Now().After(deadline) {
-			logs, _ := s.Output("/bin/sh", "-c", "tail -n 3 ./*.log")
-			return fmt.Errorf("%s: %s %q printed %.200q, not %q (%v)\n%s", s.Title, program, args, got, want, err, logs)
-		}
-	}
-}
-
 // nodeList returns the names of all nodes.
 func (s *system) nodeList() string { return fmt.Sprintf("n[0-%d]", s.nodes-1) }
 
 // awaitIdle waits until no job is queued and all nodes are idle.
 func (s *system) awaitIdle() error {
-	if err := s.await("", "squeue", "-h", "-o", "%i"); err != nil {
+	if err := s.Await("", "squeue", "-h", "-o", "%i"); err != nil {
 		return err
 	}
-	return s.await(strconv.Itoa(s.nodes), "sinfo", "-h", "-t", "idle", "-o", "%D")
+	return s.Await(strconv.Itoa(s.nodes), "sinfo", "-h", "-t", "idle", "-o", "%D")
 }
 
 // residentMB returns the resident memory of the largest controller. Pages that its processes share count once.

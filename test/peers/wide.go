@@ -125,17 +125,17 @@ func (s *wideSystem) measureWide(isSlurm bool, o options) error {
 	const window = 5 * time.Second // the interval of agents' heartbeats
 	time.Sleep(window / 5)
 	began := time.Now()
-	before, err := s.cgroup.cpuSeconds()
+	before := s.cgroup.cpuSeconds()
 	time.Sleep(window)
-	after, failed := s.cgroup.cpuSeconds()
-	s.idleRate = (after - before) / time.Since(began).Seconds()
+	s.idleRate = (s.cgroup.cpuSeconds() - before) / time.Since(began).Seconds()
 	rows := []wideRow{
 		{"`scancel`", s.cancel, map[int]float64{256: 2}}, // first: starting its job warms up the nodes
-		{"`srun true`", s.launch, map[int]float64{256: 2}},
+		{"`srun true`", s.launch("srun", "true"), map[int]float64{256: 2}},
 		{"PMIx exchange", s.exchange, map[int]float64{256: 2}},
 	}
 	if s.nodes <= stepNodes {
-		rows = append(rows, wideRow{fmt.Sprint(wideSteps, " steps in one allocation"), s.steps, map[int]float64{stepNodes: 4}})
+		steps := s.launch("salloc", "sh", "-ec", strings.Repeat("srun "+s.everyNode()+" true\n", wideSteps))
+		rows = append(rows, wideRow{fmt.Sprint(wideSteps, " steps in one allocation"), steps, map[int]float64{stepNodes: 4}})
 	}
 	for _, r := range slices.DeleteFunc(rows, func(r wideRow) bool { return !o.rows.MatchString(r.title) }) {
 		var walls, cpus []float64
@@ -160,12 +160,15 @@ func (s *wideSystem) measureWide(isSlurm bool, o options) error {
 		s.record(row{title: "busiest controller", unit: "connections"}, s.controllerConnections)
 		s.record(row{title: "busiest other process", unit: "connections"}, s.otherConnections)
 	}
-	return errors.Join(err, failed)
+	return nil
 }
 
 // favourControllers gives controllers a high priority, in place of machines of their own: among hundreds of busy nodes
 // on few cores they would miss heartbeats.
 func (s *system) favourControllers() {
+	if s.nodes <= nodes {
+		return
+	}
 	for _, p := range slices.Concat(s.controllers()...) {
 		threads, _ := procfs.AllThreads(p.PID)
 		for _, thread := range threads {
@@ -182,16 +185,12 @@ func (s *wideSystem) prepare() error {
 	if _, err := s.Output("srun", "true"); err != nil {
 		return err
 	}
-	// Followers may still compile the policy.
-	return s.await("0", "/bin/sh", "-c", "grep -ls 'compile-plugi[n]' /proc/[0-9]*/cmdline | wc -l")
+	return s.AwaitPolicies()
 }
 
 // measure returns the seconds that do takes, and the CPU seconds beyond the idle rate until the nodes have cleaned up.
 func (s *wideSystem) measure(do func() error) (wall, cpu float64, _ error) {
-	before, err := s.cgroup.cpuSeconds()
-	if err != nil {
-		return 0, 0, err
-	}
+	before := s.cgroup.cpuSeconds()
 	began := time.Now()
 	if err := do(); err != nil {
 		return 0, 0, err
@@ -202,25 +201,22 @@ func (s *wideSystem) measure(do func() error) (wall, cpu float64, _ error) {
 	}
 	for last, late := before, time.Now().Add(3*time.Second); ; last = cpu {
 		time.Sleep(100 * time.Millisecond)
-		if cpu, err = s.cgroup.cpuSeconds(); err != nil || cpu-last < 0.02+0.2*s.idleRate || time.Now().After(late) {
-			return wall, cpu - before - s.idleRate*time.Since(began).Seconds(), err
+		if cpu = s.cgroup.cpuSeconds(); cpu-last < 0.02+0.2*s.idleRate || time.Now().After(late) {
+			return wall, cpu - before - s.idleRate*time.Since(began).Seconds(), nil
 		}
 	}
 }
 
 func (s *wideSystem) everyNode() string { return fmt.Sprint("-N", s.nodes) }
 
-func (s *wideSystem) launch() (wall, cpu float64, _ error) {
-	return s.measure(func() error {
-		_, err := s.Output("srun", s.everyNode(), "true")
-		return err
-	})
-}
-
-func (s *wideSystem) steps() (wall, cpu float64, _ error) {
-	return s.measure(func() error {
-		return s.Script(`salloc "$1" sh -ec "$2"`, s.everyNode(), strings.Repeat("srun "+s.everyNode()+" true\n", wideSteps))
-	})
+// launch measures srun or salloc on every node.
+func (s *wideSystem) launch(program string, args ...string) func() (wall, cpu float64, _ error) {
+	return func() (wall, cpu float64, _ error) {
+		return s.measure(func() error {
+			_, err := s.Output(program, append([]string{s.everyNode()}, args...)...)
+			return err
+		})
+	}
 }
 
 func (s *wideSystem) exchange() (wall, cpu float64, _ error) {

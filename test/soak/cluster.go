@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/internal/bench"
 )
 
@@ -125,15 +124,6 @@ func (c *cluster) leader(ctx context.Context) (at int, err error) {
 }
 
 func (c *cluster) addresses() []string { return c.daemons.Addresses(bench.API) }
-
-// client returns a client of the controllers' Unix sockets that starts with the given one.
-func (c *cluster) client(first int) (*client.Client, error) {
-	var sockets []string
-	for i := range c.members {
-		sockets = append(sockets, "unix:"+filepath.Join(c.members[(first+i)%controllers].dir, "rowel.sock"))
-	}
-	return client.New(sockets, client.WithRetryTimeout(time.Minute))
-}
 
 // keep saves a file in the -keep directory, if there is one.
 func (o options) keep(name string, content func() ([]byte, error)) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -26,15 +27,15 @@ const (
 // ledger records what clients and agents saw of every job, to find the ones that are lost or started twice.
 type ledger struct {
 	workload *workload
+	faults   atomic.Int64
 
 	mu        sync.Mutex // guards the rest
 	random    *rand.Rand
 	stages    map[core.JobID]stage
 	all       []core.JobID // submitted
 	running   []placed
-	finished  []core.JobID // ended and acknowledged
-	reporting int          // ended but not acknowledged
-	faults    int
+	finished  []core.JobID  // ended and acknowledged
+	reporting int           // ended but not acknowledged
 	killed    time.Time     // when the leader was killed
 	resumed   time.Duration // from then to the launch of a job that was placed later; 0: none yet
 }
@@ -56,11 +57,7 @@ func (l *ledger) locked(f func()) {
 }
 
 func (l *ledger) fault(format string, args ...any) {
-	l.locked(func() { l.faultLocked(format, args...) })
-}
-
-func (l *ledger) faultLocked(format string, args ...any) {
-	if l.faults++; l.faults <= loggedFaults {
+	if l.faults.Add(1) <= loggedFaults {
 		progress("fault: %s", fmt.Sprintf(format, args...))
 	}
 }
@@ -77,7 +74,7 @@ func (l *ledger) submitted(ids []core.JobID) {
 	defer l.mu.Unlock()
 	for _, id := range ids {
 		if !l.advance(id, submitted) {
-			l.faultLocked("job ID %d was given out twice", id)
+			l.fault("job ID %d was given out twice", id)
 		}
 	}
 	l.all = append(l.all, ids...)
@@ -90,10 +87,10 @@ func (l *ledger) launched(on *node, launch *wire.Launch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !intact {
-		l.faultLocked("job %d was launched with another environment than it was submitted with", id)
+		l.fault("job %d was launched with another environment than it was submitted with", id)
 	}
 	if !l.advance(id, launched) {
-		l.faultLocked("job %d was started twice, the second time on %s as attempt %d", id, on.name, job.GetAttempt())
+		l.fault("job %d was started twice, the second time on %s as attempt %d", id, on.name, job.GetAttempt())
 		return
 	}
 	l.running = append(l.running, placed{id, on})
@@ -139,6 +136,6 @@ func (l *ledger) missing(id core.JobID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.stages[id]&ended == 0 {
-		l.faultLocked("job %d is not in the queue", id)
+		l.fault("job %d is not in the queue", id)
 	}
 }

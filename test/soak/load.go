@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,11 +33,16 @@ type load struct {
 	slowLimit int64 // the load stops when this many calls of one kind have exceeded latencyTarget; 0: never
 }
 
+// newLoad makes clients of the controllers' Unix sockets. Client i starts with controller i.
 func (r *run) newLoad(turnover float64) (l *load, err error) {
 	l = &load{options: r.options, ledger: r.ledger, abort: r.abort}
 	l.Turnover = turnover
+	var sockets []string
+	for _, m := range r.members {
+		sockets = append(sockets, "unix:"+filepath.Join(m.dir, "rowel.sock"))
+	}
 	for i := 0; i < controllers && err == nil; i++ {
-		l.clients[i], err = r.client(i)
+		l.clients[i], err = client.New(slices.Concat(sockets[i:], sockets[:i]), client.WithRetryTimeout(time.Minute))
 	}
 	return l, err
 }
@@ -43,22 +50,12 @@ func (r *run) newLoad(turnover float64) (l *load, err error) {
 // fill submits the queue in batches.
 func (l *load) fill(ctx context.Context, through *client.Client) error {
 	group, ctx := errgroup.WithContext(ctx)
-	var next atomic.Int64
-	for range 2 {
-		group.Go(func() error {
-			for run := l.ledger.workload.run; ; {
-				first := int(next.Add(int64(run))) - run
-				if first >= l.Jobs {
-					return nil
-				}
-				if first > 0 && first%100_000 < run {
-					progress("%d jobs submitted", first)
-				}
-				if err := l.submitJobs(ctx, through, first, min(run, l.Jobs-first)); err != nil {
-					return fmt.Errorf("fill the queue: %w", err)
-				}
-			}
-		})
+	group.SetLimit(2)
+	for first, run := 0, l.ledger.workload.run; first < l.Jobs && ctx.Err() == nil; first += run {
+		if first > 0 && first%100_000 < run {
+			progress("%d jobs submitted", first)
+		}
+		group.Go(func() error { return l.submitJobs(ctx, through, first, min(run, l.Jobs-first)) })
 	}
 	return group.Wait()
 }

@@ -16,7 +16,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
+	"log"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -163,6 +163,4 @@ func runIsolated(encoded string) error {
 	return json.NewEncoder(os.Stdout).Encode(r)
 }
 
-func progress(format string, args ...any) {
-	_, _ = io.WriteString(os.Stderr, time.Now().Format(time.TimeOnly)+" "+fmt.Sprintf(format, args...)+"\n")
-}
+var progress = log.New(os.Stderr, "", log.Ltime).Printf

@@ -21,12 +21,9 @@ type monitor struct {
 // sample is the state of all controllers at one time.
 type sample struct {
 	at time.Time
-	of [controllers]usage
-}
+	of [controllers]bench.Usage
 
-type usage struct {
-	bench.Usage
-	disk float64 // bytes
+	peakRSS, peakDisk float64 // the highest bytes of any controller so far
 }
 
 func (m *monitor) run(ctx context.Context) {
@@ -41,28 +38,18 @@ func (m *monitor) run(ctx context.Context) {
 func (m *monitor) sample() sample {
 	s := sample{at: time.Now()}
 	for i, member := range m.cluster.members {
-		u := &s.of[i]
 		if group := member.group.Load(); group != 0 {
-			u.Usage = bench.UsageOf(bench.Group(int(group)))
+			s.of[i] = bench.UsageOf(bench.Group(int(group)))
 		}
-		u.disk = diskUsage(member.dir)
+		s.peakRSS, s.peakDisk = max(s.peakRSS, s.of[i].Resident), max(s.peakDisk, diskUsage(member.dir))
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if n := len(m.samples); n > 0 {
+		s.peakRSS, s.peakDisk = max(s.peakRSS, m.samples[n-1].peakRSS), max(s.peakDisk, m.samples[n-1].peakDisk)
+	}
 	m.samples = append(m.samples, s)
 	return s
-}
-
-// peak returns the highest values of any controller.
-func (m *monitor) peak() (highest usage) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for _, s := range m.samples {
-		for _, u := range s.of {
-			highest.Resident, highest.disk = max(highest.Resident, u.Resident), max(highest.disk, u.disk)
-		}
-	}
-	return highest
 }
 
 // meanMemory returns a controller's mean anonymous RSS in a period. Mapped files are left out: the history grows by

@@ -76,9 +76,12 @@ func (r *run) fill(ctx context.Context) error {
 	progress("submitting %d jobs", r.Jobs)
 	began := time.Now()
 	if err := r.load.fill(ctx, r.load.clients[leader]); err != nil {
-		return err
+		return fmt.Errorf("fill the queue: %w", err)
 	}
 	r.result.FillSeconds = time.Since(began).Seconds()
+	if err := r.daemons.Site.AwaitPolicies(); err != nil {
+		return err
+	}
 	// Agents spread their standby connections over 5 ms for each node.
 	sleep(ctx, 5*time.Second+time.Duration(r.Nodes)*6*time.Millisecond-time.Since(began))
 	return await(ctx, "the first job to start", func() (started bool) {
@@ -174,8 +177,7 @@ func (r *run) measure(leader int, first sample, before map[string]float64) {
 	out.Starts = rise("rowel_scheduler_jobs_started_total") / period.Seconds()
 	out.CycleSeconds = (rise(`rowel_scheduler_seconds_total{phase="picture"}`) + rise(`rowel_scheduler_seconds_total{phase="policy"}`)) /
 		max(1, rise("rowel_scheduler_cycles_total"))
-	peak := r.monitor.peak()
-	out.PeakRSS, out.Disk = peak.Resident, peak.disk
+	out.PeakRSS, out.Disk = last.peakRSS, last.peakDisk
 }
 
 // verify compares the controllers' records with the ledger once the load has stopped.
@@ -213,7 +215,7 @@ func (r *run) verify(ctx context.Context) error {
 		out.NodesDown += strings.Count(m.log(), "node is down")
 		out.Elections += strings.Count(m.log(), "entering leader state")
 	}
-	l.locked(func() { out.Faults = l.faults })
+	out.Faults = int(l.faults.Load())
 	out.Finished = len(finished)
 	out.Submit, out.Job = r.load.submit.summary(killed, r.settled), r.load.job.summary(killed, r.settled)
 	r.keep("submit.tsv", r.load.submit.table)

@@ -51,8 +51,8 @@ func TestLedgerCountsFaults(t *testing.T) {
 		func() { l.submitted([]core.JobID{2}) },
 		func() { l.missing(1) },
 	} {
-		if event(); l.faults != want {
-			t.Fatalf("%d faults after event %d", l.faults, want)
+		if event(); l.faults.Load() != int64(want) {
+			t.Fatalf("%d faults after event %d", l.faults.Load(), want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // Site is the directory and the environment of one cluster's daemons and commands.
@@ -45,4 +46,23 @@ func (s *Site) Output(program string, args ...string) (string, error) {
 func (s *Site) Script(script string, args ...string) error {
 	_, err := s.Output("/bin/sh", append([]string{"-ec", script, "-"}, args...)...)
 	return err
+}
+
+// Await polls a command until it prints want.
+func (s *Site) Await(want string, program string, args ...string) error {
+	for deadline := time.Now().Add(10 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		got, err := s.Output(program, args...)
+		if err == nil && got == want {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			logs, _ := s.Output("/bin/sh", "-c", "tail -n 3 ./*.log")
+			return fmt.Errorf("%s: %s %q printed %.200q, not %q (%v)\n%s", s.Title, program, args, got, want, err, logs)
+		}
+	}
+}
+
+// AwaitPolicies waits until no controller compiles its policy, which would distort CPU time and memory.
+func (s *Site) AwaitPolicies() error {
+	return s.Await("0", "/bin/sh", "-c", "for i in 1 2 3; do sleep 1; grep -ls 'compile-plugi[n]' /proc/[0-9]*/cmdline; done | wc -l")
 }
