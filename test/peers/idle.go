@@ -17,7 +17,11 @@ import (
 func (s *wideSystem) measureIdle(o options) error {
 	controllers := slices.Concat(s.controllers()...)
 	s.watch("idle controllers", controllers, o)
-	if err := s.Script(`sbatch --wrap 'exec srun sh -c "touch started; exec sleep infinity"'`); err != nil {
+	// The step starts from outside: an srun in the script would run the task itself, without the host that other nodes have.
+	if err := s.Script(`
+		job=$(sbatch --parsable --wrap 'touch running; exec sleep infinity')
+		timeout 600 sh -c 'until [ -e running ]; do sleep 0.1; done'
+		srun --jobid "$job" sh -c 'touch started; exec sleep infinity' >srun.log 2>&1 &`); err != nil {
 		return err
 	}
 	if err := s.Await("started", "/bin/ls", "started"); err != nil {
