@@ -18,14 +18,17 @@ const (
 
 var proc, _ = procfs.NewDefaultFS() // without /proc, checkFree fails
 
+// mostNodes returns how many agents this process can simulate. Each has a connection to every controller.
+func mostNodes() int {
+	var files syscall.Rlimit
+	_ = syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) // fails only for an unknown resource
+	return (int(min(files.Max, 1<<30)) - 1000) / controllers
+}
+
 // checkMachine compares a generous estimate of a run's needs with the machine.
 func checkMachine(o options) error {
-	var files syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
-		return err
-	}
-	if need := uint64(o.Nodes + 1000); files.Max < need {
-		return fmt.Errorf("the open file limit is %d, and %d nodes require %d: raise ulimit -Hn, or lower -nodes", files.Max, o.Nodes, need)
+	if o.Nodes > mostNodes() {
+		return fmt.Errorf("the open file limit allows %d nodes, not %d: raise ulimit -Hn, or lower -nodes", mostNodes(), o.Nodes)
 	}
 	jobs, nodes := float64(o.Jobs), float64(o.Nodes)
 	return checkFree(os.TempDir(), controllers*jobs*(3<<10)+nodes*(400<<10), controllers*jobs*(8<<10))

@@ -1,6 +1,6 @@
 // Command soak runs three controllers with mTLS under a steady load, kills the leader, and prints what it measured as
 // a Markdown table. Agents and clients are simulated in this process and use the real protocol. Each size runs in
-// private network and PID namespaces. It exits 1 if a guarantee is broken, or if no load holds the latency bound.
+// private network and PID namespaces. It exits 1 if no load holds the latency bound, or another target is missed.
 // Run it with `make soak`.
 //
 // A run connects the agents, fills the queue, and then ends and submits jobs at the turnover rate for the duration.
@@ -61,7 +61,7 @@ func main() {
 func runAll() error {
 	var o options
 	flag.StringVar(&o.Rowel, "rowel", "bin/rowel", "the rowel `binary`")
-	flag.IntVar(&o.Nodes, "nodes", 10_000, "simulated agents, each a node of 64 CPUs")
+	flag.IntVar(&o.Nodes, "nodes", min(10_000, mostNodes()), "simulated agents, each a node of 64 CPUs; 10,000 require 31,000 open files")
 	flag.IntVar(&o.Jobs, "jobs", 1_000_000, "jobs in the queue")
 	flag.Float64Var(&o.Turnover, "turnover", 100, "job ends, submissions and squeue -j calls per second, each")
 	flag.DurationVar(&o.Duration, "duration", 30*time.Minute, "length of the steady load at each size")

@@ -139,7 +139,7 @@ func (r *run) failover(ctx context.Context) error {
 		r.ledger.locked(func() { r.result.ResumeSeconds = r.ledger.resumed.Seconds() })
 		return r.result.ResumeSeconds > 0
 	}
-	noticed := func() bool { return r.fleet.connected.Load() < int64(r.Nodes) || resumed() }
+	noticed := func() bool { return r.fleet.sessions[r.addresses()[leader]].Load() < int64(r.Nodes) }
 	if err := cmp.Or(await(ctx, "the agents to disconnect", noticed), r.fleet.await(ctx, r.Nodes)); err != nil {
 		return err
 	}

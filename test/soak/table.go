@@ -51,7 +51,7 @@ func (r *result) rows() []row {
 		return row{title: title, digits: digits, value: value}
 	}
 	atMost := func(title string, digits int, value, limit float64) row {
-		return row{title, digits, value, fmt.Sprint("at most ", limit), value > limit, false}
+		return row{title, digits, value, fmt.Sprint("at most ", limit), value > limit, limit != latencyTarget} // the search judges latency
 	}
 	never := func(title string, count int) row { return row{title, 0, float64(count), "0", count > 0, true} }
 	growth := atMost("memory growth, %", 1, 100*r.MemoryGrowth, growthTarget)
