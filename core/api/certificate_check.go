@@ -46,7 +46,7 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 		return holder, err
 	}
 	conn.refused.Store(true)
-	if cert := judged.cert; s.refusals.first(cert.Serial) {
+	if cert := judged.cert; s.refusals.First(cert.Serial) {
 		key := cert.Role
 		if key == core.TokenAgent || key == "" {
 			key = "node"
@@ -54,29 +54,6 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 		s.log.Warn("certificate refused", key, cert.Name, "serial", cert.Serial, "addr", conn.from(), "error", err)
 	}
 	return holder, err
-}
-
-// maxLoggedRefusals is how many refusals are logged in a minute.
-const maxLoggedRefusals = 100
-
-// refusalLog limits log lines about clients that keep retrying to one a minute each.
-type refusalLog struct {
-	mu    sync.Mutex
-	seen  map[string]bool // guarded by mu
-	since time.Time       // guarded by mu
-}
-
-func (l *refusalLog) first(key string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if time.Since(l.since) > time.Minute {
-		l.seen, l.since = map[string]bool{}, time.Now()
-	}
-	if l.seen[key] || len(l.seen) >= maxLoggedRefusals {
-		return false
-	}
-	l.seen[key] = true
-	return true
 }
 
 // revocationWatch has open streams checked regularly, and when the revocation list changes. It uses timers, because a

@@ -3,9 +3,7 @@ package api
 import (
 	"context"
 	"crypto/x509"
-	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -59,18 +57,4 @@ func TestRevocationCountsForEveryCertificateOfTheCA(t *testing.T) {
 		coded(t, name, err, c.want)
 		same(t, name+" closes the connection", conn.wasRefused(), core.KindOf(err) == core.Denied)
 	}
-}
-
-func TestRefusalsAreLoggedOnceAMinuteUpToALimit(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var log refusalLog
-		sameList(t, "one client twice", []bool{log.first("a"), log.first("a")}, true, false)
-		for i := 1; i <= maxLoggedRefusals; i++ {
-			same(t, fmt.Sprint("client ", i), log.first(fmt.Sprint(i)), i < maxLoggedRefusals)
-		}
-		time.Sleep(time.Minute)
-		same(t, "after a minute", log.first("a"), false)
-		time.Sleep(time.Nanosecond)
-		same(t, "in the next minute", log.first("a"), true)
-	})
 }

@@ -78,7 +78,7 @@ func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequ
 	}
 	writeOf(ctx).setReply(answer)
 	if err := s.server.useJoinToken(ctx, token, cert); err != nil {
-		if core.KindOf(err) == core.Denied && s.server.refusals.first(cert.Name) {
+		if core.KindOf(err) == core.Denied && s.server.refusals.First(cert.Name) {
 			s.server.log.Warn("enrolment refused", "node", cert.Name, "token", token.ID, "addr", id.From, "error", err)
 		}
 		return nil, err

@@ -9,11 +9,7 @@ import (
 
 // cancel ends jobs.
 func (s jobService) cancel(ctx context.Context, id identity, q *wire.CancelRequest) (*wire.CancelResponse, error) {
-	jobs, err := s.server.selection(id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()})
-	if err != nil {
-		return nil, err
-	}
-	answer, err := s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+	answer, err := s.server.controlQueue(ctx, id, &wire.JobSelection{Refs: q.GetRefs(), Filter: q.GetFilter()}, func(part core.JobSelection) core.Command {
 		return core.CancelJobs{JobSelection: part, By: id.User}
 	})
 	return &wire.CancelResponse{Outcomes: answer.GetOutcomes(), Changed: answer.GetChanged()}, err
@@ -22,44 +18,32 @@ func (s jobService) cancel(ctx context.Context, id identity, q *wire.CancelReque
 // hold keeps jobs from starting. An operator's hold is one that only operators undo,
 // unless they want it otherwise.
 func (s jobService) hold(ctx context.Context, id identity, q *wire.HoldRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
-	if err != nil {
-		return nil, err
-	}
 	hold := core.HeldByOperator
-	if q.GetReleasable() || jobs.Owner != nil {
+	if q.GetReleasable() || id.Role < core.RoleOperator {
 		hold = core.HeldByUser
 	}
-	return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+	return s.server.controlQueue(ctx, id, q.GetJobs(), func(part core.JobSelection) core.Command {
 		return core.HoldJobs{JobSelection: part, Hold: hold, By: id.User}
 	})
 }
 
 // release undoes holds.
 func (s jobService) release(ctx context.Context, id identity, q *wire.ReleaseRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
-	if err != nil {
-		return nil, err
-	}
-	return s.server.controlQueue(ctx, jobs, id, func(part core.JobSelection) core.Command {
+	return s.server.controlQueue(ctx, id, q.GetJobs(), func(part core.JobSelection) core.Command {
 		return core.ReleaseJobs{JobSelection: part, By: id.User}
 	})
 }
 
 // requeue ends running jobs and queues them again.
 func (s jobService) requeue(ctx context.Context, id identity, q *wire.RequeueRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
-	if err != nil {
-		return nil, err
-	}
 	hold := core.NotHeld
 	switch {
-	case q.GetHold() && jobs.Owner != nil:
+	case q.GetHold() && id.Role < core.RoleOperator:
 		hold = core.HeldByUser
 	case q.GetHold():
 		hold = core.HeldByOperator
 	}
-	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+	return s.server.control(ctx, id, q.GetJobs(), func(part core.JobSelection) core.Command {
 		return core.RequeueJobs{JobSelection: part, Hold: hold, By: id.User, Finished: true}
 	})
 }
@@ -95,7 +79,11 @@ func (s *Server) selection(id identity, m *wire.JobSelection) (core.JobSelection
 type controlFunc func(core.JobSelection) core.Command
 
 // control proposes a command about a selection of jobs.
-func (s *Server) control(ctx context.Context, jobs core.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
+func (s *Server) control(ctx context.Context, id identity, m *wire.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
+	jobs, err := s.selection(id, m)
+	if err != nil {
+		return nil, err
+	}
 	done, err := s.proposeInParts(ctx, jobs, command)
 	if err != nil {
 		return nil, err
@@ -104,10 +92,14 @@ func (s *Server) control(ctx context.Context, jobs core.JobSelection, command co
 }
 
 // controlQueue is control for a command that changes pending jobs, of which a filter can match millions.
-func (s *Server) controlQueue(ctx context.Context, jobs core.JobSelection, id identity, command controlFunc) (*wire.ControlResponse, error) {
+func (s *Server) controlQueue(ctx context.Context, id identity, m *wire.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
+	jobs, err := s.selection(id, m)
+	if err != nil {
+		return nil, err
+	}
 	refs := s.config.View().RefsOfFilter(jobs, id.User)
 	if refs == nil {
-		return s.control(ctx, jobs, command)
+		return s.control(ctx, id, m, command)
 	}
 	jobs.Refs = refs
 	done, err := s.proposeInParts(ctx, jobs, command)

@@ -9,22 +9,14 @@ import (
 
 // suspend stops the processes of running jobs.
 func (s jobService) suspend(ctx context.Context, id identity, q *wire.SuspendJobsRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
-	if err != nil {
-		return nil, err
-	}
-	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+	return s.server.control(ctx, id, q.GetJobs(), func(part core.JobSelection) core.Command {
 		return core.SuspendJobs{JobSelection: part, By: id.User}
 	})
 }
 
 // resume lets suspended jobs run on.
 func (s jobService) resume(ctx context.Context, id identity, q *wire.ResumeJobsRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
-	if err != nil {
-		return nil, err
-	}
-	return s.server.control(ctx, jobs, func(part core.JobSelection) core.Command {
+	return s.server.control(ctx, id, q.GetJobs(), func(part core.JobSelection) core.Command {
 		return core.ResumeJobs{JobSelection: part, By: id.User}
 	})
 }

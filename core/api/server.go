@@ -22,6 +22,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
+	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/internal/reach"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/pki"
@@ -169,7 +170,7 @@ type Server struct {
 	forwarders  forwarders
 	checkIns    checkIns
 	changes     changeClock
-	refusals    refusalLog
+	refusals    loglimit.Refusals
 	revocations revocationWatch
 	upgraded    upgradedStreams
 	followers   atomic.Value // a string, see listFollowers

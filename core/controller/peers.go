@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -19,14 +20,14 @@ import (
 type peers struct {
 	credentials *pki.Credentials
 	log         hclog.Logger
+	refusals    loglimit.Refusals
 
-	mu      sync.Mutex
-	open    map[*peerConn]bool // guarded by mu
-	refused map[string]bool    // guarded by mu; hosts and reasons that were logged
+	mu   sync.Mutex
+	open map[*peerConn]bool // guarded by mu
 }
 
 func newPeers(credentials *pki.Credentials, log hclog.Logger) *peers {
-	return &peers{credentials: credentials, log: log, open: map[*peerConn]bool{}, refused: map[string]bool{}}
+	return &peers{credentials: credentials, log: log, open: map[*peerConn]bool{}}
 }
 
 // dial connects to another controller. The TLS handshake happens at the first write, so that the caller can tell a slow
@@ -94,16 +95,10 @@ func (p *peers) closeUntrusted(trust *pki.Trust) {
 	}
 }
 
-// turnedAway logs who is refused, once for each host and reason.
+// turnedAway logs who is refused, once a minute for each host and reason.
 func (p *peers) turnedAway(address string, err error) {
 	host, _, _ := net.SplitHostPort(address)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if key := host + err.Error(); !p.refused[key] {
-		if len(p.refused) > 1024 {
-			clear(p.refused) // strangers must not fill memory
-		}
-		p.refused[key] = true
+	if p.refusals.First(host + err.Error()) {
 		p.log.Warn("refusing connection", "addr", address, "error", err)
 	}
 }

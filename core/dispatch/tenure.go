@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -19,24 +20,22 @@ const (
 // tenure for good, so that nothing of an old one can leak into the next.
 type tenure struct {
 	*Dispatch
-	done    <-chan struct{} // closed when Run's time is over
-	joining chan joining    // to the router
-	reports *reports
-	routed  *routed
-	steps   *steps
-	clients *clients
-	users   users
-	endings endings
-	began   time.Time
-	outage  time.Time // when the previous leader was last at work; zero: unknown
+	done     <-chan struct{} // closed when Run's time is over
+	joining  chan joining    // to the router
+	reports  *reports
+	routed   *routed
+	steps    *steps
+	clients  *clients
+	users    users
+	endings  endings
+	refusals loglimit.Refusals
+	began    time.Time
+	outage   time.Time // when the previous leader was last at work; zero: unknown
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node
 	evenOnly   map[string]bool     // guarded by mu; the nodes of sessions whose agent is too old for unequal shares
 	duplicates map[string]string   // guarded by mu; for each node admitted so far, the last agent refused as its duplicate
-
-	refused   map[string]bool // guarded by mu; nodes whose refusal was logged since refusedAt
-	refusedAt time.Time       // guarded by mu
 
 	timeLimits sync.Map // the *wire.TimeLimitSupport of each node's last hello, by name
 }
@@ -133,24 +132,12 @@ func (t *tenure) endAll(cause error) {
 	}
 }
 
-// maxLoggedRefusals is how many refused nodes are logged in a minute.
-const maxLoggedRefusals = 100
-
 // logRefusal logs why an agent was refused, once a minute for each node: agents keep retrying.
 func (t *tenure) logRefusal(s *session, err error) {
 	if kind := core.KindOf(err); kind != core.Denied && kind != core.Conflict && kind != core.Invalid {
 		return
 	}
-	t.mu.Lock()
-	if time.Since(t.refusedAt) > time.Minute {
-		t.refused, t.refusedAt = map[string]bool{}, time.Now()
-	}
-	first := !t.refused[s.node] && len(t.refused) < maxLoggedRefusals
-	if first {
-		t.refused[s.node] = true
-	}
-	t.mu.Unlock()
-	if first {
+	if t.refusals.First(s.node) {
 		t.logger.Warn("agent refused", "node", s.node, "addr", s.address, "error", err)
 	}
 }

@@ -114,16 +114,16 @@ func scanBolt(file io.ReaderAt, size int64, report *datadir.Report, visit func(R
 				fmt.Errorf("%w: unknown key %x in bucket %q", datadir.ErrCorrupt, key, bucket))
 		}
 	})
-	c.Pages = scan.pages
+	c.Pages = scan.Pages
 	if len(*report) > before { // missing items may be on the corrupt pages
 		return c
 	}
 	for _, name := range []string{"identity", "log", "stable"} {
-		if _, found := scan.buckets[name]; !found {
+		if _, found := scan.Buckets[name]; !found {
 			report.Add(datadir.StoreFile, fmt.Errorf("%w: bucket %q is missing", datadir.ErrCorrupt, name))
 		}
 	}
-	if seal(scan.buckets["log"]).contradicts(scan.txid, c.First, c.Last) {
+	if seal(scan.Buckets["log"]).contradicts(scan.txid, c.First, c.Last) {
 		report.Add(datadir.StoreFile,
 			fmt.Errorf("%w: checksum mismatch for the log's range, entries %d to %d", datadir.ErrCorrupt, c.First, c.Last))
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
+	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/lobby"
 )
@@ -54,6 +55,7 @@ type Stream struct {
 	listener *lobby.Listener
 	cfg      Config
 	load     handshakeLoad
+	refusals loglimit.Refusals
 	kept     sync.Map // connections for Poll, by pollKey
 
 	accepted chan net.Conn // admitted connections for Accept
@@ -66,7 +68,6 @@ type Stream struct {
 	mu       sync.Mutex
 	conns    map[net.Conn]struct{} // guarded by mu; every open connection
 	isolated bool                  // guarded by mu
-	refused  map[string]string     // guarded by mu; sender -> last logged refusal
 }
 
 // New returns a stream that accepts no connections until Start. The caller closes it.
@@ -83,7 +84,6 @@ func New(cfg Config) *Stream {
 		cancel:   cancel,
 		closed:   make(chan struct{}),
 		conns:    make(map[net.Conn]struct{}),
-		refused:  make(map[string]string),
 	}
 }
 
@@ -159,8 +159,9 @@ func (s *Stream) answer(conn, raw net.Conn) bool {
 		} else {
 			reply = s.cfg.Admit(p, h)
 		}
-		if reply.Refusal != "" {
-			s.logRefusal(raw, h, reply.Refusal)
+		if reply.Refusal != "" && s.refusals.First(h.SenderID+reply.Refusal) {
+			s.cfg.Logger.Warn("refusing connection", "addr", raw.RemoteAddr().String(),
+				"server", h.SenderID, "cluster_id", h.Cluster, "error", reply.Refusal)
 		}
 		accepted := writeFrame(conn, purposeReply, reply) == nil && reply.Refusal == ""
 		if !accepted || !h.Keep || p != PurposeIdentity {
@@ -175,21 +176,6 @@ func (s *Stream) checkName(conn net.Conn, serverID string) error {
 		return fmt.Errorf("controller %s presented the certificate of %s", serverID, name)
 	}
 	return nil
-}
-
-// logRefusal logs once per sender and reason, because raft retries continuously.
-func (s *Stream) logRefusal(conn net.Conn, h Hello, reason string) {
-	s.mu.Lock()
-	known := s.refused[h.SenderID] == reason
-	if len(s.refused) > maxCachedPeers {
-		clear(s.refused)
-	}
-	s.refused[h.SenderID] = reason
-	s.mu.Unlock()
-	if !known {
-		s.cfg.Logger.Warn("refusing connection", "addr", conn.RemoteAddr().String(),
-			"server", h.SenderID, "cluster_id", h.Cluster, "error", reason)
-	}
 }
 
 // Accept returns the next admitted Raft connection.
