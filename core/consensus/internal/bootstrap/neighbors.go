@@ -113,7 +113,7 @@ func (m *Manager) CallNeighbors(ctx context.Context) {
 			}
 		}
 		for _, address := range addresses {
-			if address != m.Client.Advertise && !m.Client.Stream.IsBusy(address) {
+			if address != m.Client.Advertise {
 				m.Server.Tasks.Go(func() { m.callNeighbor(address) }) // bounded by the transport's timeout
 			}
 		}

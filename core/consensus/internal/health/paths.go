@@ -50,7 +50,6 @@ type path struct {
 	address    string
 	silence    time.Duration // since the last successful probe
 	sinceProbe time.Duration // since the last probe began
-	took       time.Duration // of the last probe that succeeded
 	probing    bool
 	err        error // of the last probe
 }
@@ -81,7 +80,7 @@ func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftst
 		if known.reportAge > p.UnreachableAfter {
 			known.report = nil
 		}
-		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.ProbeRaft(s) })
+		p.probe(probes, &known.raft, raftstate.AddressOf(s), func(string) error { return p.probeRaft(s, p.Client.Stream.Poll) })
 		p.probe(probes, &known.api, p.Client.Profile(id).APIAddress, func(address string) error {
 			ctx, cancel := context.WithTimeout(ctx, p.UnreachableAfter)
 			defer cancel()
@@ -99,33 +98,33 @@ func (p *Paths) probe(probes *sync.WaitGroup, to *path, address string, send fun
 		to.address, to.silence, to.sinceProbe = address, 0, quietProbeEvery
 	}
 	to.silence, to.sinceProbe = to.silence+pathTick, to.sinceProbe+pathTick
-	if to.probing || to.sinceProbe < p.interval(to) {
+	if to.probing || to.sinceProbe < p.every {
 		return
 	}
 	to.probing, to.sinceProbe = true, 0
 	probes.Go(func() {
-		began := time.Now()
 		err := send(address)
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		to.probing, to.err = false, err
 		if err == nil {
-			to.silence, to.took = 0, time.Since(began)
+			to.silence = 0
 		}
 	})
 }
 
-// interval returns the time between two probes. Slow ones are sent less often, since they take CPU time from Raft.
-func (p *Paths) interval(to *path) time.Duration {
-	return max(p.every, min(transport.RestFactor*to.took, p.UnreachableAfter/5))
-}
-
 // ProbeRaft sends a large handshake to a server's Raft port, which an older version answers with a small one.
 func (p *Paths) ProbeRaft(s raft.Server) error {
+	return p.probeRaft(s, func(address string, h transport.Hello) (transport.Reply, error) {
+		return p.Client.Stream.Call(address, transport.PurposeIdentity, h)
+	})
+}
+
+func (p *Paths) probeRaft(s raft.Server, call func(string, transport.Hello) (transport.Reply, error)) error {
 	address := raftstate.AddressOf(s)
 	h := p.Client.Hello(address)
 	h.Padding, h.Reach = strings.Repeat("x", probeBytes), p.report()
-	reply, err := p.Client.Stream.Poll(address, h)
+	reply, err := call(address, h)
 	switch {
 	case err != nil:
 		return err

@@ -82,12 +82,11 @@ func (a *autopilot) reinvite(conf raftstate.Configuration) {
 	a.asked = time.Now()
 	for _, s := range conf.Servers {
 		id, address := string(s.ID), raftstate.AddressOf(s)
-		if id == a.Server.ID || a.Client.Stream.IsBusy(address) ||
-			(a.Contacts.IsAnswering(id) && a.Client.Stream.Peers.Profile(id) != (transport.Profile{})) {
+		if id == a.Server.ID || (a.Contacts.IsAnswering(id) && a.Client.Stream.Peers.Profile(id) != (transport.Profile{})) {
 			continue
 		}
 		a.Server.Tasks.Go(func() {
-			reply, err := a.Client.Identify(address)
+			reply, err := a.Client.Stream.Poll(address, a.Client.Hello(address))
 			if err == nil && reply.ServerID == id && reply.Cluster == "" {
 				if err := a.invite(id, address); err != nil {
 					a.Logger.Debug("invitation not accepted", "server", id, "error", err)

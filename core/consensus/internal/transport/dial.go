@@ -99,13 +99,11 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 
 // exchange sends a request on a tracked connection, which it closes after an error.
 func (s *Stream) exchange(conn net.Conn, address string, p Purpose, h Hello, timeout time.Duration) (reply Reply, err error) {
-	end := s.load.begin(address)
 	_ = conn.SetDeadline(time.Now().Add(timeout))
 	err = writeFrame(conn, p, h)
 	if err == nil {
 		_, err = readFrame(conn, &reply)
 	}
-	end(err == nil)
 	if err == nil && reply.ServerID != "" {
 		err = s.checkName(conn.(*trackedConn).Conn, reply.ServerID)
 	}

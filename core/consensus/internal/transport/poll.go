@@ -2,6 +2,7 @@ package transport
 
 import (
 	"context"
+	"errors"
 	"net"
 	"time"
 )
@@ -11,25 +12,27 @@ const keptIdle = 15 * time.Second
 
 // pollKey names one series of polls.
 type pollKey struct {
-	address string
-	expects bool
+	address         string
+	expects, padded bool
 }
 
 // Poll is a Call with PurposeIdentity that is repeated regularly. It uses the last one's connection, which saves a TLS
 // handshake. It still connects each time, because a firewall or a DNS record may affect only new connections.
 func (s *Stream) Poll(address string, h Hello) (reply Reply, err error) {
 	h.Keep = true
-	key := pollKey{address, h.Expects}
-	conn := s.keep(key, nil)
+	key := pollKey{address, h.Expects, h.Padding != ""}
+	last, _ := s.kept.Swap(key, true)
+	if last == true { // handshakes would pile up on a slow peer, until all of them and Raft's own time out
+		return reply, errors.New("the last request is not answered yet")
+	}
+	conn, _ := last.(net.Conn)
 	if conn != nil {
 		reply, err = s.pollAgain(conn, address, h)
 	}
 	if conn == nil || err != nil { // an older version has closed it
 		conn, reply, err = s.handshake(address, PurposeIdentity, h, s.cfg.Timeout)
 	}
-	if other := s.keep(key, conn); other != nil {
-		_ = other.Close()
-	}
+	s.kept.Store(key, conn)
 	return reply, err
 }
 
@@ -42,11 +45,4 @@ func (s *Stream) pollAgain(conn net.Conn, address string, h Hello) (Reply, error
 		_ = conn.Close()
 	}
 	return s.exchange(conn, address, PurposeIdentity, h, s.cfg.Timeout)
-}
-
-// keep stores the connection of a series, which may be nil, and returns the previous one.
-func (s *Stream) keep(key pollKey, conn net.Conn) net.Conn {
-	value, _ := s.kept.Swap(key, conn)
-	previous, _ := value.(net.Conn)
-	return previous
 }

@@ -54,9 +54,8 @@ type Stream struct {
 
 	listener *lobby.Listener
 	cfg      Config
-	load     handshakeLoad
 	refusals loglimit.Refusals
-	kept     sync.Map // connections for Poll, by pollKey
+	kept     sync.Map // by pollKey: the idle net.Conn, or true while a poll runs
 
 	accepted chan net.Conn // admitted connections for Accept
 	ctx      context.Context
