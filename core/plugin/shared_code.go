@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
 // SharedCodePrefix begins the name in Config.CacheDir of code that several modules share. The other names begin with a
@@ -25,32 +27,32 @@ type stamp struct {
 // withoutStamp splits the result of preflight.
 func withoutStamp(code []byte) ([]byte, stamp) {
 	const headerSize, i32Const = 8, 0x41
-	for rest := (reader{src: code[headerSize:]}); len(rest.src) > 0; {
-		before := code[:len(code)-len(rest.src)]
-		id, body := rest.byte(), reader{src: rest.take(rest.u32())}
-		if id == sectionStart || id == sectionDataSize { // either could observe the difference
+	for rest := readerOf(code[headerSize:]); rest.More(); {
+		before := code[:len(code)-len(rest.Rest())]
+		id, body := rest.Byte(), readerOf(rest.Vector())
+		if id == wasmfile.SectionStart || id == wasmfile.SectionDataCount { // either could observe the difference
 			break
 		}
-		count := body.u32()
-		if id != sectionData || count == 0 || len(rest.src) > 0 {
+		count := body.U32()
+		if id != wasmfile.SectionData || count == 0 || rest.More() {
 			continue
 		}
-		segments := body.src
+		segments := body.Rest()
 		for range count - 1 {
 			_ = body.data() // preflight has read them
 		}
-		segments = segments[:len(segments)-len(body.src)]
-		form, opcode, address := body.u32(), body.byte(), body.leb()
-		body.byte() // end
-		data := body.take(body.u32())
-		if form != 0 || opcode != i32Const || address >= 1<<31 || len(body.src) > 0 || len(data) < 4 ||
+		segments = segments[:len(segments)-len(body.Rest())]
+		form, opcode, address := body.U32(), body.Byte(), uint64(body.I64())
+		body.Byte() // end
+		data := body.Vector()
+		if form != 0 || opcode != i32Const || address >= 1<<31 || body.More() || len(data) < 4 ||
 			int(binary.LittleEndian.Uint32(data)) != len(data)-4 {
 			break
 		}
 		// Go's linker pads a section's size to five bytes, so this restores the module that was stamped.
 		kept := binary.AppendUvarint(nil, uint64(count-1))
 		n := len(kept) + len(segments)
-		header := []byte{sectionData, byte(n) | 0x80, byte(n>>7) | 0x80, byte(n>>14) | 0x80, byte(n>>21) | 0x80, byte(n >> 28)}
+		header := []byte{wasmfile.SectionData, byte(n) | 0x80, byte(n>>7) | 0x80, byte(n>>14) | 0x80, byte(n>>21) | 0x80, byte(n >> 28)}
 		return slices.Concat(before, header, kept, segments), stamp{uint32(address), bytes.Clone(data)}
 	}
 	return code, stamp{}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
 // StackTrace returns the guest's stack at the fault in err, innermost call first, or "" if there is none. It is the
@@ -65,16 +67,16 @@ type symbols struct {
 // readSymbols ignores a malformed name section, as the WebAssembly specification requires.
 func readSymbols(module []byte) (s symbols) {
 	const headerSize, functionNames = 8, 1
-	for rest := (reader{src: module[min(headerSize, len(module)):]}); len(rest.src) > 0 && !rest.short; {
-		id, body := rest.byte(), reader{src: rest.take(rest.u32())}
-		if id == sectionCode {
-			s.defined = body.u32()
+	for rest := readerOf(module[min(headerSize, len(module)):]); rest.More(); {
+		id, body := rest.Byte(), readerOf(rest.Vector())
+		if id == wasmfile.SectionCode {
+			s.defined = body.U32()
 		}
-		if id != sectionCustom || string(body.take(body.u32())) != "name" {
+		if id != wasmfile.SectionCustom || string(body.Vector()) != "name" {
 			continue
 		}
-		for len(body.src) > 0 && !body.short {
-			if kind, names := body.byte(), body.take(body.u32()); kind == functionNames {
+		for body.More() {
+			if kind, names := body.Byte(), body.Vector(); kind == functionNames {
 				s.names = bytes.Clone(names)
 			}
 		}
@@ -83,9 +85,9 @@ func readSymbols(module []byte) (s symbols) {
 }
 
 func (s symbols) name(function uint32) string {
-	r := reader{src: s.names}
-	for left := r.u32(); left > 0 && !r.short; left-- {
-		if index, name := r.u32(), r.take(r.u32()); index == function && len(name) > 0 {
+	r := readerOf(s.names)
+	for left := r.U32(); left > 0 && !r.Short; left-- {
+		if index, name := r.U32(), r.Vector(); index == function && len(name) > 0 {
 			return string(name)
 		}
 	}

@@ -1,6 +1,10 @@
 package meter
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
+)
 
 // region is the code that one head pays for.
 type region struct {
@@ -12,7 +16,7 @@ type region struct {
 // rewriter makes the new body of one function.
 type rewriter struct {
 	m   *module
-	r   *reader
+	r   *wasmfile.Reader
 	out []byte
 
 	regions []region
@@ -22,20 +26,20 @@ type rewriter struct {
 
 // rewriteCode returns the bodies of the module's functions.
 func (m *module) rewriteCode() ([][]byte, error) {
-	r, n := m.count(sectionCode)
+	r, n := m.count(wasmfile.SectionCode)
 	if int(n) != len(m.defined) {
 		return nil, fmt.Errorf("the module has %d functions and code for %d", len(m.defined), n)
 	}
 	bodies := make([][]byte, n)
 	for i := range bodies {
-		if bodies[i] = r.vector(); r.short {
-			return nil, errCutOff
+		if bodies[i] = r.Vector(); r.Short {
+			return nil, wasmfile.ErrCutOff
 		}
 	}
 	code, u := make([][]byte, 0, n), unending{imports: len(m.imports), bodies: bodies, known: map[uint32]bool{}}
 	for i, body := range bodies {
 		body = untangle(u.cut(body), i)
-		w := rewriter{m: m, r: &reader{src: body}, out: make([]byte, 0, len(body)+len(body)/2+64)}
+		w := rewriter{m: m, r: &wasmfile.Reader{Src: body}, out: make([]byte, 0, len(body)+len(body)/2+64)}
 		if err := w.function(); err != nil {
 			return nil, fmt.Errorf("function %d: %w", uint64(len(m.imports))+uint64(i), err)
 		}
@@ -45,17 +49,17 @@ func (m *module) rewriteCode() ([][]byte, error) {
 }
 
 func (w *rewriter) function() error {
-	for groups := w.r.u32(); groups > 0 && !w.r.short; groups-- {
-		w.r.u32()
+	for groups := w.r.U32(); groups > 0 && !w.r.Short; groups-- {
+		w.r.U32()
 		// A type of more than this byte would have what follows read as other code than wazero runs.
-		if typ := w.r.byte(); !w.r.short && (typ < v128 || typ > i32) && typ != funcref && typ != externref {
+		if typ := w.r.Byte(); !w.r.Short && (typ < v128 || typ > i32) && typ != funcref && typ != externref {
 			return fmt.Errorf("it has locals of the unsupported type %#02x", typ)
 		}
 	}
-	if w.r.short {
-		return errCutOff
+	if w.r.Short {
+		return wasmfile.ErrCutOff
 	}
-	w.out = append(w.out, w.r.src[:w.r.at]...)
+	w.out = append(w.out, w.r.Src[:w.r.At]...)
 	w.regions, w.blocks, w.calls = []region{{price: -1}}, []block{{}}, loopsThatCall(*w.r)
 	loops, err := w.loopsFirst()
 	if err != nil {
@@ -68,11 +72,11 @@ func (w *rewriter) function() error {
 		if err := w.instruction(); err != nil {
 			return err
 		}
-		if w.r.short {
-			return errCutOff
+		if w.r.Short {
+			return wasmfile.ErrCutOff
 		}
 	}
-	if w.r.more() {
+	if w.r.More() {
 		return fmt.Errorf("trailing code after its end")
 	}
 	for _, region := range w.regions {
@@ -88,14 +92,14 @@ func (w *rewriter) function() error {
 // loopsFirst reports whether whoever enters the function comes to the head of a loop
 // before it can branch, call or end.
 func (w *rewriter) loopsFirst() (bool, error) {
-	for r := *w.r; r.more(); {
-		switch op := r.byte(); {
+	for r := *w.r; r.More(); {
+		switch op := r.Byte(); {
 		case op == opLoop:
 			return true, nil
 		case op <= opCallIndirect && op != opNop && op != opBlock, op == opBulk, op == opRefFunc:
 			return false, nil
 		case op == opGlobalGet || op == opGlobalSet:
-			r.u32()
+			r.U32()
 		default:
 			if err := skipImmediates(&r, op); err != nil {
 				return false, err
@@ -126,8 +130,8 @@ func (w *rewriter) instruction() error {
 	inner := w.blocks[len(w.blocks)-1]
 	current := inner.region
 	w.regions[current].instructions++
-	from := w.r.at
-	op := w.r.byte()
+	from := w.r.At
+	op := w.r.Byte()
 	switch op {
 	case opCall, opRefFunc:
 		return w.mention(op)
@@ -135,13 +139,13 @@ func (w *rewriter) instruction() error {
 		w.branch(op)
 		return nil
 	case opLoop:
-		w.r.leb(5)
-		w.loop(inner, w.r.src[from:w.r.at])
+		w.r.LEB(5)
+		w.loop(inner, w.r.Src[from:w.r.At])
 		return nil
 	case opBulk:
 		return w.bulk(from)
 	case opGlobalGet, opGlobalSet:
-		if index := w.r.u32(); !w.r.short {
+		if index := w.r.U32(); !w.r.Short {
 			if err := w.m.global(index); err != nil {
 				return err
 			}
@@ -162,7 +166,7 @@ func (w *rewriter) instruction() error {
 	if op == opEnd && inner.bare {
 		w.out = append(w.out, opElse) // or wazero forgets which addresses it has checked
 	}
-	w.out = append(w.out, w.r.src[from:w.r.at]...)
+	w.out = append(w.out, w.r.Src[from:w.r.At]...)
 	switch op {
 	case opBlock, opIf:
 		w.blocks = append(w.blocks, block{region: current, label: inner.inside, inside: inner.inside, bare: op == opIf})
@@ -176,9 +180,9 @@ func (w *rewriter) instruction() error {
 
 // mention writes an instruction that names a function.
 func (w *rewriter) mention(op byte) error {
-	index := w.r.u32()
-	if w.r.short {
-		return errCutOff
+	index := w.r.U32()
+	if w.r.Short {
+		return wasmfile.ErrCutOff
 	}
 	index, err := w.m.function(index)
 	if err != nil {
@@ -191,24 +195,24 @@ func (w *rewriter) mention(op byte) error {
 // bulk writes the call of the helper that stands for an instruction on a size, and copies
 // the others behind opBulk.
 func (w *rewriter) bulk(from int) error {
-	sub := w.r.u32()
+	sub := w.r.U32()
 	switch sub {
 	case bulkMemoryInit, bulkTableInit, bulkTableCopy, bulkMemoryCopy:
-		first, second := w.r.u32(), w.r.u32()
+		first, second := w.r.U32(), w.r.U32()
 		instruction := appendU32(appendU32([]byte{opBulk, byte(sub)}, first), second)
 		w.out = appendU32(append(w.out, opCall), w.m.helpers.bulk(instruction))
 		return nil
 	case bulkMemoryFill:
-		instruction := appendU32([]byte{opBulk, byte(sub)}, w.r.u32())
+		instruction := appendU32([]byte{opBulk, byte(sub)}, w.r.U32())
 		w.out = appendU32(append(w.out, opCall), w.m.helpers.bulk(instruction))
 		return nil
 	case bulkDataDrop, bulkElemDrop:
-		w.r.u32()
+		w.r.U32()
 	default:
 		if sub > bulkTableCopy {
 			return refuse(opBulk, sub)
 		}
 	}
-	w.out = append(w.out, w.r.src[from:w.r.at]...)
+	w.out = append(w.out, w.r.Src[from:w.r.At]...)
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -129,17 +130,17 @@ func write(choices []byte) []byte {
 		bodies = append(bodies, body(3, a.out...))
 	}
 	return assemble(
-		section(sectionType, functionType("\x7f", "\x7f")),
-		section(sectionImport, importFunction("host", "next", 0)),
-		section(sectionFunction, []byte{0}, []byte{0}, []byte{0}),
-		section(sectionTable, []byte{0x70, 0, 6}),
-		section(sectionMemory, []byte{0, 40}),
-		section(sectionGlobal, []byte{i32, 1, opI32Const, 5, opEnd}),
-		section(sectionExport, export("a", 0, 1), export("b", 0, 2), export("c", 0, 3)),
-		section(sectionElement, []byte{0, opI32Const, 0, opEnd, 5, 3, 2, 1, 0, 0}),
-		[]byte{sectionDataCount, 1, 1},
-		section(sectionCode, bodies...),
-		section(sectionData, append([]byte{1}, appendVector(nil, []byte("some data to be copied"))...)),
+		section(wasmfile.SectionType, functionType("\x7f", "\x7f")),
+		section(wasmfile.SectionImport, importFunction("host", "next", 0)),
+		section(wasmfile.SectionFunction, []byte{0}, []byte{0}, []byte{0}),
+		section(wasmfile.SectionTable, []byte{0x70, 0, 6}),
+		section(wasmfile.SectionMemory, []byte{0, 40}),
+		section(wasmfile.SectionGlobal, []byte{i32, 1, opI32Const, 5, opEnd}),
+		section(wasmfile.SectionExport, export("a", 0, 1), export("b", 0, 2), export("c", 0, 3)),
+		section(wasmfile.SectionElement, []byte{0, opI32Const, 0, opEnd, 5, 3, 2, 1, 0, 0}),
+		[]byte{wasmfile.SectionDataCount, 1, 1},
+		section(wasmfile.SectionCode, bodies...),
+		section(wasmfile.SectionData, append([]byte{1}, appendVector(nil, []byte("some data to be copied"))...)),
 	)
 }
 
@@ -179,7 +180,7 @@ func FuzzInstrument(f *testing.F) {
 	f.Add(write([]byte("\x05\x01\x05\x02\x07\x01\x0a\x00\xff\x0f\x01\x0b\x05\x09\x02\x0d\x00\x01\x02")))
 	f.Add(tangled(jumpFrom(0, 4, 2, 0), []byte{opNop}, count(2, 4, 1, 50), []byte{opBr, 1}))
 	f.Add(viaTable([]byte{1, 0, 1, 2}, []byte{5, 0x70, 1, opRefNull, 0x70, opEnd}, []byte{6, 0, opI32Const, 3, opEnd, 0x70, 1, opRefFunc, 0, opEnd}))
-	f.Add(assemble(section(sectionGlobal, []byte{0x7b, 0, opSIMD, 12, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, opEnd})))
+	f.Add(assemble(section(wasmfile.SectionGlobal, []byte{0x7b, 0, opSIMD, 12, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, opEnd})))
 	f.Add(function("", "", 0, opSIMD, 12, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, opSIMD, 21, 3, opDrop))
 	f.Fuzz(func(t *testing.T, module []byte) {
 		metered, err := Instrument(module)

@@ -1,5 +1,7 @@
 package meter
 
+import "github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
+
 // block is one that is open.
 type block struct {
 	region int
@@ -54,12 +56,12 @@ func (w *rewriter) branch(op byte) {
 	w.out = append(w.out, op)
 	labels := uint64(1)
 	if op == opBrTable {
-		n := w.r.u32()
+		n := w.r.U32()
 		w.out = appendU32(w.out, n)
 		labels += uint64(n)
 	}
-	for inner := len(w.blocks) - 1; labels > 0 && !w.r.short; labels-- {
-		label := w.r.u32()
+	for inner := len(w.blocks) - 1; labels > 0 && !w.r.Short; labels-- {
+		label := w.r.U32()
 		if uint64(label) <= uint64(inner) {
 			label += uint32(w.blocks[inner].inside - w.blocks[inner-int(label)].label)
 		}
@@ -69,8 +71,8 @@ func (w *rewriter) branch(op byte) {
 
 // loopsThatCall says of each loop of a function, in their order, whether it leaves the function and comes back: by a call,
 // or an instruction that becomes one.
-func loopsThatCall(r reader) (calls []bool) {
-	for around := []int{-1}; r.more(); { // by open block: the innermost loop
+func loopsThatCall(r wasmfile.Reader) (calls []bool) {
+	for around := []int{-1}; r.More(); { // by open block: the innermost loop
 		inner := around[len(around)-1]
 		i, known := readInstruction(&r)
 		switch i.op {

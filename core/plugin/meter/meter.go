@@ -1,7 +1,6 @@
 package meter
 
 import (
-	"errors"
 	"fmt"
 )
 
@@ -55,6 +54,3 @@ func Instrument(module []byte) ([]byte, error) {
 	}
 	return out, nil
 }
-
-// errCutOff is what a reader says that is short of bytes.
-var errCutOff = errors.New("the module is truncated or has an invalid number")

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
 // countdown is a loop of the parameter's length: f(n) returns n, counted one by one.
@@ -86,8 +88,8 @@ func TestWhatHasNoEndRunsOutOfFuel(t *testing.T) {
 
 func TestStartFunctionPays(t *testing.T) {
 	module := mustInstrument(t, assemble(
-		section(sectionType, functionType("", "")), section(sectionFunction, []byte{0}), []byte{sectionStart, 1, 0},
-		section(sectionCode, body(0, opLoop, blockEmpty, opBr, 0, opEnd)),
+		section(wasmfile.SectionType, functionType("", "")), section(wasmfile.SectionFunction, []byte{0}), []byte{wasmfile.SectionStart, 1, 0},
+		section(wasmfile.SectionCode, body(0, opLoop, blockEmpty, opBr, 0, opEnd)),
 	))
 	if _, err := start(t.Context(), module, 1000, 100); !errors.Is(err, errFuel) {
 		t.Errorf("got %v", err)
@@ -113,14 +115,14 @@ func TestSizeIsPaidFor(t *testing.T) {
 // element segment puts it, and exports it.
 func viaTable(elements ...[]byte) []byte {
 	return assemble(
-		section(sectionType, functionType("\x7f", "\x7f")),
-		section(sectionImport, importFunction("host", "next", 0)),
-		section(sectionFunction, []byte{0}, []byte{0}),
-		section(sectionTable, []byte{0x70, 0, 10}),
-		section(sectionGlobal, []byte{0x70, 0, opRefFunc, 2, opEnd}),
-		section(sectionExport, export("f", 0, 1), export("same", 0, 0), export("own", 3, 0)),
-		section(sectionElement, elements...),
-		section(sectionCode,
+		section(wasmfile.SectionType, functionType("\x7f", "\x7f")),
+		section(wasmfile.SectionImport, importFunction("host", "next", 0)),
+		section(wasmfile.SectionFunction, []byte{0}, []byte{0}),
+		section(wasmfile.SectionTable, []byte{0x70, 0, 10}),
+		section(wasmfile.SectionGlobal, []byte{0x70, 0, opRefFunc, 2, opEnd}),
+		section(wasmfile.SectionExport, export("f", 0, 1), export("same", 0, 0), export("own", 3, 0)),
+		section(wasmfile.SectionElement, elements...),
+		section(wasmfile.SectionCode,
 			body(0, opLocalGet, 0, opCall, 0, opI32Const, 3, opCallIndirect, 0, 0, opI32Const, 4, opCallIndirect, 0, 0),
 			body(0, opLocalGet, 0, opI32Const, 10, opI32Add)),
 	)
@@ -205,11 +207,11 @@ func TestBulkFillsPiecemealAsInOneGo(t *testing.T) {
 func TestModuleThatReachesForTheCounterIsRefused(t *testing.T) {
 	withGlobal := func(code ...byte) []byte {
 		return assemble(
-			section(sectionType, functionType("", "")),
-			section(sectionImport, importFunction("host", "next", 0)),
-			section(sectionFunction, []byte{0}),
-			section(sectionGlobal, []byte{i64, 1, opI64Const, 0, opEnd}),
-			section(sectionCode, body(0, code...)),
+			section(wasmfile.SectionType, functionType("", "")),
+			section(wasmfile.SectionImport, importFunction("host", "next", 0)),
+			section(wasmfile.SectionFunction, []byte{0}),
+			section(wasmfile.SectionGlobal, []byte{i64, 1, opI64Const, 0, opEnd}),
+			section(wasmfile.SectionCode, body(0, code...)),
 		)
 	}
 	refill := []byte{opI64Const, 0x3f, opGlobalSet, 1} // the counter would be global 1
@@ -220,14 +222,14 @@ func TestModuleThatReachesForTheCounterIsRefused(t *testing.T) {
 		"writes it":               {withGlobal(refill...), "refers to global 1 but has only 1"},
 		"reads it":                {withGlobal(opGlobalGet, 1, opDrop), "refers to global 1 but has only 1"},
 		"writes it as dead code":  {withGlobal(join([]byte{opUnreachable}, refill)...), "refers to global 1 but has only 1"},
-		"exports it":              {assemble(section(sectionExport, export("fuel", 3, 0))), "refers to global 0 but has only 0"},
-		"begins a global with it": {assemble(section(sectionGlobal, []byte{i64, 0, opGlobalGet, 1, opEnd})), "refers to global 1 but has only 1"},
+		"exports it":              {assemble(section(wasmfile.SectionExport, export("fuel", 3, 0))), "refers to global 0 but has only 0"},
+		"begins a global with it": {assemble(section(wasmfile.SectionGlobal, []byte{i64, 0, opGlobalGet, 1, opEnd})), "refers to global 1 but has only 1"},
 		"calls tick":              {withGlobal(opI64Const, 0, opCall, 2, opDrop), "refers to function 2 but has only 2"},
 		"calls a helper":          {withGlobal(opCall, 3), "refers to function 3 but has only 2"},
-		"exports tick":            {assemble(section(sectionExport, export("tick", 0, 0))), "refers to function 0 but has only 0"},
-		"puts it in a table":      {assemble(section(sectionElement, []byte{0, opI32Const, 0, opEnd, 1, 0})), "refers to function 0 but has only 0"},
-		"starts with it":          {assemble([]byte{sectionStart, 1, 0}), "refers to function 0 but has only 0"},
-		"imports the meter":       {assemble(section(sectionType, functionType("", "")), section(sectionImport, importFunction(ImportModule, "x", 0))), "imports from rowel_meter"},
+		"exports tick":            {assemble(section(wasmfile.SectionExport, export("tick", 0, 0))), "refers to function 0 but has only 0"},
+		"puts it in a table":      {assemble(section(wasmfile.SectionElement, []byte{0, opI32Const, 0, opEnd, 1, 0})), "refers to function 0 but has only 0"},
+		"starts with it":          {assemble([]byte{wasmfile.SectionStart, 1, 0}), "refers to function 0 but has only 0"},
+		"imports the meter":       {assemble(section(wasmfile.SectionType, functionType("", "")), section(wasmfile.SectionImport, importFunction(ImportModule, "x", 0))), "imports from rowel_meter"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Instrument(test.module); err == nil || !strings.Contains(err.Error(), test.want) {

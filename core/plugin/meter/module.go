@@ -3,38 +3,20 @@ package meter
 import (
 	"fmt"
 	"slices"
-)
 
-// The sections of a module by their numbers.
-const (
-	sectionCustom = iota
-	sectionType
-	sectionImport
-	sectionFunction
-	sectionTable
-	sectionMemory
-	sectionGlobal
-	sectionExport
-	sectionStart
-	sectionElement
-	sectionCode
-	sectionData
-	sectionDataCount
-	sections
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
-
-const header = "\x00asm\x01\x00\x00\x00"
 
 // order is the one in which sections stand.
 var order = []byte{
-	sectionType, sectionImport, sectionFunction, sectionTable, sectionMemory, sectionGlobal,
-	sectionExport, sectionStart, sectionElement, sectionDataCount, sectionCode, sectionData,
+	wasmfile.SectionType, wasmfile.SectionImport, wasmfile.SectionFunction, wasmfile.SectionTable, wasmfile.SectionMemory, wasmfile.SectionGlobal,
+	wasmfile.SectionExport, wasmfile.SectionStart, wasmfile.SectionElement, wasmfile.SectionDataCount, wasmfile.SectionCode, wasmfile.SectionData,
 }
 
 // module is one taken apart as far as the rewriter needs.
 type module struct {
-	body [sections][]byte // as read
-	has  [sections]bool
+	body [wasmfile.Sections][]byte // as read
+	has  [wasmfile.Sections]bool
 
 	params          []uint32 // of each type
 	imports         []uint32 // type of each imported function
@@ -46,17 +28,17 @@ type module struct {
 }
 
 func parse(src []byte) (*module, error) {
-	if len(src) < len(header) || string(src[:len(header)]) != header {
+	if len(src) < len(wasmfile.Header) || string(src[:len(wasmfile.Header)]) != wasmfile.Header {
 		return nil, fmt.Errorf("this is not a WebAssembly module of version 1")
 	}
 	m := &module{}
 	last := -1
-	for r := (reader{src: src, at: len(header)}); r.more(); {
-		id, body := r.byte(), r.vector()
-		if r.short {
-			return nil, errCutOff
+	for r := (wasmfile.Reader{Src: src, At: len(wasmfile.Header)}); r.More(); {
+		id, body := r.Byte(), r.Vector()
+		if r.Short {
+			return nil, wasmfile.ErrCutOff
 		}
-		if id == sectionCustom {
+		if id == wasmfile.SectionCustom {
 			continue
 		}
 		at := slices.Index(order, id)
@@ -78,53 +60,53 @@ func parse(src []byte) (*module, error) {
 	return m, nil
 }
 
-func (m *module) reader(section byte) *reader { return &reader{src: m.body[section]} }
+func (m *module) reader(section byte) *wasmfile.Reader { return &wasmfile.Reader{Src: m.body[section]} }
 
 // count reads how many items a section has.
-func (m *module) count(section byte) (r *reader, items uint32) {
+func (m *module) count(section byte) (r *wasmfile.Reader, items uint32) {
 	r = m.reader(section)
 	if m.has[section] {
-		items = r.u32()
+		items = r.U32()
 	}
 	return r, items
 }
 
 func (m *module) readTypes() error {
-	for r, n := m.count(sectionType); n > 0; n-- {
-		if form := r.byte(); form != 0x60 && !r.short {
+	for r, n := m.count(wasmfile.SectionType); n > 0; n-- {
+		if form := r.Byte(); form != 0x60 && !r.Short {
 			return fmt.Errorf("the module declares a type of form %#x, but a plugin can have only function types", form)
 		}
-		m.params = append(m.params, uint32(len(r.vector())))
-		r.vector() // results
-		if r.short {
-			return errCutOff
+		m.params = append(m.params, uint32(len(r.Vector())))
+		r.Vector() // results
+		if r.Short {
+			return wasmfile.ErrCutOff
 		}
 	}
 	return nil
 }
 
 func (m *module) readImports() error {
-	for r, n := m.count(sectionImport); n > 0; n-- {
-		if from := string(r.vector()); from == ImportModule {
+	for r, n := m.count(wasmfile.SectionImport); n > 0; n-- {
+		if from := string(r.Vector()); from == ImportModule {
 			return fmt.Errorf("the module imports from %s, which is reserved for the host", ImportModule)
 		}
-		r.vector() // name
-		switch kind := r.byte(); kind {
+		r.Vector() // name
+		switch kind := r.Byte(); kind {
 		case 0:
-			m.imports = append(m.imports, r.u32())
+			m.imports = append(m.imports, r.U32())
 		case 1:
-			r.byte()
-			r.limits()
+			r.Byte()
+			r.Limits()
 		case 2:
-			r.limits()
+			r.Limits()
 		case 3:
-			r.take(2)
+			r.Take(2)
 			m.importedGlobals++
 		default:
 			return fmt.Errorf("the module has an import of unknown kind %d", kind)
 		}
-		if r.short {
-			return errCutOff
+		if r.Short {
+			return wasmfile.ErrCutOff
 		}
 	}
 	for _, index := range m.imports {
@@ -136,10 +118,10 @@ func (m *module) readImports() error {
 }
 
 func (m *module) readFunctions() error {
-	for r, n := m.count(sectionFunction); n > 0; n-- {
-		m.defined = append(m.defined, r.u32())
-		if r.short {
-			return errCutOff
+	for r, n := m.count(wasmfile.SectionFunction); n > 0; n-- {
+		m.defined = append(m.defined, r.U32())
+		if r.Short {
+			return wasmfile.ErrCutOff
 		}
 	}
 	if len(m.imports)+len(m.defined) > maxFunctions {
@@ -150,10 +132,10 @@ func (m *module) readFunctions() error {
 
 // readGlobals only counts them; encode reads them again.
 func (m *module) readGlobals() error {
-	r, n := m.count(sectionGlobal)
+	r, n := m.count(wasmfile.SectionGlobal)
 	m.globals = m.importedGlobals + n
-	if r.short || m.globals < n || uint64(n) > uint64(len(r.src)) {
-		return errCutOff
+	if r.Short || m.globals < n || uint64(n) > uint64(len(r.Src)) {
+		return wasmfile.ErrCutOff
 	}
 	return nil
 }

@@ -1,6 +1,10 @@
 package meter
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
+)
 
 // Value types and the type of a block without any.
 const (
@@ -104,36 +108,36 @@ func refuse(op byte, sub uint32) error {
 }
 
 // skipImmediates reads over what stands behind an opcode that is copied as it is.
-func skipImmediates(r *reader, op byte) error {
+func skipImmediates(r *wasmfile.Reader, op byte) error {
 	switch {
 	case op == opUnreachable || op == opNop || op == opElse || op == opEnd || op == opReturn || op == opDrop || op == opSelect:
 	case op == opBlock || op == opLoop || op == opIf:
-		r.leb(5) // a value type, or the number of a type
+		r.LEB(5) // a value type, or the number of a type
 	case op == opBr || op == opBrIf || op >= opLocalGet && op <= opLocalTee:
-		r.u32()
+		r.U32()
 	case op == opBrTable:
-		for n := uint64(r.u32()) + 1; n > 0 && !r.short; n-- {
-			r.u32()
+		for n := uint64(r.U32()) + 1; n > 0 && !r.Short; n-- {
+			r.U32()
 		}
 	case op == opCallIndirect:
-		r.u32()
-		r.u32()
+		r.U32()
+		r.U32()
 	case op >= opI32Load && op <= opI64Store32:
-		r.u32()
-		r.u32()
+		r.U32()
+		r.U32()
 	case op == opMemorySize || op == opMemoryGrow:
-		r.byte()
+		r.Byte()
 	case op == opI32Const:
-		r.leb(5)
+		r.LEB(5)
 	case op == opI64Const:
-		r.leb(10)
+		r.LEB(10)
 	case op == opF32Const:
-		r.take(4)
+		r.Take(4)
 	case op == opF64Const:
-		r.take(8)
+		r.Take(8)
 	case op >= opI32Eqz && op <= opI64Extend32S:
 	case op == opRefNull:
-		r.byte()
+		r.Byte()
 	case op == opSIMD:
 		return skipSIMD(r)
 	default:
@@ -153,21 +157,21 @@ func bulkImmediates(sub uint32) int {
 	return 0
 }
 
-func skipSIMD(r *reader) error {
-	switch sub := r.u32(); {
+func skipSIMD(r *wasmfile.Reader) error {
+	switch sub := r.U32(); {
 	case sub > simdLast:
 		return refuse(opSIMD, sub)
 	case sub <= simdLastMemory || sub == simdLoad32Zero || sub == simdLoad64Zero:
-		r.u32()
-		r.u32()
+		r.U32()
+		r.U32()
 	case sub == simdConst || sub == simdShuffle:
-		r.take(16)
+		r.Take(16)
 	case sub >= simdFirstLane && sub <= simdLastLane:
-		r.byte()
+		r.Byte()
 	case sub >= simdFirstOneLane && sub <= simdLastOneLane:
-		r.u32()
-		r.u32()
-		r.byte()
+		r.U32()
+		r.U32()
+		r.Byte()
 	}
 	return nil
 }

@@ -1,5 +1,7 @@
 package meter
 
+import "github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
+
 // unending finds functions that never return 0.
 //
 // Those of the Go compiler return 0 when they are done, and 1 to have the stack of WebAssembly unwound, after which a goroutine
@@ -35,8 +37,8 @@ func (u *unending) function(index uint32) bool {
 
 // body reports whether all that a function returns is 1, or what another one gave it that never returns 0.
 func (u *unending) body(body []byte) bool {
-	r := &reader{src: body}
-	r.locals()
+	r := &wasmfile.Reader{Src: body}
+	r.Locals()
 	var last instruction
 	for open := uint32(0); ; {
 		i, known := readInstruction(r)
@@ -61,12 +63,12 @@ func (u *unending) body(body []byte) bool {
 
 // cut has code leave for good where it leaves if what a function gave it is not 0, and it never is.
 func (u *unending) cut(body []byte) []byte {
-	r := &reader{src: body}
-	r.locals()
+	r := &wasmfile.Reader{Src: body}
+	r.Locals()
 	var out []byte
 	from, above := 0, -1 // above: how much lies on the stack above what the function gave; -1: that is not known
-	for r.more() {
-		at := r.at
+	for r.More() {
+		at := r.At
 		i, known := readInstruction(r)
 		switch {
 		case !known:
@@ -79,7 +81,7 @@ func (u *unending) cut(body []byte) []byte {
 			above = 0
 		case i.op == opBrIf && above == 0:
 			out = appendU32(append(append(out, body[from:at]...), opDrop, opBr), i.arg)
-			from, above = r.at, -1
+			from, above = r.At, -1
 		default:
 			above = -1
 		}

@@ -3,6 +3,8 @@ package meter
 import (
 	"bytes"
 	"testing"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
 // calling is a module whose function "f" answers 9 if function 1 gives anything but 0, else 7. The other functions follow.
@@ -13,11 +15,11 @@ func calling(between []byte, functions ...[]byte) []byte {
 		types, bodies = append(types, []byte{0}), append(bodies, body(1, code...))
 	}
 	return assemble(
-		section(sectionType, functionType("\x7f", "\x7f")),
-		section(sectionFunction, types...),
-		section(sectionGlobal, []byte{i32, 1, opI32Const, 0, opEnd}),
-		section(sectionExport, export("f", 0, 0)),
-		section(sectionCode, bodies...),
+		section(wasmfile.SectionType, functionType("\x7f", "\x7f")),
+		section(wasmfile.SectionFunction, types...),
+		section(wasmfile.SectionGlobal, []byte{i32, 1, opI32Const, 0, opEnd}),
+		section(wasmfile.SectionExport, export("f", 0, 0)),
+		section(wasmfile.SectionCode, bodies...),
 	)
 }
 
@@ -47,8 +49,8 @@ func TestCodeEndsBehindCallsThatNeverReturnZero(t *testing.T) {
 				t.Fatal(err)
 			}
 			u := unending{known: map[uint32]bool{}}
-			for r, n := m.count(sectionCode); n > 0; n-- {
-				u.bodies = append(u.bodies, r.vector())
+			for r, n := m.count(wasmfile.SectionCode); n > 0; n-- {
+				u.bodies = append(u.bodies, r.Vector())
 			}
 			if ends := !bytes.Equal(u.cut(u.bodies[0]), u.bodies[0]); ends != test.ends {
 				t.Errorf("it ends there: %v, want %v", ends, test.ends)

@@ -1,6 +1,10 @@
 package meter
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
+)
 
 // tangle is the body of a function as the Go compiler writes it, which knows no loops. Code that is jumped to, or
 // gone on from after a call, is a part of the body. Around all parts stands one loop, which goes to the part whose number
@@ -52,33 +56,33 @@ type instruction struct {
 	arg uint32 // the first number behind it, where that is an index, a constant or a label; of a table the largest label
 }
 
-func readInstruction(r *reader) (i instruction, known bool) {
-	i.op = r.byte()
+func readInstruction(r *wasmfile.Reader) (i instruction, known bool) {
+	i.op = r.Byte()
 	switch i.op {
 	case opBr, opBrIf, opCall, opLocalGet, opLocalSet, opLocalTee, opGlobalGet, opGlobalSet, opRefFunc:
-		i.arg = r.u32()
+		i.arg = r.U32()
 	case opI32Const:
-		i.arg = uint32(r.i32())
+		i.arg = uint32(r.I32())
 	case opBrTable:
-		for n := uint64(r.u32()) + 1; n > 0 && !r.short; n-- {
-			i.arg = max(i.arg, r.u32())
+		for n := uint64(r.U32()) + 1; n > 0 && !r.Short; n-- {
+			i.arg = max(i.arg, r.U32())
 		}
 	case opBulk:
-		for n := bulkImmediates(r.u32()); n > 0; n-- {
-			r.u32()
+		for n := bulkImmediates(r.U32()); n > 0; n-- {
+			r.U32()
 		}
 	default:
-		return i, skipImmediates(r, i.op) == nil && !r.short
+		return i, skipImmediates(r, i.op) == nil && !r.Short
 	}
-	return i, !r.short
+	return i, !r.Short
 }
 
 // readTangle takes a body apart. It reports false if the body is anything else: if local 0 has another use, or
 // another way leads to the loop or to a part. What it does not know is for the rewriter to refuse.
 func readTangle(body []byte, index int) (t tangle, ok bool) {
 	t.address = firstAddress + int64(index)
-	r := &reader{src: body}
-	r.locals()
+	r := &wasmfile.Reader{Src: body}
+	r.Locals()
 	blocks := t.readHead(r)
 	for range blocks {
 		if !t.readPart(r, blocks) {
@@ -88,8 +92,8 @@ func readTangle(body []byte, index int) (t tangle, ok bool) {
 	if blocks == 0 {
 		return t, false
 	}
-	t.tail = body[r.at-1:]
-	for r.more() {
+	t.tail = body[r.At-1:]
+	for r.More() {
 		if i, known := readInstruction(r); !known || i.readsNumber() {
 			return t, false
 		}
@@ -103,7 +107,7 @@ func (i instruction) readsNumber() bool {
 }
 
 // readHead reads up to the end of the first block and returns how many blocks there are; 0: it is no tangle.
-func (t *tangle) readHead(r *reader) (blocks int) {
+func (t *tangle) readHead(r *wasmfile.Reader) (blocks int) {
 	for looped := false; ; {
 		i, known := readInstruction(r)
 		switch {
@@ -113,13 +117,13 @@ func (t *tangle) readHead(r *reader) (blocks int) {
 			if !looped {
 				continue // before it the stack is made ready
 			}
-			t.head = r.src[:r.at-2]
+			t.head = r.Src[:r.At-2]
 			if !i.readsNumber() || i.op != opLocalGet || !t.readNumbers(r, blocks) {
 				return 0
 			}
 			t.around++ // the function's own
 			return blocks
-		case r.src[r.at-1] != blockEmpty:
+		case r.Src[r.At-1] != blockEmpty:
 			return 0
 		case looped:
 			blocks++
@@ -130,18 +134,18 @@ func (t *tangle) readHead(r *reader) (blocks int) {
 	}
 }
 
-func (t *tangle) readNumbers(r *reader, blocks int) bool {
-	if r.byte() != opBrTable {
+func (t *tangle) readNumbers(r *wasmfile.Reader, blocks int) bool {
+	if r.Byte() != opBrTable {
 		return false
 	}
-	for n := uint64(r.u32()) + 1; n > 0 && !r.short; n-- {
-		to := r.u32()
+	for n := uint64(r.U32()) + 1; n > 0 && !r.Short; n-- {
+		to := r.U32()
 		if uint64(to) >= uint64(blocks) {
 			return false
 		}
 		t.numbers = append(t.numbers, to)
 	}
-	return r.byte() == opEnd && !r.short
+	return r.Byte() == opEnd && !r.Short
 }
 
 // firstAddress is the number in addresses of the first function that is the module's own.
@@ -164,13 +168,13 @@ func (t *tangle) entries() []bool {
 }
 
 // readPart reads the next part and the end of its block, or of the loop.
-func (t *tangle) readPart(r *reader, blocks int) bool {
-	p := part{runsOn: true, loop: -1, deferred: bytes.HasPrefix(bytes.TrimLeft(r.src[r.at:], string(rune(opNop))), pushAddress)}
+func (t *tangle) readPart(r *wasmfile.Reader, blocks int) bool {
+	p := part{runsOn: true, loop: -1, deferred: bytes.HasPrefix(bytes.TrimLeft(r.Src[r.At:], string(rune(opNop))), pushAddress)}
 	loop := uint32(blocks - 1 - len(t.parts)) // the loop's label, seen from the part
 	var last, before instruction              // before this one
 	var lastAt, beforeAt int
-	for nested, from := uint32(0), r.at; ; {
-		at := r.at
+	for nested, from := uint32(0), r.At; ; {
+		at := r.At
 		i, known := readInstruction(r)
 		switch {
 		case !known, i.readsNumber(), i.op == opBrTable:
@@ -178,13 +182,13 @@ func (t *tangle) readPart(r *reader, blocks int) bool {
 		case i.op == opBlock, i.op == opLoop, i.op == opIf:
 			nested++
 		case i.op == opEnd && nested == 0:
-			p.stretches = append(p.stretches, stretch{code: r.src[from:at]})
+			p.stretches = append(p.stretches, stretch{code: r.Src[from:at]})
 			t.parts = append(t.parts, p)
 			return true
 		case i.op == opEnd:
 			nested--
 		case i.op == opI64Const:
-			if to := (&reader{src: r.src, at: at + 1}).i64(); to>>16 == t.address {
+			if to := (&wasmfile.Reader{Src: r.Src, At: at + 1}).I64(); to>>16 == t.address {
 				t.stores = true
 				if nested == 0 {
 					t.returns = append(t.returns, int(to&0xffff))
@@ -193,18 +197,18 @@ func (t *tangle) readPart(r *reader, blocks int) bool {
 		case (i.op == opCall || i.op == opCallIndirect) && nested == 0:
 			p.calls = true
 		case (i.op == opBr || i.op == opBrIf) && i.arg >= nested:
-			out := stretch{branch: i.op, nested: nested, code: r.src[from:at]}
+			out := stretch{branch: i.op, nested: nested, code: r.Src[from:at]}
 			switch label := i.arg - nested; {
 			case label > loop && label-loop < uint32(t.around):
 				out.label = t.around - 1 - int(label-loop)
 			case label == loop && i.op == opBr && last == instruction{opLocalSet, 0} && before.op == opI32Const:
-				out.code, out.jumps = r.src[from:beforeAt], true
+				out.code, out.jumps = r.Src[from:beforeAt], true
 				out.number = min(before.arg, uint32(len(t.numbers)-1))
 			default:
 				return false
 			}
 			p.stretches = append(p.stretches, out)
-			from = r.at
+			from = r.At
 		}
 		if nested == 0 {
 			p.runsOn = i.op != opBr && i.op != opReturn && i.op != opUnreachable

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -22,12 +23,12 @@ func tangled(parts ...[]byte) []byte {
 		code = append(append(code, part...), opEnd)
 	}
 	return assemble(
-		section(sectionType, functionType("\x7f", "\x7f")),
-		section(sectionImport, importFunction("host", "next", 0)),
-		section(sectionFunction, []byte{0}),
-		section(sectionMemory, []byte{0, 64}),
-		section(sectionExport, export("f", 0, 1)),
-		section(sectionCode, body(4, append(code, opUnreachable, opEnd, opLocalGet, 1)...)),
+		section(wasmfile.SectionType, functionType("\x7f", "\x7f")),
+		section(wasmfile.SectionImport, importFunction("host", "next", 0)),
+		section(wasmfile.SectionFunction, []byte{0}),
+		section(wasmfile.SectionMemory, []byte{0, 64}),
+		section(wasmfile.SectionExport, export("f", 0, 1)),
+		section(wasmfile.SectionCode, body(4, append(code, opUnreachable, opEnd, opLocalGet, 1)...)),
 	)
 }
 
@@ -99,8 +100,8 @@ func TestWhatTheGoCompilerWouldNotWriteStaysAsItIs(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, _ := m.count(sectionCode)
-			if body := r.vector(); !bytes.Equal(untangle(body, 0), body) {
+			r, _ := m.count(wasmfile.SectionCode)
+			if body := r.Vector(); !bytes.Equal(untangle(body, 0), body) {
 				t.Error("it was changed")
 			}
 			agree(t, module)
@@ -172,8 +173,8 @@ func TestTangledModulesAgree(t *testing.T) {
 		}
 		agree(t, module)
 		m, _ := parse(module)
-		r, _ := m.count(sectionCode)
-		if body := r.vector(); !bytes.Equal(untangle(body, 0), body) {
+		r, _ := m.count(wasmfile.SectionCode)
+		if body := r.Vector(); !bytes.Equal(untangle(body, 0), body) {
 			changed++
 		}
 	}

@@ -8,11 +8,13 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/experimental"
+
+	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
 // assemble makes a module of sections, each a number and its items.
 func assemble(sections ...[]byte) []byte {
-	return join(append([][]byte{[]byte(header)}, sections...)...)
+	return join(append([][]byte{[]byte(wasmfile.Header)}, sections...)...)
 }
 
 func section(id byte, items ...[]byte) []byte {
@@ -46,11 +48,11 @@ func importFunction(from, name string, typ byte) []byte {
 // function is a module of one function "f" from i32s to i32s, with memory.
 func function(params, results string, locals uint32, code ...byte) []byte {
 	return assemble(
-		section(sectionType, functionType(params, results)),
-		section(sectionFunction, []byte{0}),
-		section(sectionMemory, []byte{0, 64}),
-		section(sectionExport, export("f", 0, 0), export("memory", 2, 0)),
-		section(sectionCode, body(locals, code...)),
+		section(wasmfile.SectionType, functionType(params, results)),
+		section(wasmfile.SectionFunction, []byte{0}),
+		section(wasmfile.SectionMemory, []byte{0, 64}),
+		section(wasmfile.SectionExport, export("f", 0, 0), export("memory", 2, 0)),
+		section(wasmfile.SectionCode, body(locals, code...)),
 	)
 }
 
