@@ -1,14 +1,11 @@
 package rpc
 
 import (
-	"context"
 	"maps"
 	"net/http"
 	"os"
 	"os/user"
 	"strconv"
-
-	"connectrpc.com/connect"
 )
 
 // credentials adds the local user and the token to every request. It keeps a user that a forwarding controller has
@@ -17,8 +14,6 @@ type credentials struct {
 	user, uid, token string
 	delegated        http.Header
 }
-
-var _ connect.Interceptor = (*credentials)(nil)
 
 func newCredentials(e *endpoint) *credentials {
 	uid := uint32(os.Getuid())
@@ -34,28 +29,6 @@ func (c *credentials) setHeaders(header http.Header) {
 	if c.token != "" {
 		header.Set(TokenHeader, TokenScheme+c.token)
 	}
-}
-
-// WrapUnary adds the headers to unary calls.
-func (c *credentials) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, request connect.AnyRequest) (connect.AnyResponse, error) {
-		c.setHeaders(request.Header())
-		return next(ctx, request)
-	}
-}
-
-// WrapStreamingClient adds the headers to streams.
-func (c *credentials) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
-	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
-		conn := next(ctx, spec)
-		c.setHeaders(conn.RequestHeader())
-		return conn
-	}
-}
-
-// WrapStreamingHandler leaves handlers unchanged.
-func (c *credentials) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return next
 }
 
 // UserName returns the name of a local account, or the UID in decimal if there is none.

@@ -46,11 +46,15 @@ func CutKey(header http.Header) string {
 	return key
 }
 
-// keyedClient adds the key in a request's context to its content type.
-type keyedClient struct{ *http.Client }
+// keyedClient adds the caller's credentials to a request, and the key in its context to its content type.
+type keyedClient struct {
+	*http.Client
+	*credentials
+}
 
 // Do implements connect.HTTPClient.
 func (c keyedClient) Do(request *http.Request) (*http.Response, error) {
+	c.setHeaders(request.Header)
 	key, keyed := request.Context().Value(idempotencyKey{}).(string)
 	if !keyed {
 		return c.Client.Do(request)

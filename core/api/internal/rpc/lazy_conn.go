@@ -33,15 +33,14 @@ func NewLazyConn(address string, o Options) (*LazyConn, error) {
 		transport := &http.Transport{
 			DialContext: e.dial, DialTLSContext: e.dial.withTLS(e.tls, "http/1.1", handshakeTimeout), DisableKeepAlives: true,
 		}
-		return wireconnect.NewAttachedJobServiceClient(errorBodyClient{&http.Client{Transport: transport}}, e.baseURL, e.optionsOf(wireconnect.AttachedJobServiceName)...)
+		client := errorBodyClient{keyedClient{&http.Client{Transport: transport}, e.credentials}}
+		return wireconnect.NewAttachedJobServiceClient(client, e.baseURL, e.optionsOf(wireconnect.AttachedJobServiceName)...)
 	})
 	return c, nil
 }
 
 func (e *endpoint) optionsOf(service string) []connect.ClientOption {
-	options := []connect.ClientOption{
-		connect.WithInterceptors(e.credentials), connect.WithReadMaxBytes(MaxMessageBytes), connect.WithSendMaxBytes(MaxMessageBytes),
-	}
+	options := []connect.ClientOption{connect.WithReadMaxBytes(MaxMessageBytes), connect.WithSendMaxBytes(MaxMessageBytes)}
 	switch service {
 	case wireconnect.JobServiceName:
 		return append(options, connect.WithReadMaxBytes(maxListBytes))
@@ -52,5 +51,7 @@ func (e *endpoint) optionsOf(service string) []connect.ClientOption {
 }
 
 func lazily[C any](create func(connect.HTTPClient, string, ...connect.ClientOption) C, e *endpoint, service string) func() C {
-	return sync.OnceValue(func() C { return create(errorBodyClient{keyedClient{e.client}}, e.baseURL, e.optionsOf(service)...) })
+	return sync.OnceValue(func() C {
+		return create(errorBodyClient{keyedClient{e.client, e.credentials}}, e.baseURL, e.optionsOf(service)...)
+	})
 }
