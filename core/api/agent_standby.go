@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
+	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -36,13 +38,14 @@ func (s *Server) standBy(ctx context.Context, stream *agentconn.Server, header h
 	return allowed()
 }
 
-// listFollowers updates the controllers to which agents keep standby connections: the voters that have answered lately.
-// Without TLS a new connection costs too little for that.
+// listFollowers updates the controllers to which agents keep standby connections: the voters that have caught up, and
+// answered lately. Without TLS a new connection costs too little for that.
 func (s *Server) listFollowers() {
 	var addresses []string
 	if s.config.Credentials != nil && s.config.Members != nil {
 		for _, m := range s.config.Members.Members() {
-			if m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
+			caughtUp := m.GetHealth() == consensus.HealthOK || slices.Contains(strings.Fields(s.listedFollowers()), m.GetApiAddress())
+			if caughtUp && m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
 				addresses = append(addresses, m.GetApiAddress())
 			}
 		}

@@ -28,7 +28,7 @@ type oneFollower struct {
 }
 
 func (m *oneFollower) Members() []*wire.MemberStatus {
-	return []*wire.MemberStatus{{Voter: true, ApiAddress: m.address.Load().(string), LastContact: timestamppb.Now()}}
+	return []*wire.MemberStatus{{Voter: true, Health: "ok", ApiAddress: m.address.Load().(string), LastContact: timestamppb.Now()}}
 }
 
 // standingBy is an agent with a stream to the leader and a standby connection to the follower.

@@ -65,7 +65,10 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 	}()
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", Protocol)
-	request.Header.Set(paddingHeader, strings.Repeat("x", paddingBytes))
+	standby := request.Header.Get(StandbyHeader) != ""
+	if !standby { // a follower would keep the buffer that it takes
+		request.Header.Set(paddingHeader, strings.Repeat("x", paddingBytes))
+	}
 	if err := request.Write(conn); err != nil {
 		return nil, err
 	}
@@ -74,7 +77,7 @@ func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Clie
 		return nil, err
 	}
 	if response.StatusCode == http.StatusSwitchingProtocols && response.Header.Get("Upgrade") == Protocol {
-		if request.Header.Get(StandbyHeader) != "" {
+		if standby {
 			c.patience = math.MaxInt64 // TCP's keepalives find a lost controller
 		}
 		// The response or the first keepalive is padded. An agent that cannot receive it must not register.
