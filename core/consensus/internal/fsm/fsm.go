@@ -212,7 +212,7 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 	if watched, ok := sink.(*failstop.Sink); ok {
 		s.header.Index, s.header.Term = watched.Index, watched.Term
 	}
-	err := failstop.CatchPanic(func() error { return snapfile.Write(sink, s.header, s.state) })
+	err := failstop.CatchPanic(func() error { return snapfile.Write(sink, s.header, pacedState{s.state, s.fsm.Progress.Delivered}) })
 	if errors.Is(err, failstop.ErrStopping) {
 		return errors.Join(err, sink.Cancel())
 	}
