@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/program"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -21,7 +21,6 @@ const (
 	lookEvery  = time.Second
 	carriers   = 4   // programs at a time
 	mostQueued = 500 // letters that wait for one
-	killDelay  = time.Second
 )
 
 // Config says how letters leave the cluster.
@@ -74,10 +73,8 @@ func (o *Office) Run(ctx context.Context) error {
 
 // follow queues a letter for each piece of news until ctx is done.
 func (o *Office) follow(ctx context.Context, letters chan<- letter) {
-	ticker := time.NewTicker(o.every)
-	defer ticker.Stop()
 	seen, last := o.view(), time.Now()
-	for chans.Await(ctx, ticker.C) {
+	for retry.Tick(ctx, o.every) {
 		view, now := o.view(), time.Now()
 		dropped := 0
 		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
@@ -107,37 +104,17 @@ func (o *Office) carry(ctx context.Context, letters <-chan letter) {
 
 // send runs the program, and ends it with all that it started when its time is up.
 func (o *Office) send(ctx context.Context, l letter) error {
-	ctx, cancel := context.WithTimeout(ctx, o.config.Timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, o.config.Timeout, fmt.Errorf("timed out after %v", o.config.Timeout))
 	defer cancel()
-	said := &bounded{most: 1 << 10}
-	cmd := exec.CommandContext(ctx, o.config.Program, append([]string{"-s", l.subject}, l.to...)...)
-	cmd.Dir = "/"
-	cmd.Env = o.environment(ctx, l)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(l.body), said, said
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = killDelay
-	err := cmd.Run()
-	if err == nil {
+	command := program.Command{Argv: []string{o.config.Program, "-s", l.subject}, Timeout: o.config.Timeout}
+	result := command.Run(ctx, program.Call{Args: l.to, Stdin: l.body, Detach: true, Prepare: func(cmd *exec.Cmd) error {
+		cmd.Env = o.environment(ctx, l)
 		return nil
+	}})
+	if result.ExitCode != 0 {
+		return errors.New(result.Failure())
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return fmt.Errorf("timed out after %v", o.config.Timeout)
-	}
-	return fmt.Errorf("%w: %s", err, strings.TrimSpace(said.String()))
-}
-
-// bounded keeps the beginning of what a program says.
-type bounded struct {
-	strings.Builder // a bytes.Buffer would give io.Copy its ReadFrom
-	most            int
-}
-
-// Write never fails: what is too much is thrown away.
-func (b *bounded) Write(data []byte) (int, error) {
-	room := max(b.most-b.Len(), 0)
-	b.Builder.Write(data[:min(len(data), room)])
-	return len(data), nil
+	return nil
 }
 
 // Notify mails a message about a job to its recipients at once. It does nothing without a mail program.
