@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -86,8 +87,6 @@ func (r *Room) Run(ctx context.Context) error {
 	var shadow sync.WaitGroup
 	defer shadow.Wait()
 	shadow.Go(func() { r.runShadowRule(ctx) })
-	retry := time.NewTicker(firstRetry)
-	defer retry.Stop()
 	for ctx.Err() == nil {
 		view, missing := r.seat()
 		if len(missing) > 0 {
@@ -96,7 +95,7 @@ func (r *Room) Run(ctx context.Context) error {
 		}
 		select {
 		case <-view.Changed():
-		case <-retry.C:
+		case <-time.After(retry.UntilTick(firstRetry)):
 		case <-ctx.Done():
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/internal/program"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -269,8 +270,7 @@ func (a *Agent) awaitAcknowledgements() {
 
 // keepSwept removes old output, at once and then every sweepInterval.
 func (a *Agent) keepSwept(ctx context.Context) {
-	clock, ticker := wallclock.New(time.Minute), time.NewTicker(sweepInterval)
-	defer ticker.Stop()
+	clock := wallclock.New(time.Minute)
 	for {
 		held := func(key spool.Attempt) bool { return a.registry.find(key) != nil || a.outbox.holds(key) }
 		if err := a.spool.Sweep(clock.Now().Add(-outputRetention), a.cfg.MaxOutput, held); err != nil {
@@ -279,10 +279,8 @@ func (a *Agent) keepSwept(ctx context.Context) {
 		if err := a.spool.SweepUsageSeries(clock.Now().Add(-outputRetention), maxUsageSeries, held); err != nil {
 			a.logger.Warn("old usage samples not removed", "error", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Tick(ctx, sweepInterval) {
 			return
-		case <-ticker.C:
 		}
 	}
 }

@@ -240,13 +240,11 @@ func (t *trail) take() []core.AuditEvent {
 
 // tell has events recorded until ctx is done: at once, but for denials.
 func (s *Server) tell(ctx context.Context) error {
-	ticker := time.NewTicker(tellEvery)
-	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-ticker.C:
+		case <-time.After(retry.UntilTick(tellEvery)):
 		case <-s.trail.ready:
 		}
 		for events := s.trail.take(); len(events) > 0; {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -103,8 +104,6 @@ func (f *follower) findHole(view *state.View) error {
 // answer, or there must be none. That one may lack records too, so the rest are asked until they have answered. An Other
 // that implements [fmt.Stringer] is recognised by that name, and answers only once.
 func (h *History) Mend(ctx context.Context, others func() []Other) error {
-	ticker := time.NewTicker(mendEvery)
-	defer ticker.Stop()
 	unanswered := map[string]uint64{}
 	for {
 		if _, open, _ := h.hole.get(); open || len(unanswered) > 0 {
@@ -116,7 +115,7 @@ func (h *History) Mend(ctx context.Context, others func() []Other) error {
 		case <-ctx.Done():
 			return nil
 		case <-h.hole.found:
-		case <-ticker.C:
+		case <-time.After(retry.UntilTick(mendEvery)):
 		}
 	}
 }
