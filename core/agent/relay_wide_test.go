@@ -132,7 +132,7 @@ func (w *wideJob) host(rank int, want []byte) {
 						chans.Await(ctx, w.release)
 					}
 					link.Send(&wire.StepBody{Kind: &wire.StepBody_Exchange{Exchange: part}})
-					link.AwaitFlushed(ctx.Done())
+					link.AwaitFlushed(ctx)
 					started()
 				}()
 			case body.GetExchange() != nil:

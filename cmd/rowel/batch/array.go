@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -27,17 +26,7 @@ func parseArray(text string) (*core.ArraySpec, error) {
 		}
 	}
 	slices.Sort(indices)
-	var ranges []string
-	for indices = slices.Compact(indices); len(indices) > 0; {
-		n := 1
-		for n < len(indices) && indices[n] == indices[n-1]+1 {
-			n++
-		}
-		if ranges = append(ranges, fmt.Sprint(indices[0])); n > 1 {
-			ranges[len(ranges)-1] += fmt.Sprint("-", indices[n-1])
-		}
-		indices = indices[n:]
-	}
+	ranges := core.FoldNumbers(slices.Compact(indices))
 	if text = strings.Join(ranges, ","); limited {
 		text += "%" + limit
 	}

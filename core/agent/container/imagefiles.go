@@ -151,16 +151,7 @@ func isVariableName(name string) bool {
 
 // substitute replaces each ${NAME}.
 func substitute(text string, lookup func(string) string) string {
-	var result strings.Builder
-	for i, part := range strings.Split(text, "${") {
-		if name, rest, closed := strings.Cut(part, "}"); i > 0 && closed && isVariableName(name) {
-			part = lookup(name) + rest
-		} else if i > 0 {
-			result.WriteString("${")
-		}
-		result.WriteString(part)
-	}
-	return result.String()
+	return regexp.MustCompile(`\$\{[A-Za-z_]\w*\}`).ReplaceAllStringFunc(text, func(use string) string { return lookup(strings.Trim(use, "${}")) })
 }
 
 // parseWorkdir returns the directory to which an /etc/rc changes, if it names it literally.
@@ -223,15 +214,8 @@ func (c *imageConfig) mounts(job map[string]string, root string) (mounts []conta
 
 // unescape replaces the octal escapes of fstab(5).
 func unescape(field string) string {
-	var result strings.Builder
-	for i, part := range strings.Split(field, `\`) {
-		if code, err := strconv.ParseUint(part[:min(3, len(part))], 8, 8); i > 0 && len(part) >= 3 && err == nil {
-			result.WriteByte(byte(code))
-			part = part[3:]
-		} else if i > 0 {
-			result.WriteByte('\\')
-		}
-		result.WriteString(part)
-	}
-	return result.String()
+	return regexp.MustCompile(`\\[0-3][0-7]{2}`).ReplaceAllStringFunc(field, func(escape string) string {
+		code, _ := strconv.ParseUint(escape[1:], 8, 8)
+		return string([]byte{byte(code)})
+	})
 }

@@ -39,16 +39,8 @@ func gpuUsagePath(recordPath string) string {
 
 // WriteGPUUsage replaces an attempt's GPU usage atomically. Like the vendors' tools, it is open to the node's users.
 func (s *Spool) WriteGPUUsage(a Attempt, u GPUUsage) error {
-	path := gpuUsagePath(s.RecordPath(a))
-	defer os.Remove(path + ".new")
 	text, _ := json.Marshal(u) // it has only numbers
-	if err := os.WriteFile(path+".new", text, 0o644); err != nil {
-		return err
-	}
-	if err := os.Chmod(path+".new", 0o644); err != nil { // whatever the umask
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return Replace(gpuUsagePath(s.RecordPath(a)), text, 0o644)
 }
 
 // ReadGPUUsage returns the GPU usage of the attempt with this RecordPath, or the zero value if there is none.

@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,13 +17,16 @@ import (
 
 func (s *Spool) linksPath(name string) string { return filepath.Join(s.dir, "links", name) }
 
-// writeLinks replaces a file atomically, without syncing it.
-func (s *Spool) writeLinks(name string, data []byte) error {
-	path, temporary := s.linksPath(name), s.linksPath(name+".new")
-	if err := s.writeFile(temporary, data, 0o600); err != nil {
-		return errors.Join(err, dropFile(temporary))
+// Replace replaces a file atomically, without syncing it. The mode holds whatever the umask.
+func Replace(path string, data []byte, mode os.FileMode) error {
+	if err := cmp.Or(os.WriteFile(path+".new", data, mode), os.Chmod(path+".new", mode)); err != nil {
+		return errors.Join(err, dropFile(path+".new"))
 	}
-	return os.Rename(temporary, path)
+	return os.Rename(path+".new", path)
+}
+
+func (s *Spool) writeLinks(name string, data []byte) error {
+	return s.WithRoom(func() error { return Replace(s.linksPath(name), data, 0o600) })
 }
 
 // LinkKey returns the agent's private key for direct links, or nil if none can be read.

@@ -25,11 +25,7 @@ func (s *Spool) WriteUsageSeries(a Attempt, series *wire.UsageSeries) error {
 	if err := os.Mkdir(s.usageDir(), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	path := filepath.Join(s.usageDir(), a.String())
-	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
-		return errors.Join(err, dropFile(path+".new"))
-	}
-	return os.Rename(path+".new", path)
+	return Replace(filepath.Join(s.usageDir(), a.String()), data, 0o600)
 }
 
 // ReadUsageSeries returns an attempt's usage series, or nil if it has none that can be read.

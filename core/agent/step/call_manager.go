@@ -70,7 +70,7 @@ func (l *managerLink) finish(ctx context.Context, result *wire.StepResult) {
 	ctx, cancel := context.WithTimeout(ctx, reportPatience)
 	defer cancel()
 	l.link.Send(&wire.StepBody{Kind: &wire.StepBody_Result{Result: result}})
-	l.link.AwaitFlushed(ctx.Done())
+	l.link.AwaitFlushed(ctx)
 }
 
 // acquire returns where the step runs, and the manager that has to be told of its end.

@@ -41,7 +41,7 @@ func NewHold(way Way, job *core.Job, name string) *Hold {
 // A faulty node answers only after the leader has decided on a requeue, whereas the other nodes may refuse before that.
 func (h *Hold) Ready(ctx context.Context) error {
 	for _, l := range h.links {
-		if !l.AwaitFlushed(ctx.Done()) {
+		if !l.AwaitFlushed(ctx) {
 			return context.Cause(ctx)
 		}
 	}
@@ -86,5 +86,5 @@ func (h *Hold) End(code int, patience time.Duration) bool {
 	h.link.Send(&wire.StepBody{Kind: &wire.StepBody_EndHold{EndHold: &wire.EndHold{ExitCode: uint32(code)}}})
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	return h.link.AwaitFlushed(ctx.Done())
+	return h.link.AwaitFlushed(ctx)
 }

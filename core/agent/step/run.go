@@ -276,7 +276,7 @@ func (r *run) part(ctx context.Context) {
 	defer cancel()
 	for _, m := range r.members {
 		if m.link != nil && !chans.Closed(m.over) { // otherwise its host may have exited
-			m.link.AwaitFlushed(ctx.Done())
+			m.link.AwaitFlushed(ctx)
 		}
 	}
 }

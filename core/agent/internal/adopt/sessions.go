@@ -52,14 +52,7 @@ func (s *Sessions) Add(to *spool.Spool, attempt spool.Attempt, server procfs.Sta
 	if err != nil {
 		return err
 	}
-	path := sessionsPath(to, attempt)
-	return to.WithRoom(func() error {
-		defer os.Remove(path + ".new")
-		if err := os.WriteFile(path+".new", text, 0o600); err != nil {
-			return err
-		}
-		return os.Rename(path+".new", path)
-	})
+	return to.WithRoom(func() error { return spool.Replace(sessionsPath(to, attempt), text, 0o600) })
 }
 
 // Processes returns the living processes of the sessions.

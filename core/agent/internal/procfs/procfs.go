@@ -54,28 +54,10 @@ func parseStat(data []byte) (Stat, error) {
 	if len(fields) < last-first+1 {
 		return Stat{}, fmt.Errorf("process status %.80q is too short", data)
 	}
-	stat := Stat{State: fields[0][0]}
-	for _, number := range []struct {
-		text []byte
-		to   *int
-	}{
-		{bytes.TrimSpace(data[:open]), &stat.PID},
-		{fields[4-first], &stat.Parent},
-		{fields[5-first], &stat.Group},
-		{fields[6-first], &stat.Session},
-	} {
-		value, err := strconv.Atoi(string(number.text))
-		if err != nil {
-			return Stat{}, fmt.Errorf("process status: %w", err)
-		}
-		*number.to = value
-	}
-	start, err := strconv.ParseUint(string(fields[last-first]), 10, 64)
-	if err != nil {
-		return Stat{}, fmt.Errorf("process status: %w", err)
-	}
-	stat.Start = start
-	return stat, nil
+	return Stat{
+		PID: int(number(bytes.TrimSpace(data[:open]))), State: fields[0][0], Parent: int(number(fields[4-first])),
+		Group: int(number(fields[5-first])), Session: int(number(fields[6-first])), Start: number(fields[last-first]),
+	}, nil
 }
 
 // Living lists those of the machine, as far as this one may see them. Processes

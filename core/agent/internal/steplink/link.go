@@ -3,6 +3,7 @@
 package steplink
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -295,23 +296,16 @@ func (l *Link) Flushed() bool {
 	return len(l.out.queue) == 0
 }
 
-// AwaitFlushed waits until Flushed is true or stop is closed, and returns Flushed.
-func (l *Link) AwaitFlushed(stop <-chan struct{}) bool {
-	stopped, returned := false, make(chan struct{})
-	defer close(returned)
-	go func() {
-		select {
-		case <-returned:
-		case <-stop:
-			l.mu.Lock()
-			defer l.mu.Unlock()
-			stopped = true
-			l.changed.Broadcast()
-		}
-	}()
+// AwaitFlushed waits until Flushed is true or ctx is done, and returns Flushed.
+func (l *Link) AwaitFlushed(ctx context.Context) bool {
+	defer context.AfterFunc(ctx, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.changed.Broadcast()
+	})()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for len(l.out.queue) > 0 && !stopped {
+	for len(l.out.queue) > 0 && ctx.Err() == nil {
 		l.changed.Wait()
 	}
 	return len(l.out.queue) == 0

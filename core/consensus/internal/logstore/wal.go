@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/google/renameio/v2"
+
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
@@ -40,29 +42,15 @@ const (
 
 // createWAL creates the file atomically, by renaming a temporary file.
 func createWAL(dir, owner string) error {
-	path := filepath.Join(dir, walFile)
-	tmp := path + ".new"
-	file, err := os.OpenFile(tmp, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
 	// Fill the file with zeros so that appends need no metadata update and no free space. fallocate is not enough: if
 	// the ext4 journal aborts during the first write to a reserved block, the data is lost although fdatasync
 	// succeeds.
-	_, err = file.Write(make([]byte, walBytes))
+	content := make([]byte, walBytes)
 	for generation := range uint64(2) {
-		if err == nil {
-			_, err = file.WriteAt(newWALHeader(owner, generation).encode(), int64(generation)*walPage)
-		}
+		copy(content[generation*walPage:], newWALHeader(owner, generation).encode())
 	}
-	if err == nil {
-		err = file.Sync()
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("create %s: %w", tmp, err)
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
+	if err := renameio.WriteFile(filepath.Join(dir, walFile), content, 0o600, renameio.WithTempDir(dir)); err != nil {
+		return fmt.Errorf("create %s: %w", walFile, err)
 	}
 	return datadir.Sync(dir)
 }

@@ -1,6 +1,6 @@
 package transport
 
-import "sync"
+import lru "github.com/hashicorp/golang-lru"
 
 // maxCachedPeers bounds the memory that callers with arbitrary server IDs can use.
 const maxCachedPeers = 1024
@@ -8,9 +8,7 @@ const maxCachedPeers = 1024
 // PeerCache holds each server's profile, and its alternate address if the one in the Raft configuration is stale.
 // It is safe for concurrent use.
 type PeerCache struct {
-	mu           sync.Mutex
-	profiles     map[string]Profile // guarded by mu; by server ID
-	altAddresses map[string]string  // guarded by mu; server ID -> address
+	profiles, altAddresses *lru.Cache // by server ID
 }
 
 // Profile is the information that a server announces in handshakes; see Hello.
@@ -22,7 +20,9 @@ type Profile struct {
 }
 
 func newPeerCache() *PeerCache {
-	return &PeerCache{profiles: make(map[string]Profile), altAddresses: make(map[string]string)}
+	profiles, _ := lru.New(maxCachedPeers) // the size is valid
+	addresses, _ := lru.New(maxCachedPeers)
+	return &PeerCache{profiles, addresses}
 }
 
 // RecordHello stores the sender's profile.
@@ -42,44 +42,25 @@ func (c *PeerCache) recordReply(reply Reply) {
 }
 
 func (c *PeerCache) setProfile(id string, p Profile) {
-	if p == (Profile{}) {
-		return
+	if p != (Profile{}) {
+		c.profiles.Add(id, p)
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.profiles) >= maxCachedPeers {
-		clear(c.profiles)
-	}
-	c.profiles[id] = p
 }
 
 // Profile returns a server's profile, or the zero value if it is unknown.
-func (c *PeerCache) Profile(id string) Profile {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.profiles[id]
-}
+func (c *PeerCache) Profile(id string) Profile { return cached[Profile](c.profiles, id) }
 
 // SetAltAddress makes Stream.Dial try address in addition to the server's configured one.
-func (c *PeerCache) SetAltAddress(id, address string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.altAddresses) >= maxCachedPeers {
-		clear(c.altAddresses)
-	}
-	c.altAddresses[id] = address
-}
+func (c *PeerCache) SetAltAddress(id, address string) { c.altAddresses.Add(id, address) }
 
 // ClearAltAddress removes a server's alternate address.
-func (c *PeerCache) ClearAltAddress(id string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.altAddresses, id)
-}
+func (c *PeerCache) ClearAltAddress(id string) { c.altAddresses.Remove(id) }
 
 // AltAddress returns a server's alternate address, or "" if it has none.
-func (c *PeerCache) AltAddress(id string) string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.altAddresses[id]
+func (c *PeerCache) AltAddress(id string) string { return cached[string](c.altAddresses, id) }
+
+func cached[T any](cache *lru.Cache, id string) T {
+	found, _ := cache.Get(id)
+	value, _ := found.(T)
+	return value
 }
