@@ -169,6 +169,7 @@ func TestStepWithoutItsCallerIsEnded(t *testing.T) {
 				c, next := f.srun("a", exact(2)), f.srun("b", exact(2))
 				c.last()
 				c.link.Send(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: &wire.StepProgress{Sessions: []int32{42}}}})
+				c.link.Close() // it would repeat that
 				lose(f)
 				f.wantStates(cancelled)
 				f.locked(func() {
