@@ -116,10 +116,10 @@ func (s *Server) write(frame []byte) error {
 	if s.broken || s.timer == nil {
 		return net.ErrClosed
 	}
-	if followers := s.followers(); followers != s.told {
+	if followers := s.followers(); followers != s.told && (s.told != "?" || frame[0] == messageFrame) { // first with the welcome
 		s.told = followers
 		within := binary.BigEndian.AppendUint32(nil, uint32(int64(s.nodes())*standbyPerNode.Milliseconds()))
-		frame = append(frame, encodeFrame(standbyFrame, append(within, followers...))...)
+		frame = append(encodeFrame(standbyFrame, append(within, followers...)), frame...)
 	}
 	s.timer.Reset(s.announced)
 	_, err := s.conn.Write(frame)
