@@ -72,7 +72,7 @@ func TestPercentilesLeaveOutOnlyTheFailoverWindow(t *testing.T) {
 func TestTableReportsGrowthAndMisses(t *testing.T) {
 	var table strings.Builder
 	err := printTable(&table, []*result{{ResumeSeconds: 2}, {ResumeSeconds: 6}})
-	if want := "| 2.0 | 6.0 **missed** | 3.00 times | at most 5 |"; err != nil || !strings.Contains(table.String(), want) {
+	if want := "| 2.0 | 6.0 **missed** | 3.00 times | at most 5 |"; err == nil || !strings.Contains(table.String(), want) {
 		t.Errorf("error %v, or no %q in:\n%s", err, want, &table)
 	}
 	err = printTable(&table, []*result{{ResumeSeconds: 6, Options: options{Baseline: true}}, {ResumeSeconds: 2}})
@@ -81,7 +81,7 @@ func TestTableReportsGrowthAndMisses(t *testing.T) {
 	}
 }
 
-func TestOnlyBrokenGuaranteesAndTheLowestLoadFailARun(t *testing.T) {
+func TestLatencyFailsARunOnlyIfNoLoadHolds(t *testing.T) {
 	for r, fails := range map[*result]bool{
 		{Faults: 1}:     true,
 		{NodesDown: 1}:  true,
