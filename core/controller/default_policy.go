@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/probe"
@@ -127,9 +128,7 @@ func (d *defaultPolicy) loadUntilDone(ctx context.Context, attempt func(context.
 
 // AwaitDefaultPolicy waits until the default policy runs as WebAssembly, or returns why it does not.
 func (c *Controller) AwaitDefaultPolicy(ctx context.Context) error {
-	select {
-	case <-c.fallback.settled:
-	case <-ctx.Done():
+	if !chans.Await(ctx, c.fallback.settled) {
 		return context.Cause(ctx)
 	}
 	if failure := c.fallback.failure.Load(); failure != nil {

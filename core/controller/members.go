@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/retry"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -116,9 +117,8 @@ func (c *Controller) awaitRemoval(ctx context.Context) bool {
 	if !chans.Await(ctx, c.member.Removed()) {
 		return false
 	}
-	ticks := time.Tick(20 * time.Millisecond)
 	for !c.isRemoved() { // as its state has it, which trails the news
-		if !chans.Await(ctx, ticks) {
+		if !retry.Sleep(ctx, 20*time.Millisecond) {
 			return false
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/controller/internal/spare"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -29,10 +30,8 @@ func (c *Controller) replaceReservedNodes(ctx context.Context) error {
 		if !retry.Tick(ctx, replaceInterval) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !chans.Await(ctx, view.Changed()) {
 			return nil
-		case <-view.Changed():
 		}
 	}
 }

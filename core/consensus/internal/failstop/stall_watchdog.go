@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -113,9 +114,7 @@ func (w *StallWatchdog) Ping(ctx context.Context, r *raft.Raft) {
 			_ = r.BootstrapCluster(raft.Configuration{}).Error()
 			close(answered)
 		}()
-		select {
-		case <-answered:
-		case <-ctx.Done():
+		if !chans.Await(ctx, answered) {
 			return
 		}
 		w.pinged.Store(nil)

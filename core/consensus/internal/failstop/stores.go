@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // LogStore wraps raft's log store. It times the calls, makes every error fatal, and reports the entries to Progress.
@@ -69,10 +70,7 @@ func (l *LogStore) StoreLogs(entries []*raft.Log) error {
 	for _, entry := range entries {
 		l.Progress.Stored(entry)
 	}
-	select {
-	case l.Appended <- struct{}{}:
-	default:
-	}
+	chans.Notify(l.Appended)
 	return nil
 }
 

@@ -8,7 +8,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -204,10 +206,7 @@ func (s *Stream) Isolate() {
 // Disconnect closes all connections, so that every peer must repeat the handshake.
 func (s *Stream) Disconnect() {
 	s.mu.Lock()
-	open := make([]net.Conn, 0, len(s.conns))
-	for conn := range s.conns {
-		open = append(open, conn)
-	}
+	open := slices.Collect(maps.Keys(s.conns))
 	s.mu.Unlock()
 	for _, conn := range open {
 		_ = conn.Close()
