@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -95,11 +97,7 @@ func (o *outbox) acknowledge(key spool.Attempt) {
 func (o *outbox) keys() []spool.Attempt {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	keys := make([]spool.Attempt, 0, len(o.pending))
-	for key := range o.pending {
-		keys = append(keys, key)
-	}
-	return keys
+	return slices.Collect(maps.Keys(o.pending))
 }
 
 func (o *outbox) holds(key spool.Attempt) bool {

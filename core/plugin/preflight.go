@@ -152,11 +152,7 @@ func (r *reader) element() error {
 
 func (r *reader) code() error {
 	body := readerOf(r.Vector())
-	locals := uint64(0)
-	for groups := body.U32(); groups > 0 && !body.Short; groups-- {
-		locals += uint64(body.U32())
-		body.Byte()
-	}
+	locals := body.Locals()
 	r.Short = r.Short || body.Short
 	if locals > maxLocals {
 		return fmt.Errorf("the module declares a function with %d locals, the limit is %d", locals, maxLocals)

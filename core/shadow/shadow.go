@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/plancheck"
@@ -152,10 +153,8 @@ func (s *Shadow) Run(ctx context.Context) error {
 				rest = restFactor * s.ask(ctx, policy, cycle)
 			}
 			done()
-			select {
-			case <-ctx.Done():
+			if !chans.Await(ctx, time.After(rest)) {
 				return nil
-			case <-time.After(rest):
 			}
 		}
 	}

@@ -70,19 +70,15 @@ func (a *attendance) follow(ctx context.Context, e *endpoint) error {
 	defer cancel()
 	silent := time.AfterFunc(attendSilence, cancel)
 	defer silent.Stop()
-	stream, err := e.AttachedJobService().Attend(ctx, connect.NewRequest(a.request))
-	if err == nil {
-		defer stream.Close()
-		for stream.Receive() {
-			silent.Reset(attendSilence)
-			a.setAttending(true)
-			a.lostAt, a.reported = time.Time{}, false
-			if text := stream.Msg().GetNotice(); text != "" {
-				a.notice(text)
-			}
+	err := receive(ctx, e.AttachedJobService().Attend, a.request, func(m *wire.AttendResponse) bool {
+		silent.Reset(attendSilence)
+		a.setAttending(true)
+		a.lostAt, a.reported = time.Time{}, false
+		if text := m.GetNotice(); text != "" {
+			a.notice(text)
 		}
-		err = stream.Err()
-	}
+		return true
+	})
 	if err == nil {
 		return nil
 	}

@@ -109,12 +109,13 @@ func (r *Reader) LEB(most int) (n uint64, bits int) {
 // Vector reads a length and a body of so many bytes.
 func (r *Reader) Vector() []byte { return r.Take(r.U32()) }
 
-// Locals skips the declarations of a function's variables.
-func (r *Reader) Locals() {
+// Locals reads the declarations of a function's variables, and returns their number.
+func (r *Reader) Locals() (count uint64) {
 	for groups := r.U32(); groups > 0 && !r.Short; groups-- {
-		r.U32()
+		count += uint64(r.U32())
 		r.Byte()
 	}
+	return count
 }
 
 // Limits reads those of a table or memory, and returns the minimum.
