@@ -2,7 +2,6 @@ package daemoncmd
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/config"
@@ -58,9 +58,7 @@ func inspectNode(c *cli.Context) error {
 		return badConfig(err)
 	}
 	if c.Bool("json") {
-		encoder := json.NewEncoder(c.App.Writer)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(found)
+		return view.WriteJSON(c.App.Writer, found)
 	}
 	return printInspection(c.App.Writer, found)
 }

@@ -36,15 +36,11 @@ type imageOutput struct {
 	Containers   []string   `json:"containers"`   // the named containers that keep it in the cache, as NODE/NAME
 }
 
-func toImagesOutput(images []container.CachedImage) imagesOutput {
-	output := imagesOutput{Images: []imageOutput{}}
-	for _, i := range images {
-		output.Images = append(output.Images, imageOutput{
-			Names: append([]string{}, i.Names...), Digest: i.Digest, Architecture: i.Architecture, Path: i.Path, SizeBytes: i.Size,
-			LastUsed: view.TimeOrNull(i.LastUsed), InUse: i.InUse, Containers: append([]string{}, i.Containers...),
-		})
+func toImageOutput(i container.CachedImage) imageOutput {
+	return imageOutput{
+		Names: append([]string{}, i.Names...), Digest: i.Digest, Architecture: i.Architecture, Path: i.Path, SizeBytes: i.Size,
+		LastUsed: view.TimeOrNull(i.LastUsed), InUse: i.InUse, Containers: append([]string{}, i.Containers...),
 	}
-	return output
 }
 
 // Settings returns this machine's container settings, or those in a configuration file if path is not empty.
@@ -128,7 +124,7 @@ func report(c *cli.Context, verb string, images []container.CachedImage) error {
 	for _, image := range images {
 		fmt.Fprintln(&text, strings.Join(slices.Concat([]string{verb}, image.Names, []string{image.Digest}), " "))
 	}
-	return command.Printf(c, toImagesOutput(images), "%s", &text)
+	return command.Printf(c, imagesOutput{Images: view.List(images, toImageOutput)}, "%s", &text)
 }
 
 func listCommand(load Settings) *cli.Command {
@@ -148,9 +144,6 @@ func listCommand(load Settings) *cli.Command {
 			if err != nil {
 				return err
 			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, toImagesOutput(images))
-			}
 			t := view.NewTable(view.Left("IMAGE"), view.Left("DIGEST"), view.Left("ARCH"), view.Right("SIZE"), view.Left("LAST-USED"))
 			for _, i := range images {
 				used := notation.Time(i.LastUsed)
@@ -160,7 +153,7 @@ func listCommand(load Settings) *cli.Command {
 				t.Add(cmp.Or(strings.Join(i.Names, ","), "-"), i.Digest[len("sha256:"):][:12], i.Architecture,
 					fmt.Sprint((i.Size+1<<20-1)>>20, "M"), used)
 			}
-			return t.Write(c.App.Writer, !c.Bool("noheader"))
+			return command.PrintTable(c, imagesOutput{Images: view.List(images, toImageOutput)}, t)
 		},
 	}
 }

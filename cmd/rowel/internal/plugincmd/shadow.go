@@ -156,7 +156,7 @@ func shadowReport(c *cli.Context, client *api.Client) error {
 	findings = slices.DeleteFunc(findings, func(f core.ShadowFindings) bool { return !selects(c, f.Kind, f.Plugin) })
 	if c.Bool("json") {
 		output := toPluginShadowOutput(r)
-		output.Others = toFindingsOutputs(findings)
+		output.Others = view.List(findings, toFindingsOutput)
 		return view.WriteJSON(c.App.Writer, output)
 	}
 	if r.Policy.Name == "" && len(findings) == 0 {

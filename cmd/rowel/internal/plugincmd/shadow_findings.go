@@ -29,17 +29,13 @@ type findingOutput struct {
 	Reason  string     `json:"reason"`  // the plugin's reason
 }
 
-func toFindingsOutputs(all []core.ShadowFindings) []findingsOutput {
-	outputs := []findingsOutput{}
-	for _, f := range all {
-		out := findingsOutput{f.Kind, f.Plugin.Name, f.Plugin.Version, map[string]uint64{}, []findingOutput{}}
-		maps.Copy(out.Outcomes, f.Outcomes)
-		for _, last := range f.Last {
-			out.Last = append(out.Last, findingOutput{view.TimeOrNull(last.At), last.Outcome, last.Subject, last.Reason})
-		}
-		outputs = append(outputs, out)
+func toFindingsOutput(f core.ShadowFindings) findingsOutput {
+	out := findingsOutput{f.Kind, f.Plugin.Name, f.Plugin.Version, map[string]uint64{}, []findingOutput{}}
+	maps.Copy(out.Outcomes, f.Outcomes)
+	for _, last := range f.Last {
+		out.Last = append(out.Last, findingOutput{view.TimeOrNull(last.At), last.Outcome, last.Subject, last.Reason})
 	}
-	return outputs
+	return out
 }
 
 func findingsText(f core.ShadowFindings) string {

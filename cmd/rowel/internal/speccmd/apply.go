@@ -179,15 +179,11 @@ func writePlan(c *cli.Context, diff *config.SpecDiff) error {
 
 // writeApplied prints the result of apply.
 func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecReplaced, undone []string) error {
-	if c.Bool("json") {
-		return view.WriteJSON(c.App.Writer,
-			applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index, undone})
-	}
+	output := applyOutput{diff.Added, diff.Changed, diff.Removed, !replaced.Unchanged, replaced.Index, undone}
 	if replaced.Unchanged {
-		return nil
+		return command.Printf(c, output, "")
 	}
-	_, err := fmt.Fprintln(c.App.Writer, "Applied")
-	return err
+	return command.Printf(c, output, "Applied\n")
 }
 
 // Export returns the command "rowel export".
