@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
+	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
@@ -24,10 +25,7 @@ type managerWay struct{ conn net.Conn }
 
 // Post implements Way.
 func (w managerWay) Post(m *wire.StepMessage) {
-	out := bufio.NewWriter(w.conn)
-	if _, err := protodelim.MarshalTo(out, m); err == nil {
-		_ = out.Flush() // the reader notices a closed connection
-	}
+	_ = frame.Write(w.conn, m) // the reader notices a closed connection
 }
 
 // DialManager connects to the step manager of this process's job, and passes its messages to call until ctx is done.

@@ -158,16 +158,7 @@ func (p *Packet) appendHead(to []byte) ([]byte, error) {
 }
 
 // Write writes a message as one frame, with one call of w.Write.
-func Write(w io.Writer, m *wire.StepMessage) error {
-	buffer := getBuffer(proto.Size(m) + binary.MaxVarintLen32)
-	defer putBuffer(buffer)
-	data, err := (&Packet{Header: m}).appendHead((*buffer)[:0])
-	if err != nil {
-		return fmt.Errorf("encode step message: %w", err)
-	}
-	_, err = w.Write(data)
-	return err
-}
+func Write(w io.Writer, m *wire.StepMessage) error { return WriteBatch(w, []*Packet{Of(m)}) }
 
 // Pooled buffers hold a power of two from minPooled up, plus headroom for the header of a body of that size.
 const (

@@ -28,18 +28,11 @@ func (s Stat) Alive() bool { return s.State != 'Z' && s.State != 'X' }
 // Read returns the status of a process.
 func Read(pid int) (Stat, error) {
 	// Not by os.ReadFile, which takes twice as many system calls: this is read for every process of the machine.
-	path := "/proc/" + strconv.Itoa(pid) + "/stat"
-	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return Stat{}, &os.PathError{Op: "open", Path: path, Err: err}
+	line := readInto(make([]byte, 1024), "/proc/"+strconv.Itoa(pid)+"/stat") // longer than any
+	if len(line) == 0 {
+		return Stat{}, fmt.Errorf("cannot read the status of process %d", pid)
 	}
-	defer unix.Close(fd)
-	line := make([]byte, 1024) // longer than any
-	n, err := unix.Read(fd, line)
-	if err != nil {
-		return Stat{}, &os.PathError{Op: "read", Path: path, Err: err}
-	}
-	return parseStat(line[:n])
+	return parseStat(line)
 }
 
 // parseStat reads a line of /proc/PID/stat. The second field is the program's name in
