@@ -28,9 +28,6 @@ func verify(path string) error {
 	}
 	defer db.Close()
 	return db.View(func(tx *bolt.Tx) error {
-		if info.Size() < tx.Size() {
-			return truncated(info.Size(), tx.Size())
-		}
 		size := int64(db.Info().PageSize)
 		tree := boltscan.Tree{
 			File: file, PageSize: size, End: uint64(tx.Size() / size), Nested: true, Visit: func(string, []byte, []byte, int64) {},
