@@ -2,7 +2,16 @@ package api
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
 	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core/api/internal/agentconn"
+	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // upgradedStreams runs the streams on connections that the HTTP server has handed over, and so does not end.
@@ -14,17 +23,15 @@ type upgradedStreams struct {
 
 // open lets streams run until ctx is done. The function that it returns refuses new ones and waits for the rest.
 func (u *upgradedStreams) open(ctx context.Context) (wait func()) {
-	u.set(func(stream func(context.Context)) { u.running.Go(func() { stream(ctx) }) })
-	return func() {
-		u.set(nil)
-		u.running.Wait()
-	}
-}
-
-func (u *upgradedStreams) set(spawn func(func(context.Context))) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.spawn = spawn
+	u.spawn = func(stream func(context.Context)) { u.running.Go(func() { stream(ctx) }) }
+	return func() {
+		u.mu.Lock()
+		u.spawn = nil
+		u.mu.Unlock()
+		u.running.Wait()
+	}
 }
 
 // start runs a stream in its own goroutine, or returns false if the server has stopped.
@@ -35,4 +42,49 @@ func (u *upgradedStreams) start(stream func(context.Context)) bool {
 		u.spawn(stream)
 	}
 	return u.spawn != nil
+}
+
+// standbyCheck is how often a standby connection is authorized again while no revocation or election calls for it.
+const standbyCheck = time.Minute
+
+// standBy holds an agent's connection until this controller leads and the agent answers.
+func (s *Server) standBy(ctx context.Context, stream *agentconn.Server, header http.Header) error {
+	allowed := func() error {
+		_, err := s.judge(ctx, wireconnect.AgentServiceConnectProcedure, header)
+		return err
+	}
+	check := func() {
+		if err := allowed(); err != nil && !errors.As(err, new(staleError)) {
+			stream.Abort()
+		} else if s.config.Leader().Self {
+			stream.Start()
+		}
+	}
+	defer context.AfterFunc(ctx, stream.Abort)()
+	defer s.revocations.repeat(standbyCheck, check)()
+	check()
+	if err := stream.AwaitAgent(); err != nil {
+		return err
+	}
+	return allowed()
+}
+
+// listFollowers updates the controllers to which agents keep standby connections: the voters that have caught up, and
+// answered lately. Without TLS a new connection costs too little for that.
+func (s *Server) listFollowers() {
+	var addresses []string
+	if s.config.Credentials != nil && s.config.Members != nil {
+		for _, m := range s.config.Members.Members() {
+			caughtUp := m.GetHealth() == consensus.HealthOK || slices.Contains(strings.Fields(s.listedFollowers()), m.GetApiAddress())
+			if caughtUp && m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
+				addresses = append(addresses, m.GetApiAddress())
+			}
+		}
+	}
+	s.followers.Store(strings.Join(addresses, " "))
+}
+
+func (s *Server) listedFollowers() string {
+	addresses, _ := s.followers.Load().(string)
+	return addresses
 }
