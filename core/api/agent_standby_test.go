@@ -55,7 +55,7 @@ func newStandingBy(t *testing.T) *standingBy {
 		b.members.address.Store(b.follower.address)
 	}
 	var o rpc.Options
-	s.as(pki.Agent, "n1", time.Now().Add(-time.Minute))(&o)
+	s.as(pki.Agent, "n1", time.Now())(&o)
 	verify := o.TLS.VerifyConnection
 	o.TLS.VerifyConnection = func(state tls.ConnectionState) error {
 		b.handshakes.Add(1)
