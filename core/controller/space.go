@@ -36,8 +36,7 @@ func newSpace(directory string, reserve config.Size, log hclog.Logger) *space {
 // run looks again and again until ctx is done, and logs when the reserve is reached or
 // left.
 func (s *space) run(ctx context.Context) error {
-	low := false
-	for {
+	for low := false; ; s.look() {
 		if now := s.low(); now != low {
 			low = now
 			if low {
@@ -49,7 +48,6 @@ func (s *space) run(ctx context.Context) error {
 		if !retry.Tick(ctx, spaceEvery) {
 			return nil
 		}
-		s.look()
 	}
 }
 
