@@ -3,7 +3,6 @@ package controller
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -83,15 +82,14 @@ func (p *peers) established() (open []*peerConn) {
 func (p *peers) closeUntrusted(trust *pki.Trust) {
 	for _, conn := range p.established() {
 		shown := conn.ConnectionState().PeerCertificates
-		err := p.credentials.CheckRevoked(shown[0])
-		if conn.judged != trust && !trust.Signed(shown) {
-			err = errors.New("the other controller's certificate is not signed by a trusted CA")
-		}
-		conn.judged = trust
-		if err != nil {
+		if err := p.credentials.CheckRevoked(shown[0]); err != nil {
 			p.log.Warn("closing connection to a controller", "addr", conn.RemoteAddr().String(), "error", err)
 			_ = conn.Close()
+		} else if conn.judged != trust && !trust.Signed(shown) {
+			p.log.Warn("closing connection: the other controller's certificate is not signed by a trusted CA", "addr", conn.RemoteAddr().String())
+			_ = conn.Close()
 		}
+		conn.judged = trust
 	}
 }
 
