@@ -17,7 +17,6 @@ import (
 const (
 	copyBlock  = 16       // bytes
 	leastCopy  = 1 << 10  // size of a body that is kept
-	keyedBytes = 64       // at the beginning of a body, which with its size make its key
 	maxChanges = 16 << 10 // bytes
 	maxKept    = 8 << 20  // bytes; beyond it both ends forget all
 )
@@ -43,7 +42,10 @@ func (c *Copies) Shorten(batch []*Packet) {
 		if p.size < leastCopy || p.Header.GetToCaller() || !p.Starts() && !p.exchanges() || p.encodeBody() != nil {
 			continue
 		}
-		key := uint64(len(p.body))<<32 | uint64(crc32.ChecksumIEEE(p.body[:min(len(p.body), keyedBytes)]))
+		key := uint64(len(p.body)) << 32
+		if !p.Starts() { // a result is the same for all nodes, and its parts have one size
+			key |= uint64(crc32.ChecksumIEEE(p.body))
+		}
 		if p.Header.Copy = difference(key, c.kept[key], p.body); p.Header.Copy != nil {
 			p.Release()
 		} else {

@@ -101,3 +101,22 @@ func FuzzCopiesRead(f *testing.F) {
 		}
 	})
 }
+
+// A short order has its rank near its beginning, and the parts of a long result may begin alike.
+func TestCopiesDoNotDependOnHowABodyBegins(t *testing.T) {
+	var copies Copies
+	names := []string{string(bytes.Repeat([]byte("n"), 4096))}
+	for rank := uint32(1); rank < 10; rank++ {
+		batch := []*Packet{Of(&wire.StepMessage{Body: &wire.StepBody{Kind: &wire.StepBody_Start{Start: &wire.StartTasks{First: rank, Nodes: names}}}})}
+		for part := range byte(2) {
+			result := &wire.StepExchange{Nodes: make([]uint32, 100), Data: bytes.Repeat([]byte{part}, 4096)}
+			batch = append(batch, Of(&wire.StepMessage{Body: &wire.StepBody{Kind: &wire.StepBody_Exchange{Exchange: result}}}))
+		}
+		copies.Shorten(batch)
+		for i, p := range batch {
+			if whole := p.body != nil; whole != (rank == 1) {
+				t.Fatalf("message %d for rank %d is sent whole: %t", i, rank, whole)
+			}
+		}
+	}
+}
