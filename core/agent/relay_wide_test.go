@@ -102,6 +102,26 @@ func newWideJob(tb testing.TB, nodes int, lookups bool) *wideJob {
 	return w
 }
 
+// connect opens the links between forwarders and their children, one at a time. All nodes share this machine's CPUs,
+// where hundreds of handshakes at once are so slow that the tree would bypass healthy nodes.
+func (w *wideJob) connect() {
+	for i, child := range w.relays[direct.FanOut:] {
+		parent := w.relays[i/direct.FanOut]
+		parent.mu.Lock()
+		parent.routeTo(parent.jobs[wideAttempt], child.node).Connect()
+		parent.mu.Unlock()
+		var admitted sync.WaitGroup
+		admitted.Go(func() {
+			for done := false; !done && retry.Sleep(w.tb.Context(), time.Millisecond); {
+				child.mu.Lock()
+				done = child.jobs[wideAttempt].routes[parent.node] != nil
+				child.mu.Unlock()
+			}
+		})
+		w.await(&admitted, "links")
+	}
+}
+
 // host takes an order, and joins an all-gather with its node's name.
 func (w *wideJob) host(rank int, want []byte) {
 	r, ctx := w.relays[rank], w.tb.Context()
@@ -222,6 +242,7 @@ func TestThreeLevelsSurviveAKilledForwarder(t *testing.T) {
 	testenv.Slow(t)
 	const nodes = direct.FanOut + direct.FanOut*direct.FanOut + 2
 	w := newWideJob(t, nodes, true)
+	w.connect()
 	w.run(direct.FanOut)
 	if got := w.deepest.Load(); got != 2 {
 		t.Errorf("the last order passed %d forwarders, want 2", got)
