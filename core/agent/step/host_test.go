@@ -3,6 +3,7 @@ package step
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,6 +18,10 @@ func (w *recordedWay) Post(m *wire.StepMessage) { *w = append(*w, m) }
 
 // An agent that has just restarted reports a caller as absent until that has reconnected.
 func TestHostRepeatsTheEndOfTasksToACallerThatWasAbsent(t *testing.T) {
+	synctest.Test(t, repeatToAbsentCaller) // no timer of a link fires
+}
+
+func repeatToAbsentCaller(t *testing.T) {
 	for _, exited := range []bool{false, true} {
 		way := &recordedWay{}
 		host := NewHost(way, hclog.NewNullLogger())

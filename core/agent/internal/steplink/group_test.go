@@ -23,9 +23,11 @@ func TestGroupDelaysRepeatsWhileOtherLinksAreConfirmed(t *testing.T) {
 			group := NewGroup(tc.links)
 			waiting, chatty := group.New(&lost, &wire.StepMessage{}), group.New(&other, &wire.StepMessage{})
 			waiting.Send(numbered(0))
+			lost.take()
 			began := time.Now()
-			for number := uint64(1); len(lost) < 2; number++ {
+			for number := uint64(1); len(lost.take()) == 0; number++ {
 				time.Sleep(Beat)
+				synctest.Wait()
 				if time.Since(began) <= tc.traffic {
 					chatty.Send(numbered(0))
 					chatty.Take(&wire.StepMessage{Confirmed: number})

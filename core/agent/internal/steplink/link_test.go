@@ -2,19 +2,30 @@ package steplink
 
 import (
 	"math/rand/v2"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// queue is a transport that the test empties.
-type queue []*wire.StepMessage
+// queue is a transport that the test empties. A link's timer posts to it too.
+type queue struct {
+	mu       sync.Mutex
+	messages []*wire.StepMessage
+}
 
-func (q *queue) Post(m *wire.StepMessage) { *q = append(*q, m) }
+func (q *queue) Post(m *wire.StepMessage) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.messages = append(q.messages, m)
+}
 
 func (q *queue) take() (all []*wire.StepMessage) {
-	all, *q = *q, nil
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	all, q.messages = q.messages, nil
 	return all
 }
 
@@ -65,7 +76,9 @@ func TestMessagesArriveOnceAndInOrder(t *testing.T) {
 	}
 }
 
-func TestSlowReceiverIsNotSentTheDataAgain(t *testing.T) {
+func TestSlowReceiverIsNotSentTheDataAgain(t *testing.T) { synctest.Test(t, slowReceiver) }
+
+func slowReceiver(t *testing.T) {
 	var there, back queue
 	from, to := New(&there, &wire.StepMessage{ToCaller: true}), New(&back, &wire.StepMessage{})
 	from.Send(numbered(0))
