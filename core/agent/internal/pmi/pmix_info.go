@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/rowelhq/rowel/core/internal/widejob"
 )
 
 // attributes is an encoded list of PMIx attributes for the helper: key, type and value. The keys are those of the PMIx
@@ -42,6 +40,9 @@ func (s Step) startMessage(dir string) []string {
 	}
 	return message
 }
+
+// processBytes is about the size of one rank's attributes, without its node's name.
+const processBytes = 280
 
 func (s Step) jobAttributes(dir string) attributes {
 	// PMIx numbers a node's ranks in ascending order.
@@ -81,24 +82,18 @@ func (s Step) jobAttributes(dir string) attributes {
 		job.add("pmix.app.arr", "array", app)
 	}
 	var process attributes
+	job = slices.Grow(job, size*(processBytes+len(s.Nodes[0])))
 	for node, ranks := range sorted {
 		for localRank, rank := range ranks {
 			process = process[:0]
 			process.addNumber("pmix.rank", "rank", int(rank)) // must be first
-			// Every node stores what is given here for every rank, so a wide step leaves other nodes' ranks to the maps.
-			// libpmix takes names and peers from those, but derives no node ID once any rank is described.
+			process.addNumber("pmix.grank", "rank", int(rank))
+			process.addNumber("pmix.appnum", "uint32", int(s.app(rank)))
+			process.addNumber("pmix.apprank", "rank", appRank[rank])
+			process.addNumber("pmix.lrank", "uint16", localRank)
+			process.addNumber("pmix.nrank", "uint16", localRank)
 			process.addNumber("pmix.nodeid", "uint32", node)
-			whole := node == s.Node || len(s.Nodes) <= widejob.FanOut
-			if whole || len(apps) > 1 {
-				process.addNumber("pmix.appnum", "uint32", int(s.app(rank)))
-			}
-			if whole {
-				process.addNumber("pmix.grank", "rank", int(rank))
-				process.addNumber("pmix.apprank", "rank", appRank[rank])
-				process.addNumber("pmix.lrank", "uint16", localRank)
-				process.addNumber("pmix.nrank", "uint16", localRank)
-				process = appendFields(process, "pmix.hname", "string", s.Nodes[node])
-			}
+			process = appendFields(process, "pmix.hname", "string", s.Nodes[node])
 			job = appendFields(job, "pmix.pdata", "array", string(process))
 		}
 	}

@@ -82,6 +82,20 @@ func TestLibPMIx(t *testing.T) {
 			c.wantOutput("0/1 app 0 local 0 of 0 next 100 on n0\n", append([]string{"/usr/bin/env"}, asUser...)...)
 		})
 	}
+	t.Run("remote ranks of a wide step", func(t *testing.T) {
+		const size = 36
+		wide := Step{Type: PMIx, Environment: step.Environment}
+		var want []string
+		for rank := range uint32(size) {
+			if rank%2 == 0 {
+				wide.Ranks = append(wide.Ranks, []uint32{rank, rank + 1})
+			}
+			next := (rank + 1) % size
+			want = append(want, fmt.Sprintf("%d/%d app 0 local %d of %d,%d next %d on n%d\n", rank, size, rank%2, rank&^1, rank|1, 100+next, next/2))
+		}
+		slices.Sort(want)
+		newCluster(t, wide).wantOutput(strings.Join(want, ""), program, "remote")
+	})
 	t.Run("abort", func(t *testing.T) {
 		c := newCluster(t, step)
 		c.run(program, "abort")

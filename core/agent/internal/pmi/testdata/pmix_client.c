@@ -1,6 +1,7 @@
 /*
  * pmix_client MODE prints what PMIx tells about this rank and the next one. MODE is how the next rank's value travels:
  * "collect" in the fence, "direct" on demand. With "abort", "spawn" or "leave", the last rank does that instead.
+ * "remote" also checks the attributes of a rank on the next node.
  */
 #include <pmix.h>
 #include <stdio.h>
@@ -31,6 +32,12 @@ int main(int argc, char **argv) {
     printf("%u/%u app %u local %u of %s next %u on %s\n", me.rank, size, get(me.rank, PMIX_APPNUM).data.uint32,
            get(me.rank, PMIX_LOCAL_RANK).data.uint16, get(PMIX_RANK_WILDCARD, PMIX_LOCAL_PEERS).data.string,
            get(next, "value").data.uint32, get(next, PMIX_HOSTNAME).data.string);
+    if (!strcmp(argv[1], "remote")) { /* two ranks on each node */
+        unsigned far = (me.rank + 2) % size;
+        CHECK(get(far, PMIX_APPNUM).data.uint32 != 0);
+        CHECK(get(far, PMIX_LOCAL_RANK).data.uint16 != far % 2 || get(far, PMIX_NODE_RANK).data.uint16 != far % 2);
+        CHECK(get(far, PMIX_GLOBAL_RANK).data.rank != far || get(far, PMIX_APP_RANK).data.rank != far);
+    }
     pmix_proc_t pair[] = {me, me}; /* a fence of some ranks */
     pair[0].rank = 0, pair[1].rank = 1;
     if (me.rank < 2 && size > 2) CHECK(PMIx_Fence(pair, 2, NULL, 0));
