@@ -3,10 +3,12 @@ package agent
 import (
 	"context"
 	"crypto/rand"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/spool"
@@ -92,17 +94,16 @@ func (r *relay) trace(request adopt.Request) bool {
 }
 
 // nodesOf returns the nodes of a job, and those of its other components if they are known.
-func (r *relay) nodesOf(job adopt.Job) (nodes []string) {
+func (r *relay) nodesOf(job adopt.Job) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	j := r.jobs[job.Attempt]
 	if j == nil || j.job.HetLeader() == 0 {
 		return job.Nodes
 	}
-	for _, peer := range j.news.GetPeers() {
-		nodes = append(nodes, peer.GetNode())
-	}
-	return nodes
+	first := j.destination(&wire.StepMessage{Manager: true}) // most connections come from the script
+	others := slices.DeleteFunc(slices.SortedFunc(maps.Keys(j.peers), core.CompareHosts), func(n string) bool { return n == first })
+	return append([]string{first}, others...)
 }
 
 // takeTrace reports whether a packet is a trace, and then answers it in the background.

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/direct"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/agent/spool"
@@ -271,12 +272,21 @@ func TestLookupsAdmitOnlyTheJobsPresentNodes(t *testing.T) {
 	}
 }
 
+func TestSSHIsTracedToUnlistedNodes(t *testing.T) {
+	r := newWideJob(t, 4, true).relays[2]
+	r.jobs[wideAttempt].job.Spec = &core.JobSpec{Terms: &core.Terms{HetSize: 2}}
+	if got := fmt.Sprint(r.nodesOf(adopt.Job{Attempt: wideAttempt})); got != "[node0000 node0001 node0002 node0003]" {
+		t.Errorf("got %s, want all nodes of the heterogeneous job", got)
+	}
+}
+
 // BenchmarkLaunchBytes reports the bytes of a launch and an all-gather on the busiest link, for each node. With 4,400
 // nodes a path has three forwarders, and the last of them is killed.
 func BenchmarkLaunchBytes(b *testing.B) {
 	for _, tc := range []struct{ nodes, victim int }{{256, -1}, {4096, -1}, {4400, 273}} {
 		b.Run(fmt.Sprint(tc.nodes), func(b *testing.B) {
 			w := newWideJob(b, tc.nodes, false)
+			w.connect()
 			w.run(tc.victim)
 			b.ReportMetric(float64(w.busiestLink())/float64(tc.nodes), "B/node")
 			b.ReportMetric(float64(w.deepest.Load()), "forwarders")
