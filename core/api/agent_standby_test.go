@@ -22,13 +22,14 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
+// oneFollower is a follower as a new leader sees it, which has not had its answers for long.
 type oneFollower struct {
 	fakeMembers
 	address atomic.Value
 }
 
 func (m *oneFollower) Members() []*wire.MemberStatus {
-	return []*wire.MemberStatus{{Voter: true, Health: "ok", ApiAddress: m.address.Load().(string), LastContact: timestamppb.Now()}}
+	return []*wire.MemberStatus{{Voter: true, Health: "unstable", ApiAddress: m.address.Load().(string), LastContact: timestamppb.Now()}}
 }
 
 // standingBy is an agent with a stream to the leader and a standby connection to the follower.
@@ -134,4 +135,17 @@ func TestAgentLeavesAFollowerThatTheLeaderNoLongerNames(t *testing.T) {
 	b.members.address.Store("")
 	b.awaitStandbys(t, 0)
 	same(t, "lost streams", len(b.lost), 0)
+}
+
+func TestOnlyANewLeaderListsAnUnstableFollower(t *testing.T) {
+	members := &oneFollower{}
+	members.address.Store("ctl-2:7070")
+	s := &Server{config: Config{Credentials: newSite(t).credentials("ctl-1"), Members: members}}
+	for _, step := range []struct {
+		elected bool
+		want    string
+	}{{false, ""}, {true, "ctl-2:7070"}, {false, "ctl-2:7070"}} {
+		s.listFollowers(step.elected)
+		same(t, "followers", s.listedFollowers(), step.want)
+	}
 }

@@ -3,6 +3,9 @@ package api
 import (
 	"context"
 	"crypto/x509"
+	"maps"
+	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -88,14 +91,18 @@ func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop fun
 	}
 }
 
-// notify spreads the checks over time, so that thousands do not compete with Raft.
+// notify has all streams checked, a few at a time. It lets the work that they cause run first, such as the registrations
+// with a new leader: thousands at once would hold up Raft and the scheduler.
 func (w *revocationWatch) notify() {
 	w.mu.Lock()
-	defer w.mu.Unlock()
-	var delay time.Duration
-	for timer := range w.timers {
-		timer.Reset(delay)
-		delay += 100 * time.Microsecond
+	timers := slices.Collect(maps.Keys(w.timers))
+	w.mu.Unlock()
+	for i, timer := range timers {
+		timer.Reset(0)
+		if i%32 == 31 {
+			time.Sleep(2 * time.Millisecond)
+			runtime.Gosched()
+		}
 	}
 }
 
@@ -105,7 +112,7 @@ func (s *Server) watchRevocations(ctx context.Context) error {
 	for seen, led := s.config.View().RevocationsEdition(), false; ; {
 		edition, leader := s.config.View().RevocationsEdition(), s.config.Leader()
 		if leader.Self {
-			s.listFollowers()
+			s.listFollowers(!led)
 		}
 		if edition != seen || leader.Self && !led {
 			s.revocations.notify()

@@ -70,13 +70,14 @@ func (s *Server) standBy(ctx context.Context, stream *agentconn.Server, header h
 }
 
 // listFollowers updates the controllers to which agents keep standby connections: the voters that have caught up, and
-// answered lately. Without TLS a new connection costs too little for that.
-func (s *Server) listFollowers() {
+// answered lately. Without TLS a new connection costs too little for that. A leader that was just elected cannot tell
+// yet which have caught up, and must not make all agents close the connections that they have.
+func (s *Server) listFollowers(elected bool) {
 	var addresses []string
 	if s.config.Credentials != nil && s.config.Members != nil {
 		for _, m := range s.config.Members.Members() {
 			caughtUp := m.GetHealth() == consensus.HealthOK || slices.Contains(strings.Fields(s.listedFollowers()), m.GetApiAddress())
-			if caughtUp && m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
+			if (caughtUp || elected) && m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
 				addresses = append(addresses, m.GetApiAddress())
 			}
 		}

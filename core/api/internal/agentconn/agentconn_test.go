@@ -176,3 +176,13 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+func TestElectionWaitGrowsWithTheCluster(t *testing.T) {
+	for nodes, want := range map[int]time.Duration{3: 2 * time.Second, 6000: 6 * time.Second, 100_000: 15 * time.Second} {
+		var c Client
+		c.keepalive(encodeKeepalive(KeepaliveInterval(nodes), false)[headerBytes:])
+		if got := c.ElectionWait(); got != want {
+			t.Errorf("%d nodes: %v, want %v", nodes, got, want)
+		}
+	}
+}

@@ -107,8 +107,11 @@ func (c *Client) Bind(ctx context.Context) {
 	c.unbind = context.AfterFunc(ctx, func() { _ = c.CloseResponse() })
 }
 
-// ElectionWait returns how long an election may still take after Receive has failed.
-func (c *Client) ElectionWait() time.Duration { return c.patience / 2 }
+// ElectionWait returns how long an election, and the invitation of all agents, may still take after Receive has failed.
+// That is minKeepalive in a small cluster, and nothing after a timeout, which has outlasted the election.
+func (c *Client) ElectionWait() time.Duration {
+	return max(0, min(maxKeepalive, 2*c.patience-3*minKeepalive))
+}
 
 type readerFunc func([]byte) (int, error)
 
