@@ -173,25 +173,21 @@ func (l *latencies) table() (text []byte, _ error) {
 type latency struct {
 	Median, P99 float64 // outside the failover window
 	Failover    float64 // the longest inside it
-	SettledP99  float64 // without the calls from the kill until its victim is ready again
 }
 
 // summary separates the failover window: the calls in progress at the kill or due within resumeTarget after it.
-func (l *latencies) summary(killed, settled time.Time) (s latency) {
+func (l *latencies) summary(killed time.Time) (s latency) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var outside, calm []float64
+	var outside []float64
 	for _, c := range l.calls {
 		took := c.took.Seconds() * 1000
-		if c.due.Add(c.took).Before(killed) || c.due.After(settled) {
-			calm = append(calm, took)
-		}
 		if c.due.Add(c.took).After(killed) && c.due.Before(killed.Add(resumeTarget)) {
 			s.Failover = max(s.Failover, took)
 		} else {
 			outside = append(outside, took)
 		}
 	}
-	s.Median, s.P99, s.SettledP99 = bench.Quantile(outside, 0.5), bench.Quantile(outside, 0.99), bench.Quantile(calm, 0.99)
+	s.Median, s.P99 = bench.Quantile(outside, 0.5), bench.Quantile(outside, 0.99)
 	return s
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"runtime"
 	"time"
 )
 
@@ -41,6 +42,7 @@ func (r *run) trial(ctx context.Context, turnover float64) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
+	runtime.GC() // a collection of this process would count as the controllers' latency
 	began := time.Now()
 	l.slowLimit = 1 + int64(turnover*r.Trial.Seconds()/10)
 	running, stop := l.start(ctx)
@@ -54,6 +56,5 @@ func (r *run) trial(ctx context.Context, turnover float64) (float64, error) {
 		sleep(running, time.Until(began.Add(r.Trial*time.Duration(i+1)/controllers)))
 	}
 	stop()
-	var never time.Time
-	return max(l.submit.summary(never, never).P99, l.job.summary(never, never).P99), ctx.Err()
+	return max(l.submit.summary(time.Time{}).P99, l.job.summary(time.Time{}).P99), ctx.Err()
 }

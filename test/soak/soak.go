@@ -21,7 +21,6 @@ type run struct {
 	load    *load
 	monitor *monitor
 	result  result
-	settled time.Time // when the killed controller was ready again
 }
 
 // soak runs one size. The controllers and agents end with the process.
@@ -127,7 +126,7 @@ func (r *run) failover(ctx context.Context) error {
 	for i, m := range r.members {
 		if m != victim {
 			r.result.StandbyMemory += r.monitor.meanMemory(i, now.Add(-r.Duration/8), now) / (controllers - 1)
-			go r.keepProfile(m, "failover-"+m.name, "profile?seconds=10")
+			go r.keepProfile(m, "failover-"+m.name, "profile?seconds=3")
 		}
 	}
 	if err := victim.kill(); err != nil {
@@ -153,8 +152,7 @@ func (r *run) failover(ctx context.Context) error {
 		return err
 	}
 	err = await(ctx, victim.name+" to be ready", victim.ready)
-	r.settled = time.Now()
-	r.result.RestartSeconds = r.settled.Sub(restarted).Seconds()
+	r.result.RestartSeconds = time.Since(restarted).Seconds()
 	return err
 }
 
@@ -217,9 +215,9 @@ func (r *run) verify(ctx context.Context) error {
 	}
 	out.Faults = int(l.faults.Load())
 	out.Finished = len(finished)
-	out.Submit, out.Job = r.load.submit.summary(killed, r.settled), r.load.job.summary(killed, r.settled)
+	out.Submit, out.Job = r.load.submit.summary(killed), r.load.job.summary(killed)
 	r.keep("submit.tsv", r.load.submit.table)
-	out.NodeList, out.UserList = r.load.nodes.summary(killed, r.settled), r.load.user.summary(killed, r.settled)
+	out.NodeList, out.UserList = r.load.nodes.summary(killed), r.load.user.summary(killed)
 	return nil
 }
 

@@ -64,7 +64,7 @@ func TestPercentilesLeaveOutOnlyTheFailoverWindow(t *testing.T) {
 	l.add(killed.Add(-time.Second), 3*time.Second)
 	l.add(killed.Add(time.Second), 2*time.Second)
 	l.add(killed.Add(resumeTarget), time.Second)
-	if got, want := l.summary(killed, killed.Add(time.Minute)), (latency{Median: 1, P99: 1000, Failover: 3000, SettledP99: 1}); got != want {
+	if got, want := l.summary(killed), (latency{Median: 1, P99: 1000, Failover: 3000}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

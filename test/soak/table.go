@@ -82,7 +82,6 @@ func (r *result) rows() []row {
 		atMost("submit, p99 ms", 1, r.Submit.P99, latencyTarget),
 		plain("`squeue -j`, median ms", 1, r.Job.Median),
 		atMost("`squeue -j`, p99 ms", 1, r.Job.P99, latencyTarget),
-		plain("the higher p99 of both, without the time until the killed controller is back, ms", 1, max(r.Submit.SettledP99, r.Job.SettledP99)),
 		plain("`sinfo`, median ms", 1, r.NodeList.Median),
 		plain("`squeue -u`, median ms", 1, r.UserList.Median),
 		plain("longest submit or `squeue -j` in the failover window, ms", 0, max(r.Submit.Failover, r.Job.Failover)),
