@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -33,5 +34,22 @@ func TestReportsBeyondTheBoundAreNotTaken(t *testing.T) {
 	}
 	if r.add(filed{}) {
 		t.Error("took one more than the bound")
+	}
+}
+
+// Each command costs time for all of a job's nodes, so one for each node would make a wide job's end quadratic.
+func TestUsageAndReleasesOfNodesShareACommand(t *testing.T) {
+	r := newReports(nil, nil, hclog.NewNullLogger())
+	for _, node := range []string{"n1", "n2", "n3"} {
+		r.add(filed{about: tasksUsage, from: &session{node: node}})
+		r.add(filed{about: nodeCleared, node: node})
+	}
+	r.add(filed{about: jobsEnd})
+	nodes := []core.NodeUsage{{Node: "n1"}, {Node: "n2"}, {Node: "n3"}}
+	if got, want := commandOf(r.take()), (core.ReportUsage{Nodes: nodes, Cleared: nodes}); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if rest := r.take(); len(rest) != 1 || rest[0].about != jobsEnd {
+		t.Errorf("then %+v, want the job's end", rest)
 	}
 }

@@ -62,6 +62,14 @@ const (
 	nodeCleared                    // nothing is left of a job on one of its nodes
 )
 
+// batch returns the subject with whose reports this one's share a command. The nodes of a wide job alternate between two.
+func (s subject) batch() subject {
+	if s == nodeCleared {
+		return tasksUsage
+	}
+	return s
+}
+
 func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
 	return &reports{proposer: proposer, running: running, logger: logger, steps: newStepReports(), ready: make(chan struct{}, 1)}
 }
@@ -84,8 +92,8 @@ func (r *reports) take() []filed {
 	defer r.mu.Unlock()
 	n := min(len(r.waiting), maxBatch)
 	if n > 0 {
-		first := r.waiting[0].about
-		if other := slices.IndexFunc(r.waiting[:n], func(f filed) bool { return f.about != first }); other >= 0 {
+		first := r.waiting[0].about.batch()
+		if other := slices.IndexFunc(r.waiting[:n], func(f filed) bool { return f.about.batch() != first }); other >= 0 {
 			n = other
 		}
 		if first == nodesDrain {
@@ -164,15 +172,13 @@ func commandOf(batch []filed) core.Command {
 	switch first := batch[0]; first.about {
 	case nodesDrain:
 		return core.DrainNode{Name: first.from.node, Drain: true, Reason: first.report.Drain, By: "agent"}
-	case nodeCleared:
+	case tasksUsage, nodeCleared:
 		var command core.ReportUsage
 		for _, f := range batch {
-			command.Cleared = append(command.Cleared, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.node})
-		}
-		return command
-	case tasksUsage:
-		var command core.ReportUsage
-		for _, f := range batch {
+			if f.about == nodeCleared {
+				command.Cleared = append(command.Cleared, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.node})
+				continue
+			}
 			command.Nodes = append(command.Nodes, core.NodeUsage{
 				Job: f.report.Job, Attempt: f.report.Attempt, Node: f.from.node,
 				Usage: f.report.Usage, SystemTime: f.report.SystemTime, GPU: f.report.GPU, Counters: f.report.Counters,
