@@ -167,7 +167,7 @@ func (j *job) work(acc account) core.JobReport {
 	}
 	held := make(chan uint64, 1)
 	over := make(chan struct{})
-	go func() { held <- mostMemory(group, over) }()
+	go func() { held <- mostMemory(group, j.order.GetHost() && j.node != j.info.BatchHost(), over) }()
 	status, stuck := j.await(p)
 	j.mu.Lock()
 	j.process = nil // from here on, the shim's children are hooks, which no signal for the job may reach
@@ -213,8 +213,12 @@ const memoryCheck = time.Second
 
 // mostMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
 // Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
-func mostMemory(group *cgroup.Group, over <-chan struct{}) (most uint64) {
-	for interval := 10 * time.Millisecond; ; interval *= 3 { // short jobs get a sample too
+func mostMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most uint64) {
+	interval := 10 * time.Millisecond // short jobs get a sample too
+	if otherNode && group == nil {
+		interval = memoryCheck // the first node's suffices, and reading /proc would slow down a wide launch
+	}
+	for ; ; interval *= 3 {
 		select {
 		case <-over:
 			return most
