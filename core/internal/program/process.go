@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
@@ -33,11 +34,7 @@ func runGroup(ctx context.Context, cmd *exec.Cmd, detach bool) (killed bool, _ e
 		for unix.Waitid(unix.P_PID, cmd.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, nil) == unix.EINTR {
 		}
 	}()
-	select {
-	case <-exited:
-	case <-ctx.Done():
-		killed = true
-	}
+	killed = !chans.Await(ctx, exited)
 	if killed || !detach {
 		_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // the group may be empty
 	}

@@ -56,7 +56,7 @@ type Client struct {
 // ErrUnsupported, a *Refusal, or that of the connection. With StandbyHeader it returns only once the controller leads.
 func Upgrade(ctx context.Context, conn net.Conn, request *http.Request) (_ *Client, err error) {
 	c := &Client{conn: conn, patience: upgradeTimeout}
-	c.in = bufio.NewReaderSize(readerFunc(c.read), bufferBytes)
+	c.in = bufio.NewReaderSize(c, bufferBytes)
 	c.Bind(ctx)
 	defer func() {
 		if err != nil && c.unbind() {
@@ -113,11 +113,8 @@ func (c *Client) ElectionWait() time.Duration {
 	return max(0, min(maxKeepalive, 2*c.patience-3*minKeepalive))
 }
 
-type readerFunc func([]byte) (int, error)
-
-func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
-
-func (c *Client) read(p []byte) (n int, err error) {
+// Read is for the buffer of Receive, and fails once the controller has been silent for too long.
+func (c *Client) Read(p []byte) (n int, err error) {
 	for _, patience := range [...]time.Duration{c.patience, secondChance} {
 		_ = c.conn.SetReadDeadline(time.Now().Add(patience))
 		if n, err = c.conn.Read(p); n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {

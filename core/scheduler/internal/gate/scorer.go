@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/scheduler/internal/changes"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -157,12 +158,7 @@ func (s *Scorer) start(ctx context.Context, take func() (Cycle, func()), scope e
 // adopt publishes the result of a refresh that has ended.
 func (s *Scorer) adopt() {
 	r := s.running
-	if r == nil {
-		return
-	}
-	select {
-	case <-r.done:
-	default:
+	if r == nil || !chans.Closed(r.done) {
 		return
 	}
 	r.cancel()
