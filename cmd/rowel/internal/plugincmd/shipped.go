@@ -63,7 +63,7 @@ func refOrName(c *cli.Context) (core.PluginRef, error) {
 
 // resolveRef fills in a missing version: the only installed one, or the active one of a shipped plugin. If there is none,
 // it installs the shipped plugin. It also replaces a shipped version of an earlier release, which scripts may still name.
-func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *core.ActivatePlugin) (err error) {
+func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *core.ActivatePlugin) error {
 	ref := &cmd.Plugin
 	var versions []string
 	for _, installed := range list.Plugins {
@@ -87,22 +87,13 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 	case !isShipped(ref.Name):
 		return core.Refuse(core.NotFound, "plugin_not_installed", ref.Name)
 	default:
-		*ref, err = installShipped(c, client, ref.Name)
+		installed, err := shipped.Install(c, client, ref.Name)
+		if err != nil {
+			return err
+		}
+		*ref = installed.Ref()
 	}
-	return err
-}
-
-func installShipped(c *cli.Context, client *api.Client, name string) (core.PluginRef, error) {
-	module, err := shipped.Module(c, name)
-	if err != nil {
-		return core.PluginRef{}, err
-	}
-	installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
-	if err != nil {
-		return core.PluginRef{}, err
-	}
-	fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
-	return installed.Ref(), nil
+	return nil
 }
 
 var goVersion = regexp.MustCompile(`go1[\w.-]*`)

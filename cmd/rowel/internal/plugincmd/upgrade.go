@@ -86,7 +86,7 @@ func upgrade(c *cli.Context, client *api.Client, name string, text *strings.Buil
 			continue
 		}
 		if !installed {
-			if _, err := installShipped(c, client, name); err != nil {
+			if _, err := shipped.Install(c, client, name); err != nil {
 				return nil, err
 			}
 			installed = true

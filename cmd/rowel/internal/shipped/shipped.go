@@ -10,6 +10,8 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
@@ -33,4 +35,17 @@ func Module(c *cli.Context, name string) ([]byte, error) {
 		return nil, command.ExitWith(128 + int(syscall.SIGINT))
 	}
 	return module, err
+}
+
+// Install installs a shipped plugin in the cluster, and tells the user.
+func Install(c *cli.Context, client *api.Client, name string) (*core.Plugin, error) {
+	module, err := Module(c, name)
+	if err != nil {
+		return nil, err
+	}
+	installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
+	if err == nil {
+		fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
+	}
+	return installed, err
 }

@@ -145,8 +145,12 @@ func (p *pluginPlan) warnOfNames(c *cli.Context, client *api.Client, spec *core.
 
 // replaceSpec installs the missing plugins, and applies the specification.
 func (p *pluginPlan) replaceSpec(c *cli.Context, client *api.Client, spec *core.ClusterSpec, seen uint64) (replaced core.SpecReplaced, _ error) {
-	if err := p.installShipped(c, client); err != nil {
-		return replaced, err
+	for _, name := range p.shipped {
+		installed, err := shipped.Install(c, client, name)
+		if err != nil {
+			return replaced, err
+		}
+		p.installed = append(p.installed, installed)
 	}
 	p.warnOfNames(c, client, spec, func(name string) bool { // their schemas are known only now
 		return slices.Contains(p.shipped, name) && plugin.ShippedOutline(name).ConfigSchema == "" &&
@@ -160,20 +164,4 @@ func (p *pluginPlan) replaceSpec(c *cli.Context, client *api.Client, spec *core.
 		removeAgain(c, client, added, err)
 	}
 	return replaced, err
-}
-
-func (p *pluginPlan) installShipped(c *cli.Context, client *api.Client) error {
-	for _, name := range p.shipped {
-		module, err := shipped.Module(c, name)
-		if err != nil {
-			return err
-		}
-		installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
-		if err != nil {
-			return err
-		}
-		p.installed = append(p.installed, installed)
-		fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
-	}
-	return nil
 }
