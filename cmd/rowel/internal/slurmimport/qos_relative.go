@@ -47,15 +47,10 @@ func (im *importer) totals(p core.Partition) map[string]uint64 {
 		if _, member := slices.BinarySearch(members, n.name); !member && p.Nodes != "" {
 			continue
 		}
-		totals["node"]++
-		totals["cpu"] += uint64(n.cpus)
-		totals["mem"] += n.memory
-		for _, item := range n.gres.Items() {
-			totals["gres/"+item.Name] += uint64(item.Count)
-			if item.Type != "" {
-				totals["gres/"+item.Name+":"+item.Type] += uint64(item.Count)
-			}
+		for name, count := range (core.Resources{CPUs: n.cpus, MemoryMiB: n.memory, Gres: n.gres}).Named() {
+			totals[name] += count
 		}
 	}
+	delete(totals, "billing") // Named ignores the partition's weights
 	return totals
 }

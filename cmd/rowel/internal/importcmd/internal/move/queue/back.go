@@ -183,14 +183,11 @@ func remainingDependencies(job *core.Job) string {
 	if job.Awaits == nil {
 		return "0"
 	}
-	var items []string
+	remaining := core.Terms{AnyOf: job.Spec.On().AnyOf}
 	for _, a := range job.Awaits.List {
-		items = append(items, a.Dependency.String())
+		remaining.Dependencies = append(remaining.Dependencies, a.Dependency)
 	}
-	if job.Spec.On().AnyOf {
-		return strings.Join(items, "?")
-	}
-	return strings.Join(items, ",")
+	return remaining.DependencyText()
 }
 
 // handBack removes jobs from Rowel. Their copies stay held until the pass settles.
