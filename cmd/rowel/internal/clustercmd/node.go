@@ -148,13 +148,8 @@ func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	if n.Claim.Check != "" {
 		lines = append(lines, fmt.Sprintf("ClaimedBy=%s [%s]", n.Claim.Check, notation.Time(n.Claim.At)))
 	}
-	for _, r := range detail.Checks {
-		lines = append(lines, checkText(r))
-	}
-	var jobs []string
-	for _, j := range detail.Jobs {
-		jobs = append(jobs, j.DisplayID())
-	}
+	lines = append(lines, view.List(detail.Checks, checkText)...)
+	jobs := view.List(detail.Jobs, (*core.Job).DisplayID)
 	lines = append(lines, "Jobs="+strings.Join(jobs, ","))
 	return lines.Write(w)
 }

@@ -63,11 +63,8 @@ func nodes(c *cli.Context, client *api.Client, names []string) error {
 		if err != nil {
 			return err
 		}
-		output := nodesOutput{Nodes: []nodeOutput{}}
-		for _, n := range list {
-			output.Nodes = append(output.Nodes, toNodeOutput(n, certs[n.Name], rules.IsCloud(n.Name)))
-		}
-		return view.WriteJSON(c.App.Writer, output)
+		toOutput := func(n *core.Node) nodeOutput { return toNodeOutput(n, certs[n.Name], rules.IsCloud(n.Name)) }
+		return view.WriteJSON(c.App.Writer, nodesOutput{Nodes: view.List(list, toOutput)})
 	}
 	return writeNodes(c.App.Writer, list, certs, !c.Bool("noheader"))
 }

@@ -102,9 +102,7 @@ func showPartitions(c *cli.Context, client *api.Client) error {
 	rules := cluster.New(spec)
 	names := c.Args().Slice()
 	if len(names) == 0 {
-		for _, p := range spec.Partitions {
-			names = append(names, p.Name)
-		}
+		names = view.List(spec.Partitions, func(p core.Partition) string { return p.Name })
 	}
 	output := partitionsOutput{Partitions: []partitionOutput{}}
 	for _, name := range names {

@@ -220,11 +220,8 @@ func policyText(p *policyOutput) string {
 }
 
 func nodeStateNames() []string {
-	var names []string
-	for _, s := range []core.NodeState{
+	states := []core.NodeState{
 		core.NodeIdle, core.NodeMixed, core.NodeAllocated, core.NodeDraining, core.NodeDrained, core.NodeDown,
-	} {
-		names = append(names, string(s))
 	}
-	return names
+	return view.List(states, func(s core.NodeState) string { return string(s) })
 }

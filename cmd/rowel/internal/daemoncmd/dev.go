@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
@@ -294,10 +295,7 @@ func printRunSummary(ctx context.Context, client *api.Client, jobs []*core.Job, 
 		return
 	}
 	job := jobs[0]
-	var nodes []string
-	for _, p := range job.Placements {
-		nodes = append(nodes, fmt.Sprintf("%s (%s)", p.Node, p.Resources))
-	}
+	nodes := view.List(job.Placements, func(p core.Placement) string { return fmt.Sprintf("%s (%s)", p.Node, p.Resources) })
 	fmt.Fprintf(to, "\njob %s %s, exit code %d, after %s on %s\n", job.DisplayID(), job.State, job.ExitCode,
 		job.EndedAt.Sub(job.StartedAt).Round(time.Millisecond), strings.Join(nodes, ", "))
 	fmt.Fprintf(to, "placed by policy %s in cycle %d, %s after it was submitted\n", job.PlacedBy().Policy, job.PlacedBy().Cycle,

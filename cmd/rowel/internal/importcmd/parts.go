@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/reservations"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/usage"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/verify"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
 // part is one step of a pass.
@@ -52,10 +53,7 @@ func selectParts(c *cli.Context, all []part) ([]part, error) {
 			return nil, command.UsageErrorf("%s: unknown assumption %q: expected %s", command.Name(c), name, strings.Join(queue.Assumptions(), ", "))
 		}
 	}
-	var names []string
-	for _, p := range all {
-		names = append(names, p.name)
-	}
+	names := view.List(all, func(p part) string { return p.name })
 	only, except := command.SplitList(c.String("only")), command.SplitList(c.String("except"))
 	for _, name := range slices.Concat(only, except) {
 		if !slices.Contains(names, name) {

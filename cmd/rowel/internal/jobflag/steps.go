@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -65,9 +66,5 @@ func ParseStepRefs(texts []string) ([]StepRef, error) {
 
 // JobsOf returns the job of each reference.
 func JobsOf(refs []StepRef) []core.JobRef {
-	var jobs []core.JobRef
-	for _, ref := range refs {
-		jobs = append(jobs, ref.Job)
-	}
-	return jobs
+	return view.List(refs, func(ref StepRef) core.JobRef { return ref.Job })
 }

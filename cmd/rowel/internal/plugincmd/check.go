@@ -177,10 +177,7 @@ func pluginCheck(c *cli.Context) error {
 
 // violationsError lists the plugin's rule violations, one per line.
 func violationsError(r *trial.Report) error {
-	var lines []string
-	for _, p := range r.Problems {
-		lines = append(lines, p.Question+": "+p.Text)
-	}
+	lines := view.List(r.Problems, func(p trial.Problem) string { return p.Question + ": " + p.Text })
 	return core.Errorf(core.Invalid, "%s@%s failed the check:\n%s", r.Manifest.Name, r.Manifest.Version, strings.Join(lines, "\n"))
 }
 
@@ -251,24 +248,19 @@ func roundTime(d time.Duration) time.Duration {
 
 func toPluginCheckOutput(r *trial.Report) pluginCheckOutput {
 	m := r.Manifest
+	problem := func(p trial.Problem) pluginProblemOutput { return pluginProblemOutput(p) }
 	out := pluginCheckOutput{
 		Name: m.Name, Version: m.Version, Kind: m.Kind, Description: m.Description,
 		ConfigSchema: view.OrNull(m.ConfigSchema), Grants: append([]string{}, m.Grants...), OnFailure: view.OrNull(m.OnFailure),
 		SHA256: r.SHA256, Bytes: r.Bytes, LoadSeconds: r.Load.Seconds(), StartSeconds: r.Start.Seconds(),
 		MemoryBytes: r.MemoryBytes, Inputs: append([]string{}, m.Inputs...),
-		Calls: []pluginCallOutput{}, Problems: []pluginProblemOutput{}, Warnings: []pluginProblemOutput{},
+		Calls: []pluginCallOutput{}, Problems: view.List(r.Problems, problem), Warnings: view.List(r.Warnings, problem),
 		Actions: view.List(r.Actions, toActionOutput),
 	}
 	for _, call := range r.Calls {
 		out.Calls = append(out.Calls, pluginCallOutput{
 			call.Question, call.Rounds, call.Median.Seconds(), call.Slowest.Seconds(), call.Fuel, call.Answer,
 		})
-	}
-	for _, p := range r.Problems {
-		out.Problems = append(out.Problems, pluginProblemOutput(p))
-	}
-	for _, w := range r.Warnings {
-		out.Warnings = append(out.Warnings, pluginProblemOutput(w))
 	}
 	return out
 }

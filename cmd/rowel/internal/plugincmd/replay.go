@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -234,10 +235,7 @@ func faultText(kind string) string {
 }
 
 func orNothing(decision string) string {
-	if decision == "" {
-		return "no decision"
-	}
-	return decision
+	return cmp.Or(decision, "no decision")
 }
 
 func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
@@ -247,28 +245,21 @@ func toPluginReplayOutput(r *trial.Replay) pluginReplayOutput {
 		CutShort:   r.CutShort != nil,
 		SamePlugin: r.Same, Calls: r.Calls, EqualPlans: r.EqualPlans, EqualFuel: r.EqualFuel,
 		Then: took(r.Then), Now: took(r.Now), Differences: []cycleDifferenceOutput{},
-		Faults: []faultOutput{}, EqualFaults: r.EqualFaults, Skipped: r.Skipped,
-	}
-	for _, fault := range r.Faults {
-		out.Faults = append(out.Faults, faultOutput(fault))
+		EqualFaults: r.EqualFaults, Skipped: r.Skipped,
+		Faults: view.List(r.Faults, func(f trial.Fault) faultOutput { return faultOutput(f) }),
 	}
 	for _, of := range r.Recorded {
 		out.Recorded = append(out.Recorded,
 			recordedPolicyOutput{of.Policy.String(), of.SHA256, of.Calls, view.TimeOrNull(of.First), view.TimeOrNull(of.Last)})
 	}
 	for _, d := range r.Differences {
-		item := cycleDifferenceOutput{
+		out.Differences = append(out.Differences, cycleDifferenceOutput{
 			Cycle: d.Cycle, At: view.TimeOrNull(d.At), FuelThen: d.FuelThen, FuelNow: d.FuelNow,
-			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow), Jobs: []jobDifferenceOutput{},
-			StateKeys: append([]string{}, d.StateKeys...), Actions: []actionDifferenceOutput{},
-		}
-		for _, action := range d.Actions {
-			item.Actions = append(item.Actions, actionDifferenceOutput(action))
-		}
-		for _, job := range d.Jobs {
-			item.Jobs = append(item.Jobs, jobDifferenceOutput(job))
-		}
-		out.Differences = append(out.Differences, item)
+			FaultThen: view.OrNull(d.FaultThen), FaultNow: view.OrNull(d.FaultNow),
+			StateKeys: append([]string{}, d.StateKeys...),
+			Jobs:      view.List(d.Jobs, func(j trial.JobDifference) jobDifferenceOutput { return jobDifferenceOutput(j) }),
+			Actions:   view.List(d.Actions, func(a trial.ActionDifference) actionDifferenceOutput { return actionDifferenceOutput(a) }),
+		})
 	}
 	return out
 }

@@ -166,9 +166,7 @@ func shadowReport(c *cli.Context, client *api.Client) error {
 	if r.Policy.Name != "" {
 		sections = append(sections, shadowText(r))
 	}
-	for _, f := range findings {
-		sections = append(sections, findingsText(f))
-	}
+	sections = append(sections, view.List(findings, findingsText)...)
 	_, err = io.WriteString(c.App.Writer, strings.Join(sections, "\n"))
 	return err
 }

@@ -148,11 +148,7 @@ func (s *workload) resultsText(results []*simulation.Result) string {
 		if results[0].GPUs.Count == 0 && strings.HasPrefix(line.name, "GPU") || !components && strings.HasPrefix(line.name, "heterogeneous") {
 			continue
 		}
-		cells := []string{line.name}
-		for _, r := range results {
-			cells = append(cells, line.of(r))
-		}
-		figures.Add(cells...)
+		figures.Add(append([]string{line.name}, view.List(results, line.of)...)...)
 	}
 	b.WriteString(figures.Text(true))
 	b.WriteString(operationsText(results))

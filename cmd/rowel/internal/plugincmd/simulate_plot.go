@@ -18,10 +18,7 @@ func plotSimulations(results []*simulation.Result) []byte {
 	for _, r := range results {
 		p.Names = append(p.Names, r.Policy)
 		p.Duration = max(p.Duration, time.Duration(len(r.Curve.Busy))*r.Curve.Step)
-		percent := make([]float64, len(r.Curve.Busy))
-		for i, cpus := range r.Curve.Busy {
-			percent[i] = 100 * cpus / float64(r.CPUs)
-		}
+		percent := view.List(r.Curve.Busy, func(cpus float64) float64 { return 100 * cpus / float64(r.CPUs) })
 		busy.Curves = append(busy.Curves, view.Curve{Step: r.Curve.Step, Values: percent})
 		waiting.Curves = append(waiting.Curves, view.Curve{Step: r.Curve.Step, Values: r.Curve.Queued})
 		waiting.Max = max(waiting.Max, slices.Max(append(r.Curve.Queued, 0)))

@@ -224,10 +224,7 @@ func entriesText(entries []consensus.Entry) string {
 
 // entrySummary summarizes a log entry as its commands ("submit_jobs x12, cancel_jobs") or its members.
 func entrySummary(e consensus.Entry) string {
-	var parts []string
-	for _, s := range e.Servers {
-		parts = append(parts, s.Name+" ("+s.Role()+")")
-	}
+	parts := view.List(e.Servers, func(s consensus.Server) string { return s.Name + " (" + s.Role() + ")" })
 	count := map[string]int{}
 	for _, cmd := range e.Commands {
 		count[cmd]++

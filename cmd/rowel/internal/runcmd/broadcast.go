@@ -201,10 +201,7 @@ func broadcastNodes(c *cli.Context) (nodes []string, err error) {
 		} else if len(steps) == 0 || len(steps) > 1 && steps[0].Job.HetLeader() == 0 {
 			return nil, core.Errorf(core.NotFound, "sbcast: Invalid job id specified: %s is not one running step; squeue -s lists them", id)
 		}
-		var own []string // in each component
-		for _, s := range steps {
-			own = append(own, s.Step.Nodes)
-		}
+		own := view.List(steps, func(s view.Record) string { return s.Step.Nodes }) // in each component
 		list = cmp.Or(list, strings.Join(own, ","))
 	}
 	if list == "" {

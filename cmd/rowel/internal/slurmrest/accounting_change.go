@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -88,9 +89,7 @@ func (c *call) checkFixedRecords(lists map[string][]object) error {
 
 // usersIn returns the users whose memberships a request reads.
 func usersIn(lists map[string][]object) (names []string) {
-	for _, user := range lists["users"] {
-		names = append(names, ownName(user))
-	}
+	names = view.List(lists["users"], ownName)
 	for _, a := range lists["associations"] {
 		names = append(names, textOf(a, "user"))
 	}

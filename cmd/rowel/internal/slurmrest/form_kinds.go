@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
 // The kinds that only changes have.
@@ -28,9 +29,7 @@ var (
 // parseFlagSet returns a set of flags in upper case. The command that gets them refuses unknown ones.
 func parseFlagSet(value any) ([]string, error) {
 	items, err := parseList(value)
-	for i, item := range items {
-		items[i] = strings.ToUpper(item)
-	}
+	items = view.List(items, strings.ToUpper)
 	return slices.Compact(slices.Sorted(slices.Values(items))), err
 }
 

@@ -117,10 +117,7 @@ func parseJobs(body object, fields []field) ([]values, error) {
 		if !isObject {
 			return nil, batch.Blame(errors.New(`missing field "job": give an object with the job's fields`), i, len(jobs))
 		}
-		var known []parameter
-		for _, f := range fields {
-			known = append(known, f.parameter)
-		}
+		known := view.List(fields, func(f field) parameter { return f.parameter })
 		maps.DeleteFunc(given, func(name string, value any) bool { // clients send the members that they leave at their defaults
 			return value == "" || isBlank(value) && !slices.ContainsFunc(fields, func(f field) bool { return f.name == name })
 		})

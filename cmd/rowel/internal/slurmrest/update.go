@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -93,10 +94,7 @@ func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
 	if current[idOf(body)] == nil {
 		return nil, failf(slurmerr.InvalidJob, "job %s has no record with job_id %.20q: send only the fields to change", ref, idOf(body))
 	}
-	var lacks []string
-	for _, submitted := range submitFields(c.version) {
-		lacks = append(lacks, submitted.name)
-	}
+	lacks := view.List(submitFields(c.version), func(submitted field) string { return submitted.name })
 	f.lacks, f.readOnly = strings.Join(except(lacks, "flags"), " "), "*" // a record's flags include its progress
 	p, err := c.parseRecord(f, body, current[idOf(body)])
 	if err == nil && p.changed.has("priority") && len(p.changed) > 1 {

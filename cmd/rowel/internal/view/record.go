@@ -18,11 +18,7 @@ type Record struct {
 
 // JobRecords returns one record for each job.
 func JobRecords(jobs []*core.Job) []Record {
-	records := make([]Record, len(jobs))
-	for i, job := range jobs {
-		records[i].Job = job
-	}
-	return records
+	return List(jobs, func(job *core.Job) Record { return Record{Job: job} })
 }
 
 // ID returns the ID as Slurm prints it: 7, 7.0 or 7_3.batch.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -142,9 +143,6 @@ func qosRows(d *database) (rows []row) {
 	return rows
 }
 
-func tresRows(d *database) (rows []row) {
-	for _, t := range d.tresTypes() {
-		rows = append(rows, row{database: d, name: t.key(), tres: &t})
-	}
-	return rows
+func tresRows(d *database) []row {
+	return view.List(d.tresTypes(), func(t tres) row { return row{database: d, name: t.key(), tres: &t} })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -75,11 +76,7 @@ func userJSON(rows []row) object {
 }
 
 func coordinatorsJSON(names []string, direct func(string) bool) []object {
-	list := []object{}
-	for _, name := range names {
-		list = append(list, object{"name": name, "direct": direct(name)})
-	}
-	return list
+	return view.List(names, func(name string) object { return object{"name": name, "direct": direct(name)} })
 }
 
 // referencesJSON identifies the associations of rows.

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
@@ -57,10 +58,7 @@ func show(s *session, args []string) error {
 
 // identifiers joins arguments to one list, without keys such as JobId=.
 func identifiers(args []string) string {
-	items := make([]string, len(args))
-	for i, arg := range args {
-		items[i] = arg[strings.Index(arg, "=")+1:]
-	}
+	items := view.List(args, func(arg string) string { return arg[strings.Index(arg, "=")+1:] })
 	return strings.Trim(join(items), ",")
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -15,10 +16,7 @@ func linesJSON(lines []*Line, s *site) []object {
 	list, partitions := []object{}, map[*core.Partition]object{}
 	for _, l := range lines {
 		if partitions[l.partition] == nil {
-			var members []*core.Node
-			for _, n := range s.members(l.partition) {
-				members = append(members, n.Node)
-			}
+			members := view.List(s.members(l.partition), func(n *node) *core.Node { return n.Node })
 			partitions[l.partition] = slurmattr.PartitionOf(s.spec, l.partition, members).JSON()
 		}
 		line := lineJSON(l)

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -29,11 +30,7 @@ func (l *Line) first() *node {
 }
 
 func names(nodes []*node) []string {
-	list := make([]string, len(nodes))
-	for i, n := range nodes {
-		list[i] = n.Name
-	}
-	return list
+	return view.List(nodes, func(n *node) string { return n.Name })
 }
 
 // request is the parsed command line.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -168,10 +169,7 @@ const unusedStates = `blocked dynamic dynamic_future dynamic_norm external fail 
 	invalid invalid_reg npc perfctrs planned plnd unk unknown`
 
 func stateNames() []string {
-	var names []string
-	for _, s := range selectors {
-		names = append(names, strings.Fields(s.names)[0])
-	}
+	names := view.List(selectors[:], func(s selector) string { return strings.Fields(s.names)[0] })
 	return append(names, strings.Fields(unusedStates)...)
 }
 

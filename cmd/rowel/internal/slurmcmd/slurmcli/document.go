@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmschema"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
 // DocumentFlags returns --json and --yaml, whose optional value names the layout.
@@ -42,10 +43,7 @@ func WriteDocument(c *cli.Context, cluster, response string, body slurmfmt.Objec
 	version, supported := slurmschema.ParseVersion(parser)
 	switch {
 	case parser == "list":
-		var names []string
-		for _, v := range slurmschema.Versions() {
-			names = append(names, v.String())
-		}
+		names := view.List(slurmschema.Versions(), slurmschema.Version.String)
 		_, err := fmt.Fprintln(c.App.Writer, strings.Join(names, "\n"))
 		return err
 	case slices.Contains([]string{"", "true", "latest", "v0.0.40"}, parser): // true: "rowel --json COMMAND"

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 )
 
 // ReportFlags returns the flags of the commands that print ruled tables, as sacct does. jobflag.WriteRecords
@@ -111,9 +112,6 @@ func ReportFields[T any](c *cli.Context, layout *columns.Layout[T]) {
 	if !c.Bool("verbose") {
 		return
 	}
-	var names []string
-	for _, f := range layout.Fields() {
-		names = append(names, cmp.Or(f.Name, "%"+f.Letter))
-	}
+	names := view.List(layout.Fields(), func(f *columns.Field[T]) string { return cmp.Or(f.Name, "%"+f.Letter) })
 	fmt.Fprintf(c.App.ErrWriter, "%s: fields: %s\n", command.Name(c), strings.Join(names, ","))
 }

@@ -37,15 +37,12 @@ func RunningSteps(c *cli.Context, from *client.Client, jobs []*core.Job, measure
 
 // NamedSteps returns the running steps that refs name, or all if there are no refs.
 func NamedSteps(c *cli.Context, from *client.Client, refs []jobflag.StepRef, measureBatch bool) ([]view.Record, error) {
-	var filter client.JobFilter
-	for _, ref := range refs {
-		filter.IDs = append(filter.IDs, ref.Job.ID)
-	}
-	jobs, err := from.Jobs(c.Context, filter)
+	ids := jobflag.IDs(jobflag.JobsOf(refs))
+	jobs, err := from.Jobs(c.Context, client.JobFilter{IDs: ids.Numbers()})
 	if err != nil {
 		return nil, err
 	}
-	jobs = jobflag.IDs(jobflag.JobsOf(refs)).Select(jobs)
+	jobs = ids.Select(jobs)
 	records, err := RunningSteps(c, from, jobs, measureBatch)
 	return SelectRecords(records, refs), err
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -22,11 +23,7 @@ func NodesTRES(nodes []*core.Node) TRES {
 
 // NodeList returns the names of nodes as a host list.
 func NodeList(nodes []*core.Node) string {
-	names := make([]string, len(nodes))
-	for i, n := range nodes {
-		names[i] = n.Name
-	}
-	return core.FoldHosts(names)
+	return core.FoldHosts(view.List(nodes, func(n *core.Node) string { return n.Name }))
 }
 
 // Exclusive returns NODE, USER or NO for a job or partition.

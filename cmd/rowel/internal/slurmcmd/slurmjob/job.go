@@ -162,10 +162,7 @@ func (j *Job) Dependency() string {
 	if j.Spec.On().AnyOf {
 		separator = "?"
 	}
-	items := make([]string, len(j.Awaits.List))
-	for i, awaited := range j.Awaits.List {
-		items[i] = awaited.Dependency.String() + state
-	}
+	items := view.List(j.Awaits.List, func(awaited core.Awaited) string { return awaited.Dependency.String() + state })
 	return strings.Join(items, separator)
 }
 

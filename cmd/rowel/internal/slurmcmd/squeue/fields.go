@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 )
 
@@ -95,11 +96,8 @@ func duration[T any](names string, value func(T) time.Duration) columns.Field[T]
 }
 
 // constants returns fields for concepts that Rowel does not have. They all print the given value.
-func constants[T any](value string, names ...string) (fields []columns.Field[T]) {
-	for _, name := range names {
-		fields = append(fields, field(name, func(T) string { return value }))
-	}
-	return fields
+func constants[T any](value string, names ...string) []columns.Field[T] {
+	return view.List(names, func(name string) columns.Field[T] { return field(name, func(T) string { return value }) })
 }
 
 // JobFields returns the fields of --format and --Format.

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -124,11 +125,8 @@ func (f *filter) addLists(c *cli.Context) {
 		"name":        func(j *core.Job) []string { return []string{j.Spec.Name} },
 		"reservation": func(j *core.Job) []string { return j.Spec.Reservations() },
 		"partition":   func(j *core.Job) []string { return strings.Split((&slurmjob.Job{Job: j}).Partitions(), ",") },
-		"licenses": func(j *core.Job) (names []string) {
-			for _, item := range j.Spec.On().Licenses.Items() {
-				names = append(names, item.Name)
-			}
-			return names
+		"licenses": func(j *core.Job) []string {
+			return view.List(j.Spec.On().Licenses.Items(), func(item core.GresItem) string { return item.Name })
 		},
 	} {
 		if wanted := values(c, flag); len(wanted) > 0 {

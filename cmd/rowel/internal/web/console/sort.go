@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -18,10 +19,7 @@ type sortKey[T any] func(rows []T) func(a, b int) int
 // by makes a sortKey of a row's value, which it computes once for each row.
 func by[T any, V cmp.Ordered](value func(T) V) sortKey[T] {
 	return func(rows []T) func(a, b int) int {
-		values := make([]V, len(rows))
-		for i, row := range rows {
-			values[i] = value(row)
-		}
+		values := view.List(rows, value)
 		return func(a, b int) int { return cmp.Compare(values[a], values[b]) }
 	}
 }
@@ -54,11 +52,7 @@ func sorted[T any](r *request, rows []T, keys sortKeys[T]) ([]T, error) {
 		}
 		return cmp.Or(compare(a, b), a-b)
 	})
-	ordered := make([]T, len(order))
-	for i, at := range order {
-		ordered[i] = rows[at]
-	}
-	return ordered, nil
+	return view.List(order, func(at int) T { return rows[at] }), nil
 }
 
 // sortHeader is the state of a column's header.
