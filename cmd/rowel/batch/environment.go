@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"io"
@@ -177,11 +176,7 @@ func readExportFile(name string) (map[string]string, error) {
 	if problem := inputfile.CheckEncoding(content); problem != nil {
 		return nil, fmt.Errorf("--export-file: %s: %w", name, problem)
 	}
-	var entries []string
-	for entry := range bytes.FieldsFuncSeq(inputfile.TrimBOM(content), func(r rune) bool { return r == 0 }) {
-		entries = append(entries, string(entry))
-	}
-	return variableMap(entries), nil
+	return variableMap(strings.Split(string(inputfile.TrimBOM(content)), "\x00")), nil
 }
 
 // setLoginTimeout reads the value of --get-user-env. Both of Slurm's modes, S and L, mean a login shell.

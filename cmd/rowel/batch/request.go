@@ -157,9 +157,7 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 	if err := r.become(&spec, by); err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "%w", err)
 	}
-	if spec.Name == "" {
-		spec.Name = name
-	}
+	spec.Name = cmp.Or(spec.Name, name)
 	spec.WorkDir, spec.Origin = r.directory(by), r.origin(&payload, by)
 	notes, err = r.count(&spec, &terms)
 	if err != nil {

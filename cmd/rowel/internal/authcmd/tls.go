@@ -1,6 +1,7 @@
 package authcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -138,10 +139,7 @@ func tlsIssue(c *cli.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	role, cluster := pki.Role(c.Args().First()), c.String("cluster")
-	if cluster == "" {
-		cluster = ca.Cluster()
-	}
+	role, cluster := pki.Role(c.Args().First()), cmp.Or(c.String("cluster"), ca.Cluster())
 	names, err := holderNames(c, role, c.Args().Get(1))
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -176,11 +177,5 @@ func flagNames(flags []cli.Flag) []string {
 }
 
 func withPrefix(prefix string, candidates []string) []string {
-	var found []string
-	for _, c := range candidates {
-		if strings.HasPrefix(c, prefix) {
-			found = append(found, c)
-		}
-	}
-	return found
+	return slices.DeleteFunc(slices.Clone(candidates), func(c string) bool { return !strings.HasPrefix(c, prefix) })
 }

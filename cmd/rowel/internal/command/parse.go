@@ -257,10 +257,8 @@ func findCommand(commands []*cli.Command, name string) *cli.Command {
 
 func findFlag(flags []cli.Flag, name string) cli.Flag {
 	for _, f := range flags {
-		for _, n := range namesOf(f) {
-			if n == name {
-				return f
-			}
+		if slices.Contains(namesOf(f), name) {
+			return f
 		}
 	}
 	return nil

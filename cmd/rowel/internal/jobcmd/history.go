@@ -162,10 +162,7 @@ func writeHistory(w io.Writer, records []view.Record, now time.Time, header bool
 				notation.Time(s.StartedAt), notation.Time(s.EndedAt), s.Nodes)
 			continue
 		}
-		where := core.FoldHosts(j.NodeNames())
-		if where == "" {
-			where = "None assigned"
-		}
+		where := cmp.Or(core.FoldHosts(j.NodeNames()), "None assigned")
 		t.Add(j.DisplayID(), j.Spec.Name, j.Spec.User, j.Spec.Partition, j.State.String(),
 			fmt.Sprintf("%d:%d", j.ExitCode, j.Signal), notation.Duration(j.Accounted(now)),
 			notation.Time(j.StartedAt), notation.Time(j.EndedAt), where)

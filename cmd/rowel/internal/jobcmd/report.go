@@ -1,6 +1,7 @@
 package jobcmd
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -155,10 +156,7 @@ func reportText(r reportOutput) string {
 		all := r.All
 		all.Name = "all"
 		for _, s := range append(slices.Clone(group.sums[:min(len(group.sums), reportRows)]), all) {
-			if s.Name == "" {
-				s.Name = "none"
-			}
-			t.Add(s.Name, strconv.FormatUint(s.Jobs, 10), strconv.FormatUint(s.Failed, 10), hours(s.CPUSeconds),
+			t.Add(cmp.Or(s.Name, "none"), strconv.FormatUint(s.Jobs, 10), strconv.FormatUint(s.Failed, 10), hours(s.CPUSeconds),
 				hours(s.UsedCPUSeconds), hours(s.GPUSeconds),
 				view.Duration(seconds(s.WaitMeanSeconds)), view.Duration(seconds(s.WaitLongestSeconds)))
 		}

@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"path/filepath"
 	"strings"
 
@@ -61,10 +62,7 @@ func pluginNew(c *cli.Context) error {
 	case "lua":
 		next = "rowel plugin test there, then rowel plugin shadow " + m.Name + ".lua"
 	}
-	dir := c.String("dir")
-	if dir == "" {
-		dir = m.Name
-	}
+	dir := cmp.Or(c.String("dir"), m.Name)
 	if err := scaffold.New(dir, m); err != nil {
 		return err
 	}
@@ -107,10 +105,7 @@ NAME is a shipped plugin: see rowel plugin install --help.`,
 }
 
 func pluginBuild(c *cli.Context) error {
-	dir, file := c.Args().First(), c.String("output")
-	if dir == "" {
-		dir = "."
-	}
+	dir, file := cmp.Or(c.Args().First(), "."), c.String("output")
 	if file == "" {
 		whole, err := filepath.Abs(dir)
 		if err != nil {

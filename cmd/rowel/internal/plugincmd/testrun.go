@@ -1,6 +1,7 @@
 package plugincmd
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"net/http"
@@ -35,10 +36,7 @@ For Lua, it runs each NAME_test.lua against NAME.lua, and needs no compiler.`,
 }
 
 func pluginTest(c *cli.Context) error {
-	dir := c.Args().First()
-	if dir == "" {
-		dir = "."
-	}
+	dir := cmp.Or(c.Args().First(), ".")
 	tests, err := scriptTests(dir)
 	if err != nil {
 		return err

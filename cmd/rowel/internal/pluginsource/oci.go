@@ -2,6 +2,7 @@ package pluginsource
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -194,9 +195,7 @@ func push(ctx context.Context, ref name.Reference, plugin core.PluginRef, artifa
 			return "", core.Errorf(core.Conflict, "the tag has another module (sha256 %s), which specifications may pin: "+
 				"use a new version or tag, or give --force", module.Digest.Hex)
 		}
-		if artifact.Signature == "" {
-			artifact.Signature = old.Annotations[signatureAnnotation]
-		}
+		artifact.Signature = cmp.Or(artifact.Signature, old.Annotations[signatureAnnotation])
 	}
 	config, err := putBlob(ref, fmt.Appendf(nil, configFormat, artifact.SHA256()), configType, options)
 	if err != nil {

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,18 +54,14 @@ func Seconds(seconds float64) string {
 
 // StateCounts formats nonzero counts as "2 PENDING, 1 RUNNING" in the given order, with unknown states last.
 func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string {
-	states := slices.Collect(maps.Keys(counts))
 	place := func(state string) int {
 		if at := slices.Index(order, state); at >= 0 {
 			return at
 		}
 		return len(order)
 	}
-	slices.SortFunc(states, func(a, b string) int {
-		if place(a) != place(b) {
-			return place(a) - place(b)
-		}
-		return strings.Compare(a, b)
+	states := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {
+		return cmp.Or(place(a)-place(b), strings.Compare(a, b))
 	})
 	var parts []string
 	for _, state := range states {
@@ -72,10 +69,7 @@ func StateCounts[N uint32 | uint64](counts map[string]N, order []string) string 
 			parts = append(parts, fmt.Sprintf("%d %s", counts[state], state))
 		}
 	}
-	if len(parts) == 0 {
-		return "none"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "none")
 }
 
 // JobStateNames returns the names of all job states in display order.

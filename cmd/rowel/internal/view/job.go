@@ -32,10 +32,7 @@ func EndTime(j *core.Job) time.Time {
 
 // ErrorFile returns the path of a job's standard error, which defaults to its output file.
 func ErrorFile(s *core.JobSpec) string {
-	if s.Error == "" {
-		return s.Output
-	}
-	return s.Error
+	return cmp.Or(s.Error, s.Output)
 }
 
 // NodesOrReason returns a job's node list, or its reason in parentheses if it has no nodes.

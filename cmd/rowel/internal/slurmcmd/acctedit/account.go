@@ -20,9 +20,7 @@ func (e *Editor) account(name string) (*core.Account, error) {
 		return nil, fmt.Errorf(`account %.80q does not exist: add it with "sacctmgr add account"`, name)
 	}
 	for _, a := range e.accounts.byName {
-		if a.Parent == "" {
-			a.Parent = Root
-		}
+		a.Parent = cmp.Or(a.Parent, Root)
 	}
 	e.accounts.byName[Root] = &core.Account{Name: Root}
 	return e.accounts.byName[Root], nil
