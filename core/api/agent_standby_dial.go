@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,9 @@ import (
 // invitationLife is how long an agent keeps a new leader's invitation while the old leader has not timed out.
 const invitationLife = 35 * time.Second
 
+// redialSpread keeps agents that lose their streams together from dialing at one moment.
+const redialSpread = 250 * time.Millisecond
+
 // StandbyDialer is AgentDialer for a single agent. Until ctx is done, it also keeps a standby connection to each follower
 // that the leader names. After a failover the lost stream's error names the new leader, and the stream to that one needs
 // no TLS handshake.
@@ -27,6 +31,7 @@ func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
 		option(&s.options)
 	}
 	s.follow = func(wanted agentconn.Standbys) { s.keepAll(ctx, wanted) }
+	s.redial = func(address string) { s.offer(ctx, address, false) }
 	return s.open
 }
 
@@ -34,15 +39,16 @@ type standbyDialer struct {
 	dial        agent.Dialer
 	options     rpc.Options
 	follow      func(agentconn.Standbys)
+	redial      func(address string)
 	invitations chan invitation
 	accepted    atomic.Pointer[invitation] // for the next stream
-	connected   atomic.Int32               // standby connections
+	connected   atomic.Int32               // connections that may bring an invitation
 
 	mu   sync.Mutex
 	stop map[string]context.CancelFunc // guarded by mu; by address
 }
 
-// invitation is a standby connection whose controller has become the leader.
+// invitation is an unused connection to a controller that leads.
 type invitation struct {
 	address string
 	client  *agentconn.Client
@@ -61,7 +67,12 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 	}
 	if upgraded, ok := stream.(upgradedStream); ok {
 		upgraded.OnStandbys = s.follow
-		upgraded.successor = func() *invitation { return s.successor(ctx, upgraded.ElectionWait()) }
+		upgraded.successor = func(deposed bool) *invitation {
+			if !deposed && upgraded.ElectionWait() > 0 && s.connected.Load() > 0 { // perhaps only this connection broke
+				defer time.AfterFunc(rand.N(redialSpread), func() { s.redial(address) }).Stop()
+			}
+			return s.successor(ctx, upgraded.ElectionWait())
+		}
 		return upgraded, nil
 	}
 	return stream, err
@@ -102,23 +113,33 @@ func (s *standbyDialer) keepAll(ctx context.Context, wanted agentconn.Standbys) 
 func (s *standbyDialer) keep(ctx context.Context, address string, within time.Duration) {
 	backoff := retry.New(within, max(within, 5*time.Minute), retry.FullJitter)
 	for retry.Sleep(ctx, backoff.Next()) {
-		conn, request, err := rpc.DialHTTP1(ctx, address, s.options, wireconnect.AgentServiceConnectProcedure)
-		if err != nil {
-			continue
-		}
 		began := time.Now()
-		request.Header.Set(agentconn.StandbyHeader, "true")
-		s.connected.Add(1)
-		if client, err := agentconn.Upgrade(ctx, conn, request); err == nil {
-			offer, cancel := context.WithTimeout(ctx, invitationLife)
-			if !chans.Send(offer, s.invitations, invitation{address, client}) {
-				_ = client.CloseResponse()
-			}
-			cancel()
-		}
-		s.connected.Add(-1)
+		s.offer(ctx, address, true)
 		if time.Since(began) > time.Minute {
 			backoff.Reset()
+		}
+	}
+}
+
+// offer connects to a controller, and passes the connection to successor if that controller leads. With standby it
+// waits until the controller does.
+func (s *standbyDialer) offer(ctx context.Context, address string, standby bool) {
+	conn, request, err := rpc.DialHTTP1(ctx, address, s.options, wireconnect.AgentServiceConnectProcedure)
+	if err != nil {
+		return
+	}
+	life := time.Second // its agent is waiting already
+	if standby {
+		request.Header.Set(agentconn.StandbyHeader, "true")
+		life = invitationLife
+	}
+	s.connected.Add(1)
+	defer s.connected.Add(-1)
+	if client, err := agentconn.Upgrade(ctx, conn, request); err == nil {
+		offer, cancel := context.WithTimeout(ctx, life)
+		defer cancel()
+		if !chans.Send(offer, s.invitations, invitation{address, client}) {
+			_ = client.CloseResponse()
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -37,6 +38,7 @@ type standingBy struct {
 	leader, follower *replica
 	members          oneFollower
 	dial             agent.Dialer
+	stream           agent.Stream
 	handshakes       atomic.Int32
 	lost             chan error
 }
@@ -63,9 +65,9 @@ func newStandingBy(t *testing.T) *standingBy {
 		return verify(state)
 	}
 	b.dial = StandbyDialer(t.Context(), WithTLS(o.TLS))
-	stream := b.register(t, b.leader.address, "ctl-1")
+	b.stream = b.register(t, b.leader.address, "ctl-1")
 	go func() {
-		_, err := stream.Receive()
+		_, err := b.stream.Receive()
 		b.lost <- err
 	}()
 	b.awaitStandbys(t, 1)
@@ -112,7 +114,7 @@ func (b *standingBy) awaitStandbys(t *testing.T, want int) {
 func TestFailoverNeedsNoHandshake(t *testing.T) {
 	b := newStandingBy(t)
 	b.follower.leads.Store(true)
-	b.follower.server.revocations.notify()
+	b.follower.server.revocations.notify(invitedAtOnce)
 	b.leader.stop()
 	var next *agent.NotLeaderError
 	if err := <-b.lost; !errors.As(err, &next) {
@@ -148,4 +150,37 @@ func TestOnlyANewLeaderListsAnUnstableFollower(t *testing.T) {
 		s.listFollowers(step.elected)
 		same(t, "followers", s.listedFollowers(), step.want)
 	}
+}
+
+func TestAgentReturnsToALivingLeaderWithoutAwaitingAnElection(t *testing.T) {
+	b := newStandingBy(t)
+	_ = b.stream.CloseResponse()
+	var next *agent.NotLeaderError
+	if err := <-b.lost; !errors.As(err, &next) {
+		t.Fatalf("the stream ended with %v, want the same leader", err)
+	}
+	b.register(t, next.Leader, "ctl-1")
+	same(t, "handshakes", b.handshakes.Load(), 3)
+}
+
+func TestInvitationsArePacedAndRevocationsAreNot(t *testing.T) {
+	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
+	synctest.Test(t, func(t *testing.T) {
+		const streams = 20_000
+		var checked atomic.Int32
+		for range streams {
+			defer r.server.revocations.repeat(time.Hour, func() { checked.Add(1) })()
+		}
+		r.server.config.Leader = func() Leader { return Leader{Self: true} }
+		go func() { _ = r.server.watchRevocations(t.Context()) }()
+		synctest.Wait()
+		same(t, "first invitations", checked.Load(), invitedAtOnce)
+		r.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: "01"}}})
+		time.Sleep(time.Second / 2)
+		synctest.Wait()
+		if got := checked.Load(); got < streams {
+			t.Errorf("%d of %d streams were checked when the revocation was seen", got, streams)
+		}
+		time.Sleep(time.Minute)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"maps"
+	"math"
 	"runtime"
 	"slices"
 	"sync"
@@ -91,15 +92,17 @@ func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop fun
 	}
 }
 
-// notify has all streams checked, a few at a time. It lets the work that they cause run first, such as the registrations
-// with a new leader: thousands at once would hold up Raft and the scheduler.
-func (w *revocationWatch) notify() {
+// invitedAtOnce paces the registrations with a new leader: thousands at once would hold up Raft and the scheduler.
+const invitedAtOnce = 32
+
+// notify has all streams checked, in batches. It lets the work that a batch causes run before the next.
+func (w *revocationWatch) notify(batch int) {
 	w.mu.Lock()
 	timers := slices.Collect(maps.Keys(w.timers))
 	w.mu.Unlock()
 	for i, timer := range timers {
 		timer.Reset(0)
-		if i%32 == 31 {
+		if (i+1)%batch == 0 {
 			time.Sleep(2 * time.Millisecond)
 			runtime.Gosched()
 		}
@@ -109,13 +112,17 @@ func (w *revocationWatch) notify() {
 // watchRevocations has the streams checked when the list changes or this controller becomes the leader, until ctx is
 // done. It polls the state, which changes far more often than the list.
 func (s *Server) watchRevocations(ctx context.Context) error {
+	var inviting sync.WaitGroup
+	defer inviting.Wait()
 	for seen, led := s.config.View().RevocationsEdition(), false; ; {
 		edition, leader := s.config.View().RevocationsEdition(), s.config.Leader()
 		if leader.Self {
 			s.listFollowers(!led)
 		}
-		if edition != seen || leader.Self && !led {
-			s.revocations.notify()
+		if edition != seen {
+			s.revocations.notify(math.MaxInt)
+		} else if leader.Self && !led {
+			inviting.Go(func() { s.revocations.notify(invitedAtOnce) })
 		}
 		seen, led = edition, leader.Self
 		select {
