@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -174,7 +175,8 @@ func commandOf(batch []filed) core.Command {
 		return core.DrainNode{Name: first.from.node, Drain: true, Reason: first.report.Drain, By: "agent"}
 	case tasksUsage, nodeCleared:
 		var command core.ReportUsage
-		for _, f := range batch {
+		byJob := func(a, b filed) int { return cmp.Compare(a.report.Job, b.report.Job) } // each series copies its job's placements
+		for _, f := range slices.SortedStableFunc(slices.Values(batch), byJob) {
 			if f.about == nodeCleared {
 				command.Cleared = append(command.Cleared, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.node})
 				continue

@@ -1,8 +1,11 @@
 package state
 
 import (
+	"fmt"
+	"runtime"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -76,4 +79,37 @@ func TestSystemTimeAddsUpOverNodes(t *testing.T) {
 	one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{end}})
 	r.accepted(other)
 	want(t, "system time", r.View().Job(id).SystemTime(), 3*time.Second)
+}
+
+func TestUsageOfAWideJobCopiesItsPlacementsOnce(t *testing.T) {
+	const nodes = 500
+	for _, requeued := range []bool{false, true} {
+		r := newReplica(t)
+		var names []string
+		var all core.ReportUsage
+		for i := range nodes {
+			names = append(names, fmt.Sprint("n", i))
+			r.addNode(names[i], 1, 0)
+			all.Nodes = append(all.Nodes, used(1, names[i], 1, 0).Nodes...)
+		}
+		all.Cleared = all.Nodes[1:]
+		id := r.mustStart(r.submit(job(func(s *core.JobSpec) { s.Nodes, s.Tasks = nodes, nodes }))[0], names...)
+		one[core.Controlled](r, core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}}, By: "root"})
+		if requeued {
+			r.report(id, core.JobCancelled)
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r.accepted(all)
+		runtime.ReadMemStats(&after)
+		if copies := (after.TotalAlloc - before.TotalAlloc) / uint64(nodes*unsafe.Sizeof(core.Placement{})); copies > nodes/2 {
+			t.Errorf("requeued %v: the command allocated as much as %d copies of the placements", requeued, copies)
+		}
+		if requeued {
+			want(t, "CPU time", attempts(r)[0].Usage.CPUTime, (nodes-1)*time.Second)
+		} else {
+			want(t, "CPU time", r.View().Job(id).Usage.CPUTime, (nodes-1)*time.Second)
+			want(t, "jobs on the last node", r.View().Node(names[nodes-1]).Jobs, 0)
+		}
+	}
 }

@@ -160,14 +160,7 @@ func (j *Jobs) ReleaseNodes(job *core.Job) {
 }
 
 // releaseEarly frees a node on which nothing is left of a job that is COMPLETING elsewhere.
-func (j *Jobs) releaseEarly(on core.NodeUsage) {
-	job := j.Job(on.Job)
-	if job == nil || job.Attempt != on.Attempt || job.State != core.JobCompleting || db.PlaceOf(job, on.Node) < 0 {
-		return
-	}
-	job = j.EditJob(job.ID)
-	job.Placements = slices.Clone(job.Placements) // the last view has the old ones
-	placement := &job.Placements[db.PlaceOf(job, on.Node)]
+func (j *Jobs) releaseEarly(job *core.Job, placement *core.Placement, _ core.NodeUsage) {
 	j.release(job, *placement)
 	placement.Released = true
 }
