@@ -10,17 +10,18 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// exchangeChunk is the most data in one message of an exchange.
-const exchangeChunk = 64 << 10
+// The data in one message of an exchange, in bytes. Every receiver of a chunk costs the sender a header, and the result
+// of an all-gather grows with its receivers, so the chunks must grow with them too.
+const exchangeChunk, chunkPerReceiver, largestChunk = 64 << 10, 128, 1 << 20
 
 // chunks splits an exchange into messages. Only the last has the fields besides the data.
-func chunks(e *wire.StepExchange) (bodies []*wire.StepBody) {
+func chunks(e *wire.StepExchange, receivers int) (bodies []*wire.StepBody) {
 	body := func(e *wire.StepExchange) *wire.StepBody {
 		return &wire.StepBody{Kind: &wire.StepBody_Exchange{Exchange: e}}
 	}
-	for len(e.Data) > exchangeChunk {
-		bodies = append(bodies, body(&wire.StepExchange{Data: e.Data[:exchangeChunk], More: true}))
-		e.Data = e.Data[exchangeChunk:]
+	for size := min(largestChunk, max(exchangeChunk, receivers*chunkPerReceiver)); len(e.Data) > size; {
+		bodies = append(bodies, body(&wire.StepExchange{Data: e.Data[:size], More: true}))
+		e.Data = e.Data[size:]
 	}
 	return append(bodies, body(e))
 }
@@ -59,7 +60,7 @@ func (p *peers) send(e *wire.StepExchange, first func()) {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	first()
-	for _, body := range chunks(e) {
+	for _, body := range chunks(e, 1) {
 		p.tell(body)
 	}
 }

@@ -94,7 +94,7 @@ func (h *hub) settle(name string, g *gather) {
 }
 
 func (h *hub) post(nodes []uint32, e *wire.StepExchange) {
-	for _, body := range chunks(e) {
+	for _, body := range chunks(e, len(nodes)) {
 		for _, node := range nodes {
 			h.send(node, body)
 		}
