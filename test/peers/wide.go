@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -123,11 +124,13 @@ func (s *wideSystem) measureWide(isSlurm bool, o options) error {
 		return fmt.Errorf("%w; install libpmix-dev and pkg-config", err)
 	}
 	const window = 5 * time.Second // the interval of agents' heartbeats
-	time.Sleep(window / 5)
-	began := time.Now()
-	before := s.cgroup.cpuSeconds()
-	time.Sleep(window)
-	s.idleRate = (s.cgroup.cpuSeconds() - before) / time.Since(began).Seconds()
+	// The rate falls while the daemons finish starting. Subtracting that work from a launch would flatter it.
+	s.idleRate = math.MaxFloat64
+	for last := math.Inf(1); s.idleRate < 0.9*last; {
+		began, before := time.Now(), s.cgroup.cpuSeconds()
+		time.Sleep(window)
+		last, s.idleRate = s.idleRate, min(s.idleRate, (s.cgroup.cpuSeconds()-before)/time.Since(began).Seconds())
+	}
 	rows := []wideRow{
 		{"`scancel`", s.cancel, map[int]float64{256: 2}}, // first: starting its job warms up the nodes
 		{"`srun true`", s.launch("srun", "true"), map[int]float64{256: 2}},
