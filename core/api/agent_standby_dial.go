@@ -27,6 +27,7 @@ const redialSpread = 250 * time.Millisecond
 // no TLS handshake.
 func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
 	s := &standbyDialer{dial: AgentDialer(options...), invitations: make(chan invitation), stop: map[string]context.CancelFunc{}}
+	s.hurry = make(chan time.Duration)
 	for _, option := range options {
 		option(&s.options)
 	}
@@ -41,6 +42,7 @@ type standbyDialer struct {
 	follow      func(agentconn.Standbys)
 	redial      func(address string)
 	invitations chan invitation
+	hurry       chan time.Duration         // to keep, between its attempts: the delay of the next one
 	accepted    atomic.Pointer[invitation] // for the next stream
 	connected   atomic.Int32               // connections that may bring an invitation
 
@@ -81,6 +83,9 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 // successor returns the invitation that the agent is to follow, or nil if none comes in time.
 func (s *standbyDialer) successor(ctx context.Context, wait time.Duration) *invitation {
 	if s.accepted.Load() == nil && s.connected.Load() > 0 {
+		for more := wait > 0; more; { // the next leader may be a follower without a standby connection
+			more = chans.Offer(s.hurry, rand.N(wait)/2)
+		}
 		select {
 		case next := <-s.invitations:
 			s.accepted.Store(&next)
@@ -112,7 +117,14 @@ func (s *standbyDialer) keepAll(ctx context.Context, wanted agentconn.Standbys) 
 // keep holds a standby connection until ctx is done. It reports no error, since the agent works without one.
 func (s *standbyDialer) keep(ctx context.Context, address string, within time.Duration) {
 	backoff := retry.New(within, max(within, 5*time.Minute), retry.FullJitter)
-	for retry.Sleep(ctx, backoff.Next()) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(backoff.Next()):
+		case delay := <-s.hurry:
+			retry.Sleep(ctx, delay)
+		}
 		began := time.Now()
 		s.offer(ctx, address, true)
 		if time.Since(began) > time.Minute {

@@ -39,6 +39,7 @@ type standingBy struct {
 	members          oneFollower
 	dial             agent.Dialer
 	stream           agent.Stream
+	options          rpc.Options
 	handshakes       atomic.Int32
 	lost             chan error
 }
@@ -64,7 +65,7 @@ func newStandingBy(t *testing.T) *standingBy {
 		b.handshakes.Add(1)
 		return verify(state)
 	}
-	b.dial = StandbyDialer(t.Context(), WithTLS(o.TLS))
+	b.dial, b.options = StandbyDialer(t.Context(), WithTLS(o.TLS)), o
 	b.stream = b.register(t, b.leader.address, "ctl-1")
 	go func() {
 		_, err := b.stream.Receive()
@@ -183,4 +184,18 @@ func TestInvitationsArePacedAndRevocationsAreNot(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 	})
+}
+
+func TestALostLeaderHurriesMissingStandbyConnections(t *testing.T) {
+	b := newStandingBy(t)
+	b.follower.leads.Store(true)
+	s := &standbyDialer{options: b.options, invitations: make(chan invitation), hurry: make(chan time.Duration)}
+	s.connected.Store(1) // to a follower that loses the election
+	go s.keep(t.Context(), b.follower.address, 1000*time.Hour)
+	for range 20 {
+		if s.successor(t.Context(), time.Second) != nil {
+			return
+		}
+	}
+	t.Error("no invitation came")
 }
