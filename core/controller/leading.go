@@ -22,6 +22,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		log:       c.log.Named("forget"),
 	}
 	tasks := supervisor.NewLeaderTasks(c.log.Named("leader"))
+	tasks.Add("memory", c.memory.TakeOver)
 	tasks.Add("announce", c.announce)
 	tasks.Add("scheduler", c.scheduler.Run)
 	tasks.Add("shadow", c.audience.shadow.Run)

@@ -27,6 +27,7 @@ const (
 	leastHeap      = 80 << 20 // with the live heap
 
 	replayPercent = 80 // collections would take a third of a replay, during which the controller holds no caches
+	takeOverTime  = 10 * time.Second
 
 	idleTicks     = 5                     // without work, before memory is returned
 	idleBytes     = 256 << 10             // a tick that allocates less is idle
@@ -48,12 +49,13 @@ func (u Usage) Most() int64 { return u.Limit / 2 }
 // Full reports whether the queue must not grow.
 func (u Usage) Full() bool { return u.Used >= u.Most() }
 
-// Governor watches the process's memory. Usage may be called from any goroutine.
+// Governor watches the process's memory. Usage and TakeOver may be called from any goroutine.
 type Governor struct {
 	// CatchingUp reports whether the log is being replayed. It may be nil.
 	CatchingUp func() bool
 
-	usage atomic.Pointer[Usage]
+	usage   atomic.Pointer[Usage]
+	elected atomic.Bool // lately
 
 	// Only New and Run use the rest.
 	system    system
@@ -74,6 +76,16 @@ func New() *Governor {
 
 // Usage returns the last reading.
 func (g *Governor) Usage() Usage { return *g.usage.Load() }
+
+// TakeOver is a task of the leader. At first it has garbage collected as rarely as in a replay: the heap grows by the
+// agents' sessions and the scheduler's caches, so collections would free little and take a third of the failover.
+func (g *Governor) TakeOver(ctx context.Context) error {
+	g.elected.Store(true)
+	retry.Sleep(ctx, takeOverTime)
+	g.elected.Store(false)
+	<-ctx.Done()
+	return nil
+}
 
 // Run follows the process's memory until ctx is done. It calls changed when the memory becomes full, and when it is
 // clearly below that again.
@@ -105,7 +117,7 @@ func (g *Governor) interval() time.Duration {
 // pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
 func (g *Governor) pace(h heap) {
 	percent := gcPercent(h.live)
-	if g.CatchingUp != nil && g.CatchingUp() {
+	if g.elected.Load() || g.CatchingUp != nil && g.CatchingUp() {
 		percent = max(percent, replayPercent)
 	}
 	if os.Getenv("GOGC") == "" && differs(percent, g.percent, 10) {

@@ -3,6 +3,7 @@ package memory
 import (
 	"runtime/debug"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -68,6 +69,22 @@ func TestReplayMayLeaveMoreGarbage(t *testing.T) {
 		}
 		catchingUp = false
 	}
+}
+
+func TestANewLeaderCollectsRarelyAtFirst(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(77))
+	t.Setenv("GOGC", "")
+	synctest.Test(t, func(t *testing.T) {
+		var g Governor
+		go func() { _ = g.TakeOver(t.Context()) }()
+		for _, want := range []int{80, 30} {
+			time.Sleep(9 * time.Second)
+			g.pace(heap{live: 2 << 30})
+			if got := debug.SetGCPercent(77); got != want {
+				t.Errorf("GOGC is %d, want %d", got, want)
+			}
+		}
+	})
 }
 
 func TestGarbageIsReturnedOnlyWhenIdle(t *testing.T) {
