@@ -93,8 +93,9 @@ func childrenOf(pid int) (children []int) {
 // Measure returns the sum of what the processes use now.
 func Measure(pids []int) (sum Usage) {
 	const first, utime, stime, cutime, cstime, rss = 3, 14, 15, 16, 17, 24 // fields, as proc(5) counts them
+	buffer := make([]byte, 1024)
 	for _, pid := range pids {
-		line, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
+		line := readInto(buffer, "/proc/"+strconv.Itoa(pid)+"/stat")
 		fields := bytes.Fields(line[bytes.LastIndexByte(line, ')')+1:])
 		if len(fields) <= rss-first {
 			continue
@@ -102,7 +103,7 @@ func Measure(pids []int) (sum Usage) {
 		sum.User += time.Duration(number(fields[utime-first])+number(fields[cutime-first])) * clockTick
 		sum.System += time.Duration(number(fields[stime-first])+number(fields[cstime-first])) * clockTick
 		sum.RSS += number(fields[rss-first]) * uint64(os.Getpagesize())
-		io, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/io")
+		io := readInto(buffer, "/proc/"+strconv.Itoa(pid)+"/io")
 		sum.Read += keyed(io, "rchar:")
 		sum.Written += keyed(io, "wchar:")
 	}
