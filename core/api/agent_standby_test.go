@@ -99,7 +99,7 @@ func (b *standingBy) register(t *testing.T, address, leader string) agent.Stream
 
 func (b *standingBy) awaitStandbys(t *testing.T, want int) {
 	t.Helper()
-	watch := &b.follower.server.revocations
+	watch := &b.follower.server.elections
 	for late := time.Now().Add(standbyCheck / 2); ; time.Sleep(10 * time.Millisecond) {
 		watch.mu.Lock()
 		got := len(watch.timers)
@@ -115,7 +115,7 @@ func (b *standingBy) awaitStandbys(t *testing.T, want int) {
 func TestFailoverNeedsNoHandshake(t *testing.T) {
 	b := newStandingBy(t)
 	b.follower.leads.Store(true)
-	b.follower.server.revocations.notify(invitedAtOnce)
+	b.follower.server.elections.notify(invitedAtOnce)
 	b.leader.stop()
 	var next *agent.NotLeaderError
 	if err := <-b.lost; !errors.As(err, &next) {
@@ -168,21 +168,26 @@ func TestInvitationsArePacedAndRevocationsAreNot(t *testing.T) {
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	synctest.Test(t, func(t *testing.T) {
 		const streams = 20_000
-		var checked atomic.Int32
+		var checked, invited atomic.Int32
 		for range streams {
 			defer r.server.revocations.repeat(time.Hour, func() { checked.Add(1) })()
+			defer r.server.elections.repeat(time.Hour, func() { invited.Add(1) })()
 		}
 		r.server.config.Leader = func() Leader { return Leader{Self: true} }
 		go func() { _ = r.server.watchRevocations(t.Context()) }()
 		synctest.Wait()
-		same(t, "first invitations", checked.Load(), invitedAtOnce)
+		same(t, "first invitations", invited.Load(), invitedAtOnce)
 		r.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: "01"}}})
 		time.Sleep(time.Second / 2)
 		synctest.Wait()
 		if got := checked.Load(); got < streams {
 			t.Errorf("%d of %d streams were checked when the revocation was seen", got, streams)
 		}
+		if got := invited.Load(); got > streams/2 {
+			t.Errorf("%d of %d agents were invited by then", got, streams)
+		}
 		time.Sleep(time.Minute)
+		same(t, "invitations", invited.Load(), streams)
 	})
 }
 

@@ -60,15 +60,15 @@ func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 	return holder, err
 }
 
-// revocationWatch has open streams checked regularly, and when the revocation list changes. It uses timers, because a
-// waiting goroutine for each agent would take more memory.
-type revocationWatch struct {
+// streamWatch has open streams checked regularly, and after an event. It uses timers, because a waiting goroutine for
+// each agent would take more memory.
+type streamWatch struct {
 	mu     sync.Mutex
 	timers map[*time.Timer]struct{} // guarded by mu
 }
 
 // repeat calls check after each interval and each notify, until stop is called.
-func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop func()) {
+func (w *streamWatch) repeat(interval time.Duration, check func()) (stop func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var timer *time.Timer
@@ -96,7 +96,7 @@ func (w *revocationWatch) repeat(interval time.Duration, check func()) (stop fun
 const invitedAtOnce = 32
 
 // notify has all streams checked, in batches. It lets the work that a batch causes run before the next.
-func (w *revocationWatch) notify(batch int) {
+func (w *streamWatch) notify(batch int) {
 	w.mu.Lock()
 	timers := slices.Collect(maps.Keys(w.timers))
 	w.mu.Unlock()
@@ -121,8 +121,9 @@ func (s *Server) watchRevocations(ctx context.Context) error {
 		}
 		if edition != seen {
 			s.revocations.notify(math.MaxInt)
-		} else if leader.Self && !led {
-			inviting.Go(func() { s.revocations.notify(invitedAtOnce) })
+		}
+		if leader.Self && !led {
+			inviting.Go(func() { s.elections.notify(invitedAtOnce) })
 		}
 		seen, led = edition, leader.Self
 		select {

@@ -171,7 +171,8 @@ type Server struct {
 	checkIns    checkIns
 	changes     changeClock
 	refusals    loglimit.Refusals
-	revocations revocationWatch
+	revocations streamWatch
+	elections   streamWatch // of standby connections
 	upgraded    upgradedStreams
 	followers   atomic.Value // a string, see listFollowers
 

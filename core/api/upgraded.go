@@ -44,7 +44,7 @@ func (u *upgradedStreams) start(stream func(context.Context)) bool {
 	return u.spawn != nil
 }
 
-// standbyCheck is how often a standby connection is authorized again while no revocation or election calls for it.
+// standbyCheck is how often a standby connection is checked while no revocation or election calls for it.
 const standbyCheck = time.Minute
 
 // standBy holds an agent's connection until this controller leads and the agent answers.
@@ -56,13 +56,18 @@ func (s *Server) standBy(ctx context.Context, stream *agentconn.Server, header h
 	check := func() {
 		if err := allowed(); err != nil && !errors.As(err, new(staleError)) {
 			stream.Abort()
-		} else if s.config.Leader().Self {
+		}
+	}
+	invite := func() {
+		if s.config.Leader().Self {
 			stream.Start()
 		}
 	}
 	defer context.AfterFunc(ctx, stream.Abort)()
 	defer s.revocations.repeat(standbyCheck, check)()
+	defer s.elections.repeat(standbyCheck, invite)()
 	check()
+	invite()
 	if err := stream.AwaitAgent(); err != nil {
 		return err
 	}
