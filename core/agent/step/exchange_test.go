@@ -1,11 +1,13 @@
 package step
 
 import (
+	"bufio"
 	"bytes"
 	"slices"
 	"sync"
 	"testing"
 
+	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -62,5 +64,27 @@ func TestSendReachesOneNode(t *testing.T) {
 	all[1].Send(2, data)
 	if got := <-delivered; !bytes.Equal(got, append(data, 1, 2)) {
 		t.Errorf("delivered %d bytes that end with %v", len(got), got[len(got)-2:])
+	}
+}
+
+// The frame's limit is that of every release with exchanges, and below that of the leader's relay.
+func TestChunksOfTheWidestStepFitAFrame(t *testing.T) {
+	const nodes, part = 100_000, 100
+	data := bytes.Repeat([]byte("0123456789"), nodes*part/10)
+	result := &wire.StepExchange{Data: data, Nodes: sequence(0, nodes), Sizes: slices.Repeat([]uint32{part}, nodes)}
+	var incoming assembly
+	var got []byte
+	for _, body := range chunks(result, nodes) {
+		var stream bytes.Buffer
+		_ = frame.Write(&stream, &wire.StepMessage{Body: body})
+		p, err := frame.Read(bufio.NewReader(&stream))
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, _ := p.Decode()
+		got, _ = incoming.add(m.GetBody().GetExchange())
+	}
+	if !bytes.Equal(got, data) {
+		t.Errorf("got %d bytes, want the %d that were sent", len(got), len(data))
 	}
 }
