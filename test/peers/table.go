@@ -37,12 +37,16 @@ func printTable(systems []*system, all []row, o options) error {
 	return nil
 }
 
-// medians lets the systems take turns, so that a change in the machine's speed affects all of them.
+// medians lets the systems take turns, so that a change in the machine's speed affects all of them. Rowel's
+// reverse their order in each run, because the one after Slurm shares the cores with Slurm's cleanup.
 func (r row) medians(systems []*system) ([]float64, error) {
 	time.Sleep(r.rest)
 	values := make([][]float64, len(systems))
+	turns := slices.Clone(systems)
 	for range r.runs {
-		for i, s := range systems {
+		slices.Reverse(turns[1:])
+		for _, s := range turns {
+			i := slices.Index(systems, s)
 			value, err := r.measure(s)
 			if err == nil && !r.queued {
 				err = s.awaitIdle()
