@@ -26,7 +26,8 @@ const (
 	leastGarbage   = 32 << 20
 	leastHeap      = 80 << 20 // with the live heap
 
-	replayPercent = 80 // collections would take a third of a replay, during which the controller holds no caches
+	replayPercent = 80        // collections would take a third of a replay, during which the controller holds no caches
+	replayGarbage = 640 << 20 // at most, or the end of a long replay would need more memory than leading does
 	takeOverTime  = 10 * time.Second
 
 	idleTicks     = 5                     // without work, before memory is returned
@@ -117,8 +118,10 @@ func (g *Governor) interval() time.Duration {
 // pace sets GOGC, unless the environment does. It suits only the present heap, so it must be called often.
 func (g *Governor) pace(h heap) {
 	percent := gcPercent(h.live)
-	if g.elected.Load() || g.CatchingUp != nil && g.CatchingUp() {
+	if g.elected.Load() {
 		percent = max(percent, replayPercent)
+	} else if g.CatchingUp != nil && g.CatchingUp() {
+		percent = max(percent, int(min(replayPercent, 100*replayGarbage/max(1, h.live))))
 	}
 	if os.Getenv("GOGC") == "" && differs(percent, g.percent, 10) {
 		g.percent = percent

@@ -60,14 +60,16 @@ func TestGarbageShrinksRelativeToAGrowingHeap(t *testing.T) {
 func TestReplayMayLeaveMoreGarbage(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(77))
 	t.Setenv("GOGC", "")
-	catchingUp := true
-	g := Governor{CatchingUp: func() bool { return catchingUp }}
-	for _, want := range []int{80, 30} {
-		g.pace(heap{live: 2 << 30})
-		if got := debug.SetGCPercent(77); got != want {
-			t.Errorf("catching up %t: GOGC is %d, want %d", catchingUp, got, want)
+	for _, tc := range []struct {
+		catchingUp bool
+		liveMiB    int64
+		want       int
+	}{{true, 512, 80}, {true, 1280, 50}, {true, 4096, 30}, {true, 0, 400}, {false, 512, 30}} {
+		g := Governor{CatchingUp: func() bool { return tc.catchingUp }}
+		g.pace(heap{live: tc.liveMiB << 20})
+		if got := debug.SetGCPercent(77); got != tc.want {
+			t.Errorf("%+v: GOGC is %d", tc, got)
 		}
-		catchingUp = false
 	}
 }
 
