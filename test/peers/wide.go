@@ -142,7 +142,7 @@ func (s *wideSystem) measureWide(isSlurm bool, o options) error {
 	}
 	for _, r := range slices.DeleteFunc(rows, func(r wideRow) bool { return !o.rows.MatchString(r.title) }) {
 		var walls, cpus []float64
-		for range max(1, min(o.runs, 16*o.runs/s.nodes)) {
+		for range min(o.runs, max(3, 16*o.runs/s.nodes)) {
 			wall, cpu, err := r.run()
 			for retry := 0; err != nil && isSlurm && retry < slurmRetries; retry++ {
 				fmt.Fprintf(os.Stderr, "repeating a run that failed: %.200q\n", err)
