@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -125,6 +126,31 @@ func TestNotLeaderIsFollowedToTheLeader(t *testing.T) {
 	}
 	second.welcome()
 	fence(t, second)
+}
+
+// electionStream has lost its leader, and names the next one after the longest wait of a standby dialer.
+type electionStream struct{ *fakeStream }
+
+func (s electionStream) Receive() (*wire.ControllerMessage, error) {
+	select {
+	case <-time.After(15 * time.Second):
+		return nil, &NotLeaderError{Leader: "c9:6817"}
+	case <-s.ctx.Done():
+		return nil, s.ctx.Err()
+	}
+}
+
+func TestFailedSendWaitsForTheElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, end := context.WithCancelCause(t.Context())
+		c := &conversation{agent: &Agent{pace: defaultPace()}, stream: electionStream{&fakeStream{ctx: ctx}}, end: end}
+		c.readers = newReaders(c.agent, nil)
+		received := make(chan error, 1)
+		go func() { received <- c.receive(ctx) }()
+		if err := c.close(ctx, io.EOF, received); !errors.As(err, new(*NotLeaderError)) {
+			t.Errorf("the stream ended with %v, want the new leader", err)
+		}
+	})
 }
 
 func TestOverloadedLeaderIsRetriedSlowlyAndDirectly(t *testing.T) {

@@ -83,7 +83,7 @@ func (c *conversation) close(ctx context.Context, sent error, received <-chan er
 		select {
 		case why = <-received:
 			sent = nil
-		case <-time.After(c.agent.pace.backoffMax):
+		case <-time.After(c.agent.pace.send): // Receive may be waiting for an election
 		}
 	}
 	cause := context.Cause(ctx)
