@@ -70,6 +70,8 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 	if upgraded, ok := stream.(upgradedStream); ok {
 		upgraded.OnStandbys = s.follow
 		upgraded.successor = func(deposed bool) *invitation {
+			_ = upgraded.CloseResponse() // before the next connection to this controller opens
+
 			if !deposed && upgraded.ElectionWait() > 0 && s.connected.Load() > 0 { // perhaps only this connection broke
 				defer time.AfterFunc(rand.N(redialSpread), func() { s.redial(address) }).Stop()
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -121,6 +122,7 @@ func TestFailoverNeedsNoHandshake(t *testing.T) {
 	if err := <-b.lost; !errors.As(err, &next) {
 		t.Fatalf("the stream ended with %v, want the new leader", err)
 	}
+	same(t, "the lost connection is closed", errors.Is(b.stream.CloseResponse(), net.ErrClosed), true)
 	b.register(t, next.Leader, "ctl-2")
 	same(t, "handshakes", b.handshakes.Load(), 2)
 }
