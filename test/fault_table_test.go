@@ -89,10 +89,13 @@ func (f *faultTable) record(t *testing.T, column map[string]outcome, fault strin
 	}
 	before, rest, found := strings.Cut(string(text), faultColumns)
 	_, after, ended := strings.Cut(rest, "\n\n")
-	if !found || !ended {
+	if ended { // otherwise the table ends the file
+		after = "\n" + after
+	}
+	if !found {
 		t.Fatalf("%s has no table that begins with %q", manual, faultColumns)
 	}
-	if err := os.WriteFile(manual, []byte(before+f.String()+"\n"+after), 0o644); err != nil {
+	if err := os.WriteFile(manual, []byte(before+f.String()+after), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }
