@@ -72,7 +72,7 @@ const (
 	StartsBesideSuspended = 6 // core.JobSpec.StartsBesideSuspended applies
 )
 
-// Not released.
+// Release 0.5.0.
 const (
 	ActsFor          = 7 // a token records whom it may act for
 	CloudRules       = 7 // a declared cloud node always exists, and counts for the drain limit only while it is up
