@@ -96,6 +96,7 @@ var exampleSteps = []exampleStep{
 	{command: "join", before: `rowel join-token agent n128 > token; exec < token`, replace: []string{
 		"ssh ctl-1 ", "", "| rowel join ", "| rowel join --dir joined ",
 	}},
+	{command: "init", replace: []string{"rowel init ", "rowel init --help "}}, // it would set up this machine; see test/install/systemd
 	{command: "tls init"},
 	{command: "tls issue"},
 	{command: "tls renew"},

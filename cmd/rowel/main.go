@@ -112,6 +112,7 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Top(now),
 		authcmd.Token(),
 		authcmd.JoinToken(),
+		authcmd.Init(),
 		authcmd.Join(),
 		authcmd.Audit(now),
 

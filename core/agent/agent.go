@@ -209,7 +209,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))
 	var tasks sync.WaitGroup
 	connected := &atomic.Bool{}
-	link := &Link{Controllers: a.cfg.Controllers, Logger: a.logger, Converse: func(ctx context.Context, address string) (bool, error) {
+	link := &Link{Controllers: a.cfg.Controllers, discovery: a.cfg.Discovery, Logger: a.logger, Converse: func(ctx context.Context, address string) (bool, error) {
 		return a.converse(ctx, address, connected)
 	}}
 	tasks.Go(func() { link.keep(linked, a.pace) })

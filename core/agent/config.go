@@ -25,6 +25,7 @@ const DefaultKillWait = 30 * time.Second
 type Config struct {
 	NodeName    string            // as core.ValidateNodeName wants it
 	Controllers []string          // API addresses, "host:port" or "unix:/path"; any order
+	Discovery   Discovery         // nil: only Controllers are used
 	Labels      map[string]string // told to the controller as they are
 	SpoolDir    string            // absolute; made if missing; one agent at a time
 	Capacity    core.Resources    // a field that is 0 is measured; without Gres the GPUs are counted

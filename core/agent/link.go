@@ -25,6 +25,14 @@ type Link struct {
 	// why and whether the controller had welcomed the node.
 	Converse func(ctx context.Context, address string) (welcomed bool, err error)
 	Logger   hclog.Logger
+
+	discovery Discovery // may be nil
+}
+
+// Discovery is a list of controllers that follows the cluster's membership.
+type Discovery interface {
+	Addresses() []string // never empty
+	Learn(addresses []string)
 }
 
 // Keep looks for the leader and has Converse talk to it, again and again until ctx is done.
@@ -44,6 +52,9 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 	for ctx.Err() == nil {
 		address, redirected := leader, leader != ""
 		if address == "" {
+			if l.discovery != nil {
+				l.Controllers = l.discovery.Addresses()
+			}
 			if l.Controllers[next%len(l.Controllers)] == last { // another attempt there would take a whole timeout
 				next++
 			}

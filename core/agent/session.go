@@ -135,7 +135,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		},
 
 		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
-		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true, ConfirmsEnds: true,
+		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true, ConfirmsEnds: true, Discovers: a.cfg.Discovery != nil,
 	}
 }
 
@@ -326,6 +326,10 @@ func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage
 		a.relay.updateJob(kind.StepJob)
 	case *wire.ControllerMessage_Checks:
 		a.useChecks(kind.Checks)
+	case *wire.ControllerMessage_Controllers:
+		if a.cfg.Discovery != nil {
+			a.cfg.Discovery.Learn(kind.Controllers.GetAddresses())
+		}
 	case *wire.ControllerMessage_LeaderTime:
 		a.readClock(kind.LeaderTime, time.Now())
 	case *wire.ControllerMessage_StopOutput:

@@ -21,6 +21,7 @@ import (
 type AgentSocket struct {
 	Node        string
 	Controllers []string         // at least one
+	Discovered  func() []string  // replaces Controllers, if not nil
 	Credentials *pki.Credentials // nil: plaintext
 
 	// Spool is the agent's locked spool directory, which gets the socket for its jobs. It is empty on a login node.
@@ -39,7 +40,7 @@ type AgentSocket struct {
 // it cannot create it, as when another agent on the machine has it.
 func (a AgentSocket) Start() (stop func(), err error) {
 	server := proxy.New(proxy.Config{
-		Node: a.Node, Controllers: a.Controllers, Credentials: a.Credentials, Logger: a.Logger,
+		Node: a.Node, Controllers: a.Controllers, Discovered: a.Discovered, Credentials: a.Credentials, Logger: a.Logger,
 	})
 	var listeners []*net.UnixListener
 	path := cmp.Or(a.Path, localsock.LoginAgent)

@@ -19,6 +19,7 @@ var rights = map[string]right{
 	wireconnect.AccessServiceListTokensProcedure:        {does: "list tokens (of other users: admin only)", takes: core.RoleViewer},
 	wireconnect.AccessServiceRevokeTokenProcedure:       {does: "revoke tokens (of other users: admin only)", takes: core.RoleViewer, recorded: true},
 	wireconnect.AccessServiceEnrolProcedure:             {does: "enrol a machine with a join token", everybody: true, recorded: true},
+	wireconnect.AccessServiceGetSetupProcedure:          {does: "read the settings of joining machines", takes: core.RoleAdmin, agents: true},
 	wireconnect.AccessServiceListEventsProcedure:        {does: "read the audit log", takes: core.RoleAdmin},
 	wireconnect.AccessServiceRecordEventsProcedure:      {does: "forward audit events to the leader", controllers: true},
 	wireconnect.DataServicePutFeedProcedure:             {does: "write a data feed", takes: core.RoleAdmin, feedWriters: true},
@@ -208,6 +209,10 @@ func (s accessService) RevokeToken(ctx context.Context, request *connect.Request
 
 func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
+}
+
+func (s accessService) GetSetup(ctx context.Context, request *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
+	return respond(s.getSetup(ctx, request.Msg))
 }
 
 func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {

@@ -89,6 +89,7 @@ func (s *Server) renew(ctx context.Context, leaf *x509.Certificate, reportOnly b
 	current, now := pki.Describe(leaf), s.config.SigningClock.Now()
 	s.checkIns.note(current.Name, time.Now())
 	answer := &wire.RenewCertificateResponse{Authorities: s.config.Credentials.Authorities()}
+	answer.Controllers, _ = s.memberAddresses()
 	next := checkInInterval
 	if !s.connected(s.config.View().Node(current.Name)) {
 		next = streamlessCheckInInterval

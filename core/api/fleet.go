@@ -12,6 +12,9 @@ type FleetConfig struct {
 	Lifetime      time.Duration // of certificates signed here; 0: a year, or on renewal the present lifetime
 	ManualRenewal bool          // never renew certificates, even with the CA key
 	Streams       AgentStreams  // nil: no agent is ever connected
+
+	JoinDir   string // has the settings of joining machines; empty: they get none, and controllers no CA key
+	CAKeyFile string
 }
 
 // AgentStreams tells which agents are connected to this controller while it leads.

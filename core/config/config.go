@@ -20,6 +20,7 @@ type Config struct {
 	DataDir  string `hcl:"data_dir"`
 	Cluster  string `hcl:"cluster"`
 	Insecure bool   `hcl:"insecure"`
+	JoinDir  string `hcl:"join_dir"` // settings for joining machines; with it, joining controllers also get TLS.CAKey
 
 	TLS       TLS       `hcl:"tls"`
 	OIDC      OIDC      `hcl:"oidc"`
@@ -130,6 +131,7 @@ const SocketPrefix = "unix:"
 // machine has. SpoolDir is empty when it follows data_dir: use Config.Spool.
 type Agent struct {
 	Controllers []string          `hcl:"controllers"`
+	Discover    bool              `hcl:"discover"` // also use the controllers that the cluster names
 	Labels      map[string]string `hcl:"labels"`
 	SpoolDir    string            `hcl:"spool_dir"`
 	CPUs        int               `hcl:"cpus"`
@@ -344,6 +346,12 @@ func (c *Config) Spool() string {
 	}
 	return filepath.Join(c.DataDir, "spool")
 }
+
+// ControllerTLSState returns the directory for a controller's renewed certificate.
+func (c *Config) ControllerTLSState() string { return filepath.Join(c.DataDir, "controller-tls") }
+
+// AgentTLSState returns the directory for an agent's renewed certificate.
+func (c *Config) AgentTLSState() string { return filepath.Join(c.Spool(), "tls") }
 
 // advertise returns set, or listen with this machine's name in place of "every interface".
 func (c *Config) advertise(set, listen string) string {

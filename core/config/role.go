@@ -35,6 +35,9 @@ func (c *Config) CheckAgent() error {
 	if len(c.Agent.Controllers) == 0 {
 		k.addf("agent.controllers", `is empty: name the controllers, such as ["ctl-1.example.org:6817"]`)
 	}
+	if c.Agent.Discover && !c.TLS.Enabled() {
+		k.addf("agent.discover", "requires TLS: configure the tls block, or list all controllers instead")
+	}
 	k.closed("agent.controllers", "would be contacted", withoutSockets(c.Agent.Controllers)...)
 	return k.problems.err()
 }

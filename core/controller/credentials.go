@@ -2,7 +2,6 @@ package controller
 
 import (
 	"context"
-	"path/filepath"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
@@ -14,7 +13,7 @@ func (c *Controller) openCredentials(context.Context) (err error) {
 	if !files.Enabled() {
 		return nil
 	}
-	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: filepath.Join(c.config.DataDir, "controller-tls")}
+	own := pki.Files{CA: files.CA, Cert: files.Cert, Key: files.Key, State: c.config.ControllerTLSState()}
 	if err := c.recoverCertificate(own.Recover); err != nil {
 		c.log.Named("tls").Warn("invalid certificate cannot be replaced", "error", err)
 	}

@@ -155,19 +155,24 @@ func (c *Controller) openRooms(context.Context) error {
 	}, view, c.door(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
+		Members: members{c},
 	}, view, c.door(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		Loading: policies{room: c.room}, Gates: policies{room: c.room}, ClusterClock: c.member,
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
+	fleet := api.FleetConfig{
+		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
+		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,
+	}
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
 		Insecure:       c.config.Insecure,
 		LoginTokenLife: c.config.API.LoginTokenLife,
 		Credentials:    c.credentials,
 		Authority:      c.authority,
-		Fleet:          api.FleetConfig{Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch},
+		Fleet:          fleet,
 		TokenClock:     c.clocks.cluster,
 		SigningClock:   c.clocks.strict,
 		IDToken:        c.idToken,

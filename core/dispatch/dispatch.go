@@ -60,6 +60,7 @@ type Config struct {
 	Cluster   Cluster       // nil: agents of any cluster are accepted
 	Terms     Terms         // nil: the jobs of a rebooted node end when it registers
 	History   History       // nil: the state cannot drop steps to make room for newer ones
+	Members   Members       // nil: agents discover no controllers
 }
 
 // Terms knows the history of leadership.

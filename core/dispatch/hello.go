@@ -40,6 +40,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
 	s.calls.defined = hello.GetCommands()
+	s.discovers = hello.GetDiscovers()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
 	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()

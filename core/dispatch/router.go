@@ -3,6 +3,7 @@ package dispatch
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -23,6 +24,9 @@ type router struct {
 	rules    *cluster.Rules          // of the last view
 	checks   checkNews
 	losses   lossWatch
+
+	controllers []string // API addresses, as of listedAt
+	listedAt    time.Time
 }
 
 func newRouter(t *tenure) *router {
@@ -36,6 +40,7 @@ func (r *router) run(ctx context.Context) {
 	for {
 		view := r.tenure.view()
 		r.follow(view)
+		r.followControllers()
 		select {
 		case <-ctx.Done():
 			return
@@ -91,6 +96,7 @@ func (r *router) reconcile(join joining) {
 	r.joined[s.node] = s
 	s.tellChecks(view) // they may have changed since the welcome
 	s.tellSlurmSettings(view)
+	s.tellControllers(r.controllers)
 	r.tenure.steps.jobs.join(view, s, join.stepJobs)
 	for _, run := range join.running {
 		job := view.Job(run.job)

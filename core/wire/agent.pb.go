@@ -364,6 +364,7 @@ type AgentHello struct {
 	Epilog            bool                   `protobuf:"varint,51,opt,name=epilog,proto3" json:"epilog,omitempty"`                                                  // the node has an epilog, and the agent obeys Terminate.confirm
 	HooksAtAllocation bool                   `protobuf:"varint,52,opt,name=hooks_at_allocation,json=hooksAtAllocation,proto3" json:"hooks_at_allocation,omitempty"` // the agent wants start_host for each job whose first node is another
 	SlurmSettings     bool                   `protobuf:"varint,53,opt,name=slurm_settings,json=slurmSettings,proto3" json:"slurm_settings,omitempty"`               // the agent reads ControllerMessage.slurm
+	Discovers         bool                   `protobuf:"varint,140,opt,name=discovers,proto3" json:"discovers,omitempty"`                                           // the agent reads ControllerMessage.controllers
 	ConfirmsEnds      bool                   `protobuf:"varint,54,opt,name=confirms_ends,json=confirmsEnds,proto3" json:"confirms_ends,omitempty"`                  // the agent obeys Terminate.confirm, also without an epilog
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	unknownFields     protoimpl.UnknownFields
@@ -473,6 +474,13 @@ func (x *AgentHello) GetHooksAtAllocation() bool {
 func (x *AgentHello) GetSlurmSettings() bool {
 	if x != nil {
 		return x.SlurmSettings
+	}
+	return false
+}
+
+func (x *AgentHello) GetDiscovers() bool {
+	if x != nil {
+		return x.Discovers
 	}
 	return false
 }
@@ -991,6 +999,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_StartHost
 	//	*ControllerMessage_Slurm
 	//	*ControllerMessage_Call
+	//	*ControllerMessage_Controllers
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1186,6 +1195,15 @@ func (x *ControllerMessage) GetCall() *CommandCall {
 	return nil
 }
 
+func (x *ControllerMessage) GetControllers() *ControllerList {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Controllers); ok {
+			return x.Controllers
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1258,6 +1276,10 @@ type ControllerMessage_Call struct {
 	Call *CommandCall `protobuf:"bytes,110,opt,name=call,proto3,oneof"` // run a command of the agent's configuration
 }
 
+type ControllerMessage_Controllers struct {
+	Controllers *ControllerList `protobuf:"bytes,140,opt,name=controllers,proto3,oneof"` // after the welcome, and when they change
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1292,6 +1314,52 @@ func (*ControllerMessage_Slurm) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Call) isControllerMessage_Kind() {}
 
+func (*ControllerMessage_Controllers) isControllerMessage_Kind() {}
+
+type ControllerList struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addresses     []string               `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"` // of the API
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControllerList) Reset() {
+	*x = ControllerList{}
+	mi := &file_core_wire_agent_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControllerList) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControllerList) ProtoMessage() {}
+
+func (x *ControllerList) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControllerList.ProtoReflect.Descriptor instead.
+func (*ControllerList) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ControllerList) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Leader           string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
@@ -1305,7 +1373,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1385,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1398,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1381,7 +1449,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1461,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1474,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1449,7 +1517,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1529,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1542,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1516,7 +1584,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1528,7 +1596,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1541,7 +1609,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1573,7 +1641,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1653,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1666,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1662,7 +1730,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1742,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1755,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -1724,7 +1792,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1736,7 +1804,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1749,7 +1817,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1796,7 +1864,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +1876,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +1889,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -1879,7 +1947,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1959,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +1972,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -1945,7 +2013,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2025,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2038,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -1992,7 +2060,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2072,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2085,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -2054,7 +2122,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2134,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2147,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -2121,7 +2189,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2201,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2214,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2177,7 +2245,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2257,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2270,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2249,7 +2317,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2329,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2342,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2297,7 +2365,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2377,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2390,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2375,7 +2443,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"stepAnswer\x124\n" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xb6\x04\n" +
+	"\x04kind\"\xd5\x04\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2390,7 +2458,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0eunequal_shares\x182 \x01(\bR\runequalShares\x12\x16\n" +
 	"\x06epilog\x183 \x01(\bR\x06epilog\x12.\n" +
 	"\x13hooks_at_allocation\x184 \x01(\bR\x11hooksAtAllocation\x12%\n" +
-	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12#\n" +
+	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12\x1d\n" +
+	"\tdiscovers\x18\x8c\x01 \x01(\bR\tdiscovers\x12#\n" +
 	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
@@ -2430,7 +2499,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xe7\x06\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xa6\a\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2455,8 +2524,11 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"start_host\x184 \x01(\v2\r.rowel.v1.JobH\x00R\tstartHost\x12/\n" +
 	"\x05slurm\x185 \x01(\v2\x17.rowel.v1.SlurmSettingsH\x00R\x05slurm\x12+\n" +
-	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04callB\x06\n" +
-	"\x04kind\"\xc9\x01\n" +
+	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x12=\n" +
+	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollersB\x06\n" +
+	"\x04kind\".\n" +
+	"\x0eControllerList\x12\x1c\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xc9\x01\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
 	"\x11heartbeat_seconds\x18\x02 \x01(\rR\x10heartbeatSeconds\x122\n" +
@@ -2576,7 +2648,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 26)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 27)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2591,41 +2663,42 @@ var (
 		(*JobReports)(nil),            // 10: rowel.v1.JobReports
 		(*JobExit)(nil),               // 11: rowel.v1.JobExit
 		(*ControllerMessage)(nil),     // 12: rowel.v1.ControllerMessage
-		(*Welcome)(nil),               // 13: rowel.v1.Welcome
-		(*Checks)(nil),                // 14: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 15: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 16: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 17: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 18: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 19: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 20: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 21: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 22: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 23: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 24: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 25: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 26: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 27: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 28: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 29: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 30: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 31: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 32: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 33: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 34: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 35: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 36: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 38: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 39: rowel.v1.JobReport
-		(*StepReport)(nil),            // 40: rowel.v1.StepReport
-		(*StepJob)(nil),               // 41: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 42: rowel.v1.StepQuery
-		(*Job)(nil),                   // 43: rowel.v1.Job
-		(*CommandCall)(nil),           // 44: rowel.v1.CommandCall
-		(*Activation)(nil),            // 45: rowel.v1.Activation
-		(*Payload)(nil),               // 46: rowel.v1.Payload
-		(*StepRange)(nil),             // 47: rowel.v1.StepRange
+		(*ControllerList)(nil),        // 13: rowel.v1.ControllerList
+		(*Welcome)(nil),               // 14: rowel.v1.Welcome
+		(*Checks)(nil),                // 15: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 16: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 17: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 18: rowel.v1.Launch
+		(*LaunchComponent)(nil),       // 19: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 20: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 21: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 22: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 23: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 24: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 25: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 26: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 27: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 28: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 29: rowel.v1.OutputChunk
+		(*StepTransit)(nil),           // 30: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 31: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 32: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 34: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 35: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 36: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 37: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 39: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 40: rowel.v1.JobReport
+		(*StepReport)(nil),            // 41: rowel.v1.StepReport
+		(*StepJob)(nil),               // 42: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 43: rowel.v1.StepQuery
+		(*Job)(nil),                   // 44: rowel.v1.Job
+		(*CommandCall)(nil),           // 45: rowel.v1.CommandCall
+		(*Activation)(nil),            // 46: rowel.v1.Activation
+		(*Payload)(nil),               // 47: rowel.v1.Payload
+		(*StepRange)(nil),             // 48: rowel.v1.StepRange
 	}
 )
 
@@ -2633,73 +2706,74 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	28, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	29, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	30, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	31, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	32, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	33, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	29, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	30, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	31, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	32, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	33, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	34, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	22, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	34, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	35, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	32, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	36, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	23, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	35, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	36, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	33, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	37, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	37, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	38, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	38, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	39, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	40, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	39, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	39, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	40, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	41, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	40, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 23: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	11, // 24: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
 	6,  // 25: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	13, // 26: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	17, // 27: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	20, // 28: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	25, // 29: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	26, // 30: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	27, // 31: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	23, // 32: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	24, // 33: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	29, // 34: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	41, // 35: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	14, // 36: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	16, // 37: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	42, // 38: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	21, // 39: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	43, // 40: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	19, // 41: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	44, // 42: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	5,  // 43: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	14, // 44: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	15, // 45: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	15, // 46: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	45, // 47: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	32, // 48: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	32, // 49: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	43, // 50: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	46, // 51: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	19, // 52: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	18, // 53: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	43, // 54: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 55: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	11, // 56: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 57: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 58: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 59: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	47, // 60: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	43, // 61: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 62: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 63: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	12, // 64: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	64, // [64:65] is the sub-list for method output_type
-	63, // [63:64] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	14, // 26: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	18, // 27: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	21, // 28: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	26, // 29: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	27, // 30: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	28, // 31: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	24, // 32: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	25, // 33: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	30, // 34: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	42, // 35: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	15, // 36: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	17, // 37: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	43, // 38: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	22, // 39: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	44, // 40: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	20, // 41: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	45, // 42: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	13, // 43: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	5,  // 44: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	15, // 45: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	16, // 46: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	16, // 47: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	46, // 48: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	33, // 49: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	33, // 50: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	44, // 51: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	47, // 52: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	20, // 53: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	19, // 54: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	44, // 55: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 56: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	11, // 57: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 58: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 59: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 60: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	48, // 61: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	44, // 62: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 63: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	3,  // 64: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	12, // 65: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	65, // [65:66] is the sub-list for method output_type
+	64, // [64:65] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2741,6 +2815,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_StartHost)(nil),
 		(*ControllerMessage_Slurm)(nil),
 		(*ControllerMessage_Call)(nil),
+		(*ControllerMessage_Controllers)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2748,7 +2823,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   26,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

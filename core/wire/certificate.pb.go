@@ -396,6 +396,7 @@ type RenewCertificateResponse struct {
 	Authorities      []byte                 `protobuf:"bytes,2,opt,name=authorities,proto3" json:"authorities,omitempty"`                                    // PEM, the CAs that the leader trusts
 	NextMilliseconds uint64                 `protobuf:"varint,3,opt,name=next_milliseconds,json=nextMilliseconds,proto3" json:"next_milliseconds,omitempty"` // when to call again
 	Obstacle         string                 `protobuf:"bytes,4,opt,name=obstacle,proto3" json:"obstacle,omitempty"`                                          // why the certificate cannot be renewed; empty: it can
+	Controllers      []string               `protobuf:"bytes,5,rep,name=controllers,proto3" json:"controllers,omitempty"`                                    // API addresses; empty: unknown
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -456,6 +457,13 @@ func (x *RenewCertificateResponse) GetObstacle() string {
 		return x.Obstacle
 	}
 	return ""
+}
+
+func (x *RenewCertificateResponse) GetControllers() []string {
+	if x != nil {
+		return x.Controllers
+	}
+	return nil
 }
 
 type RevokeCertificatesRequest struct {
@@ -704,12 +712,13 @@ const file_core_wire_certificate_proto_rawDesc = "" +
 	"\x17RenewCertificateRequest\x12\x1f\n" +
 	"\vreport_only\x18\x01 \x01(\bR\n" +
 	"reportOnly\x12\x1c\n" +
-	"\tforwarded\x18\x02 \x03(\fR\tforwarded\"\xa7\x01\n" +
+	"\tforwarded\x18\x02 \x03(\fR\tforwarded\"\xc9\x01\n" +
 	"\x18RenewCertificateResponse\x12 \n" +
 	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12 \n" +
 	"\vauthorities\x18\x02 \x01(\fR\vauthorities\x12+\n" +
 	"\x11next_milliseconds\x18\x03 \x01(\x04R\x10nextMilliseconds\x12\x1a\n" +
-	"\bobstacle\x18\x04 \x01(\tR\bobstacle\"\x9b\x01\n" +
+	"\bobstacle\x18\x04 \x01(\tR\bobstacle\x12 \n" +
+	"\vcontrollers\x18\x05 \x03(\tR\vcontrollers\"\x9b\x01\n" +
 	"\x19RevokeCertificatesRequest\x12\"\n" +
 	"\fcertificates\x18\x01 \x03(\fR\fcertificates\x12\x18\n" +
 	"\aserials\x18\x02 \x03(\tR\aserials\x12\x12\n" +

@@ -138,6 +138,14 @@ func callAccessEnrol(ctx context.Context, c *Client, request *wire.EnrolRequest)
 	return response, err
 }
 
+func callAccessGetSetup(ctx context.Context, c *Client, request *wire.GetSetupRequest) (response *wire.GetSetupResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.AccessServiceGetSetupProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.AccessService().GetSetup(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
 func callAccessListEvents(ctx context.Context, c *Client, request *wire.ListEventsRequest) (response *wire.ListEventsResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.AccessServiceListEventsProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.AccessService().ListEvents(ctx, connect.NewRequest(request)))

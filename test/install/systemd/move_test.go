@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var slurmArchive = flag.String("slurm-root", "", "the archive that testdata/debian.sh builds with Slurm")
+var slurmArchive = flag.String("slurm-root", "", "the archive that testdata/debian.sh builds with Slurm and Ansible")
 
 const cutOver = "cut-over.md"
 
@@ -19,7 +19,7 @@ srun printf '%s|' "$SLURM_JOB_NAME" "${system:-slurm}" "$GREETING" "$@" >>runs
 echo >>runs
 while [ -e "$SLURM_JOB_NAME" ]; do sleep 0.2; done`
 
-// TestJourneyMove follows cut-over.md from Debian's Slurm, and back.
+// TestJourneyMove follows cut-over.md from Debian's Slurm to three controllers, and back.
 func TestJourneyMove(t *testing.T) {
 	s := newSite(t, unpackRoot(t, *slurmArchive))
 	defer s.logOnFailure(t)
@@ -70,9 +70,7 @@ func (s site) moveToRowel(t *testing.T) {
 	}
 	s.each(t, siteHosts, "apt-get install ./bin/rowel_*.deb")
 	t.Log(controller.output(t, block(t, cutOver, "--only files")))
-	s.giveSSHKey(t, controller)
-	controller.sh(t, block(t, cutOver, "--shared-nodes"))
-	controller.until(t, "rowel nodes", nodes...)
+	s.join(t, controller.invite(t, block(t, cutOver, "rowel init")), "ctl-2", "ctl-3", "n001", "n002", "login1")
 	t.Log(controller.output(t, block(t, cutOver, "--cut-over --dry-run")))
 	s.login.sh(t, "cd bin\n"+block(t, cutOver, "rowel-slurm_"), "Removing slurm-client", "Removing slurmctld")
 	s.login.sh(t, "dpkg --search /etc/slurm /usr/sbin/slurmdbd; test -e /etc/slurm/slurm.conf\n"+asUser("/usr/bin/sbatch -J during job"))
@@ -88,6 +86,7 @@ func (s site) moveToRowel(t *testing.T) {
 	controller.sh(t, block(t, cutOver, "disable --now slurmctld"))
 	s.each(t, nodes, "systemctl disable --now slurmd")
 	s.runJobs(t)
+	s.awaitHealthy(t)
 }
 
 // moveBack returns to Slurm while a job runs in Rowel. The machines have no mirror from which login1 could reinstall

@@ -7,13 +7,13 @@ import (
 	"context"
 	"crypto/tls"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/discovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
@@ -30,11 +30,11 @@ type Keeper struct {
 	// Credentials follow enrolments and renewals.
 	Credentials *pki.Credentials
 
-	config      *config.Config
-	files       pki.Files
-	enrols      bool     // files come from the join token
-	controllers []string // those reached over TLS
-	log         hclog.Logger
+	config *config.Config
+	files  pki.Files
+	enrols bool // files come from the join token
+	known  *discovery.List
+	log    hclog.Logger
 
 	key      *enrolmentKey // kept until an enrolment succeeds, so that a retry is recognized
 	logged   string        // the last problem
@@ -43,11 +43,8 @@ type Keeper struct {
 
 // Open reads the agent's credentials. If it has a join token and no valid certificate, it enrols first and retries
 // until that succeeds or ctx is done. Any other error is one of the configuration.
-func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, error) {
-	k := &Keeper{config: c, log: log, files: configuredFiles(c)}
-	k.controllers = slices.DeleteFunc(slices.Clone(c.Agent.Controllers), func(address string) bool {
-		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
-	})
+func Open(ctx context.Context, c *config.Config, known *discovery.List, log hclog.Logger) (*Keeper, error) {
+	k := &Keeper{config: c, known: known, log: log, files: configuredFiles(c)}
 	err := k.open()
 	if err == nil || c.TLS.JoinTokenFile == "" {
 		return k, err
@@ -66,7 +63,7 @@ func Open(ctx context.Context, c *config.Config, log hclog.Logger) (*Keeper, err
 }
 
 func configuredFiles(c *config.Config) pki.Files {
-	return pki.Files{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key, State: filepath.Join(c.Spool(), "tls")}
+	return pki.Files{CA: c.TLS.CA, Cert: c.TLS.Cert, Key: c.TLS.Key, State: c.AgentTLSState()}
 }
 
 // CheckFiles reads the certificate that Open would, or else the join token. It writes nothing.
@@ -91,7 +88,7 @@ func (k *Keeper) open() (err error) {
 
 // Run reports and renews the certificate until ctx is done.
 func (k *Keeper) Run(ctx context.Context) {
-	for failures := 0; len(k.controllers) > 0 && ctx.Err() == nil; {
+	for failures := 0; len(k.controllers()) > 0 && ctx.Err() == nil; {
 		changed := k.Credentials.Changed() // a new certificate is reported at once
 		wait, err := k.checkIn(ctx)
 		if core.KindOf(err) == core.Denied && k.enrols {
@@ -126,6 +123,7 @@ func (k *Keeper) checkIn(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
+	k.known.Learn(answer.GetControllers()) // a login node has no stream that would name them
 	next := time.Duration(answer.GetNextMilliseconds()) * time.Millisecond
 	if manual {
 		return next, nil
@@ -158,11 +156,16 @@ func (k *Keeper) store(authorities, cert []byte) error {
 	return err
 }
 
+// controllers returns those that are reached over TLS, in random order.
+func (k *Keeper) controllers() []string {
+	return slices.DeleteFunc(k.known.Shuffled(), func(address string) bool {
+		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
+	})
+}
+
 // dial returns a new client, so that each call presents the newest certificate.
 func (k *Keeper) dial(secure *tls.Config) (*client.Client, error) {
-	order := slices.Clone(k.controllers)
-	rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
-	return client.New(order, client.WithTLS(secure), client.WithRetryTimeout(retryTimeout))
+	return client.New(k.controllers(), client.WithTLS(secure), client.WithRetryTimeout(retryTimeout))
 }
 
 // reportFailure keeps quiet about an unreachable cluster while no renewal can be due.

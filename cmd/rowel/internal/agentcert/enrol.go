@@ -24,7 +24,7 @@ func (k *Keeper) enrolAtStart(ctx context.Context) error {
 	if _, _, err := k.readToken(); err != nil {
 		return err
 	}
-	if len(k.controllers) == 0 {
+	if len(k.controllers()) == 0 {
 		return core.Errorf(core.Invalid, "tls.join_token_file needs a host:port address in agent.controllers")
 	}
 	for failures := 0; ; failures++ {

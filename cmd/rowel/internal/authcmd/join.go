@@ -3,14 +3,16 @@ package authcmd
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -22,6 +24,7 @@ type joinOutput struct {
 	CA      string `json:"ca"`      // path of the CA certificates
 	Cert    string `json:"cert"`    // path of the certificate
 	Key     string `json:"key"`     // path of the private key
+	Changed bool   `json:"changed"` // a file was written
 }
 
 // Join returns the command "rowel join".
@@ -29,22 +32,26 @@ func Join() *cli.Command {
 	return &cli.Command{
 		Name:      "join",
 		Category:  command.CategoryDaemons,
-		Usage:     "get this machine's certificate with a join token",
+		Usage:     "set up this machine as a controller, node or login node",
 		ArgsUsage: "ADDRESSES",
 		Description: command.Manual(`Reads a join token from standard input, creates a private key, and has a controller at ADDRESSES sign a
-certificate for it. The key never leaves this machine. Prints the lines for the configuration. An agent with
-tls.join_token_file does this by itself.`,
+certificate for it. The key never leaves this machine. "rowel init" prints the whole command.
+
+With --as, it then checks ports, the clock and UIDs, completes /etc/rowel/config.hcl, and starts the units. That
+requires root, systemd and the package. It can be repeated without a token.
+Without --as, it only prints the lines for the configuration. An agent with tls.join_token_file enrols by itself.`,
 			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
 			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
-			command.ExitDone, "1 the token is invalid or does not cover the name, or the name is in use", command.ExitUsage,
-			command.ExitUnavailable, "73 a file cannot be written"),
+			command.ExitDone, "1 the token is invalid or does not cover the name, the name is in use, or the clock is wrong", command.ExitUsage,
+			command.ExitUnavailable, "73 a file cannot be written", "78 invalid configuration"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{
 				Name: "dir", Value: "/etc/rowel/tls",
 				Usage: "`DIR` directory for the certificate, the key and ca.pem (default: /etc/rowel/tls)",
 			},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` to enrol as (default: the token's name, or the host name for a host list)"},
-			remote.PatienceFlag(), command.JSONFlag(),
+			&cli.StringFlag{Name: "name", Usage: "`NAME` to enrol as (default: the host name, or without --as the token's only name)"},
+			&cli.StringFlag{Name: "as", Usage: "`ROLES` comma-separated: controller, node, login (default: only get the certificate)"},
+			advertiseFlag(), remote.PatienceFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(1, 1),
 		Action: runJoin,
@@ -52,12 +59,20 @@ tls.join_token_file does this by itself.`,
 }
 
 func runJoin(c *cli.Context) error {
+	cluster := setup.Cluster{Addresses: command.SplitList(c.Args().First()), RetryTimeout: c.Duration("patience")}
+	switch roles := command.SplitList(c.String("as")); {
+	case c.IsSet("advertise") && !slices.Contains(roles, setup.Controller):
+		return command.UsageErrorf("join: --advertise requires --as controller")
+	case c.IsSet("as") && c.IsSet("dir"):
+		return command.UsageErrorf("join: --dir conflicts with --as, which uses the paths of the configuration")
+	case c.IsSet("as"):
+		return joinAs(c, cluster, roles)
+	}
 	token, err := readSecret(c, "Token")
 	if err != nil {
 		return err
 	}
-	pin, err := api.TokenPin(token)
-	if err != nil {
+	if _, err := client.TokenPin(token); err != nil {
 		return err
 	}
 	dir, err := filepath.Abs(c.String("dir"))
@@ -67,26 +82,15 @@ func runJoin(c *cli.Context) error {
 	if err != nil {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
-	key, request, err := pki.NewRequest()
-	if err != nil {
-		return err
-	}
-	client, err := api.NewClient(command.SplitList(c.Args().First()), c.Duration("patience"),
-		api.WithTLS((&pki.Trust{Pin: pin}).Client(nil)))
-	if err != nil {
-		return command.UsageErrorf("join: %w", err)
-	}
-	defer client.Close()
 	host, _ := os.Hostname() // without one, the controller asks for --name
-	enrolled, err := client.EnrolAs(c.Context,
-		&wire.EnrolRequest{Secret: token, Request: request, Name: c.String("name"), DefaultName: host})
+	key, enrolled, err := cluster.Enrol(c.Context, &wire.EnrolRequest{Secret: token, Name: c.String("name"), DefaultName: host})
 	if err != nil {
 		return err
 	}
 	out := joinOutput{
 		Role: enrolled.GetRole(), Name: enrolled.GetName(), Cluster: enrolled.GetCluster(),
 		CA: filepath.Join(dir, caFile), Cert: filepath.Join(dir, enrolled.GetName()+".pem"),
-		Key: filepath.Join(dir, enrolled.GetName()+".key"),
+		Key: filepath.Join(dir, enrolled.GetName()+".key"), Changed: true,
 	}
 	for _, file := range []struct {
 		path     string
@@ -100,4 +104,27 @@ func runJoin(c *cli.Context) error {
 	return command.Printf(c, out,
 		"# %s %s of cluster %s\nname    = %q\ncluster = %q\ntls {\n  ca   = %q\n  cert = %q\n  key  = %q\n}\n",
 		out.Role, out.Name, out.Cluster, out.Name, out.Cluster, out.CA, out.Cert, out.Key)
+}
+
+func joinAs(c *cli.Context, cluster setup.Cluster, roles []string) error {
+	unknown := func(role string) bool { return role != setup.Controller && role != setup.Node && role != setup.Login }
+	if len(roles) == 0 || slices.ContainsFunc(roles, unknown) {
+		return command.UsageErrorf("join: invalid --as %.80q: give controller, node or login, or several with commas", c.String("as"))
+	}
+	if _, err := client.New(cluster.Addresses); err != nil {
+		return command.UsageErrorf("join: %w", err)
+	}
+	m := machineOf(c)
+	m.Roles = roles
+	controllers, err := m.Join(c.Context, cluster, func() (string, error) { return readSecret(c, "Token") })
+	if err != nil {
+		return err
+	}
+	availability := "high availability needs 3"
+	if controllers >= 3 {
+		availability = "it is highly available"
+	}
+	out := joinOutput{string(m.Holder.Role), m.Holder.Name, m.Holder.Cluster, m.Files.CA, m.Files.Cert, m.Files.Key, m.Changed}
+	return command.Printf(c, out, "%s has joined cluster %s as %s. Controllers: %d; %s.\nNext, as a user on a login node: rowel run -- hostname\n",
+		out.Name, out.Cluster, strings.Join(roles, ","), controllers, availability)
 }

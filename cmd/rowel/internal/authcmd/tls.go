@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
@@ -87,7 +88,7 @@ CLUSTER is the cluster's name in the configuration.`,
 			`rowel tls init prod
 			rowel tls init prod --dir /root/rowel-ca`,
 			command.ExitDone, command.ExitUsage, "73 a file exists or cannot be written"),
-		Flags:  []cli.Flag{caDirFlag(), daysFlag(3650), command.JSONFlag()},
+		Flags:  []cli.Flag{caDirFlag(), daysFlag(setup.CADays), command.JSONFlag()},
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {
 			lifetime, err := validity(c)

@@ -3,8 +3,6 @@ package daemoncmd
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/discovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/lite"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
@@ -64,9 +63,11 @@ func runAgent(c *cli.Context) error {
 	logger := newLogger(loaded, c.App.ErrWriter)
 	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
 	var options []api.Option
+	controllers := discovery.Open(loaded, logger)
 	socket := agentSocket(loaded, logger)
+	socket.Discovered = controllers.Addresses
 	if loaded.TLS.Enabled() {
-		keeper, err := agentcert.Open(ctx, loaded, logger.Named("tls"))
+		keeper, err := agentcert.Open(ctx, loaded, controllers, logger.Named("tls"))
 		if ctx.Err() != nil {
 			return nil // stopped while it waited to enrol
 		}
@@ -82,7 +83,7 @@ func runAgent(c *cli.Context) error {
 	if loaded.Agent.LoginOnly {
 		return serveLoginNode(ctx, socket)
 	}
-	node, err := newAgent(ctx, loaded, c.App.Version, loaded.Agent.Controllers, false, startSocket(socket), logger, options...)
+	node, err := newAgent(ctx, loaded, c.App.Version, controllers, false, startSocket(socket), logger, options...)
 	if err != nil {
 		return agentError(err)
 	}
@@ -106,7 +107,7 @@ func resetAgent(c *cli.Context, loaded *config.Config) error {
 // newAgent builds an agent from the configuration. With endJobs its jobs are killed when it stops; otherwise the next
 // agent adopts them.
 func newAgent(
-	ctx context.Context, c *config.Config, version string, controllers []string, endJobs bool, startSocket func() (func(), error),
+	ctx context.Context, c *config.Config, version string, controllers *discovery.List, endJobs bool, startSocket func() (func(), error),
 	logger hclog.Logger, options ...api.Option,
 ) (*agent.Agent, error) {
 	capacity, err := capacityOf(c)
@@ -124,13 +125,10 @@ func newAgent(
 			Timeout: command.Timeout, MaxOutput: int(command.MaxOutput),
 		})
 	}
-	feeds, err := api.NewClient(shuffled(controllers), feedRetryTimeout, options...) // connects only if a check reads feeds
-	if err != nil {
-		return nil, err
-	}
 	node, err := agent.New(agent.Config{
 		NodeName:    c.Name,
-		Controllers: controllers,
+		Controllers: controllers.Addresses(),
+		Discovery:   controllers,
 		Labels:      c.Agent.Labels,
 		SpoolDir:    c.Spool(),
 		Capacity:    capacity,
@@ -151,7 +149,7 @@ func newAgent(
 		Limits:      controller.LimitsOf(c.Plugins),
 		Trusted:     trusted,
 		FetchModule: fetchModule(controllers, options),
-		Feeds:       feeds,
+		Feeds:       &discovery.FeedReader{List: controllers, Options: options},
 		StartSocket: startSocket,
 
 		GPUUsage:          c.Agent.GPUUsage,
@@ -198,20 +196,10 @@ func leanShim(logger hclog.Logger) func() []string {
 // fetchTimeout bounds the download of a health check module.
 const fetchTimeout = time.Minute
 
-// feedRetryTimeout is how long a health check waits for a controller before it uses its cached data feeds.
-const feedRetryTimeout = 5 * time.Second
-
-// shuffled returns the controllers in random order, to spread the agents' downloads.
-func shuffled(controllers []string) []string {
-	order := slices.Clone(controllers)
-	rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
-	return order
-}
-
 // fetchModule returns a function that downloads a health check module from a random controller.
-func fetchModule(controllers []string, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
+func fetchModule(controllers *discovery.List, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
 	return func(ctx context.Context, a *core.Activation) ([]byte, error) {
-		client, err := api.NewClient(shuffled(controllers), fetchTimeout, options...)
+		client, err := api.NewClient(controllers.Shuffled(), fetchTimeout, options...)
 		if err != nil {
 			return nil, err
 		}

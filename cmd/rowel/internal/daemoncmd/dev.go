@@ -20,6 +20,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/discovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -156,7 +157,8 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 	shareSocket := func() (func(), error) {
 		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())
 	}
-	node, err := newAgent(ctx, loaded, c.App.Version, []string{address}, true, shareSocket, logger)
+	controllers := discovery.Open(&config.Config{Agent: config.Agent{Controllers: []string{address}}}, logger)
+	node, err := newAgent(ctx, loaded, c.App.Version, controllers, true, shareSocket, logger)
 	if err != nil {
 		return agentError(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/hcl/v2/hclwrite"
@@ -17,13 +18,24 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// The names of two files that every import writes.
 const (
-	specFile       = "spec.hcl"
-	controllerFile = "controller.hcl"
+	SpecFile       = "spec.hcl"
+	ControllerFile = "controller.hcl"
 
 	raftPort = 6821
 	tlsDir   = "/etc/rowel/tls/" // as in docs/deployment.md
 )
+
+const nodesHeader = "# For the nodes "
+
+// NodesOf returns the nodes that an agent's file is for. One for dynamic nodes has none.
+func NodesOf(file []byte) []string {
+	_, rest, _ := strings.Cut(string(file), nodesHeader)
+	line, _, _ := strings.Cut(rest, "\n")
+	nodes, _ := core.ExpandHosts(strings.TrimSpace(line))
+	return nodes
+}
 
 // files returns the files to write, each checked by the parser that will read it.
 func (im *importer) files() ([]File, error) {
@@ -32,10 +44,10 @@ func (im *importer) files() ([]File, error) {
 			"their accounts", cmp.Or(im.Dump, im.SlurmConf), err)
 	}
 	spec := config.FormatSpec(&im.spec)
-	if _, err := config.ParseSpec(specFile, spec); err != nil {
+	if _, err := config.ParseSpec(SpecFile, spec); err != nil {
 		return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
 	}
-	configs := []File{{Name: controllerFile, Contents: im.controllerConfig()}}
+	configs := []File{{Name: ControllerFile, Contents: im.controllerConfig()}}
 	var order []hardware
 	groups := map[hardware][]string{}
 	for _, n := range im.nodes {
@@ -48,7 +60,7 @@ func (im *importer) files() ([]File, error) {
 		nodes := core.FoldHosts(groups[h]) // node names cannot end a comment or leave a directory
 		configs = append(configs, File{
 			Name: "agent-" + groups[h][0] + ".hcl", Nodes: nodes,
-			Contents: append([]byte("# For the nodes "+nodes+"\n"), im.agentConfig(&h)...),
+			Contents: append([]byte(nodesHeader+nodes+"\n"), im.agentConfig(&h)...),
 		})
 	}
 	configs = append(configs, im.dynamicFiles()...)
@@ -58,7 +70,7 @@ func (im *importer) files() ([]File, error) {
 		}
 	}
 	configs = append(configs, im.feeds...)
-	return append([]File{{Name: specFile, Contents: spec}}, configs...), nil
+	return append([]File{{Name: SpecFile, Contents: spec}}, configs...), nil
 }
 
 // body writes HCL attributes, and leaves out those with a zero value.

@@ -58,7 +58,7 @@ func TestSite(t *testing.T) {
 		fmt.Fprintf(&got, "-- %s --\n%s", file.Name, file.Contents)
 		if file.Nodes != "" {
 			must(0, must(config.Parse(file.Name, file.Contents))(t).CheckAgent())(t)
-		} else if file.Name == controllerFile {
+		} else if file.Name == ControllerFile {
 			must(0, must(config.Parse(file.Name, file.Contents))(t).CheckController())(t)
 		}
 	}

@@ -30,6 +30,7 @@ import (
 type Config struct {
 	Node        string
 	Controllers []string         // at least one
+	Discovered  func() []string  // replaces Controllers, if not nil
 	Credentials *pki.Credentials // nil: plaintext
 	Logger      hclog.Logger
 }

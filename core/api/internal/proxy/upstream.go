@@ -73,7 +73,7 @@ func (u *upstream) post(
 	switch {
 	case rpc.IsDialError(err):
 		return nil, core.Errorf(core.Unavailable, "the agent of node %s cannot reach a controller at %s: %v",
-			u.config.Node, strings.Join(u.config.Controllers, ", "), err)
+			u.config.Node, strings.Join(u.controllers(), ", "), err)
 	case err != nil && conn.RequiresTLS(ctx):
 		return nil, core.Errorf(core.Denied,
 			"not authenticated: controller %s requires TLS; configure a certificate for the agent of node %s",
@@ -92,10 +92,17 @@ func (u *upstream) post(
 	return response, nil
 }
 
+func (u *upstream) controllers() []string {
+	if u.config.Discovered != nil {
+		return u.config.Discovered()
+	}
+	return u.config.Controllers
+}
+
 func (u *upstream) addresses() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return append([]string{u.current}, u.config.Controllers...)
+	return append([]string{u.current}, u.controllers()...)
 }
 
 func (u *upstream) prefer(address string) {
@@ -106,6 +113,6 @@ func (u *upstream) prefer(address string) {
 
 // after returns the configured controller that follows an address.
 func (u *upstream) after(address string) string {
-	all := u.config.Controllers
+	all := u.controllers()
 	return all[(slices.Index(all, address)+1)%len(all)]
 }

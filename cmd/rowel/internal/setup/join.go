@@ -1,0 +1,226 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	dialTimeout = 5 * time.Second
+	maxSkew     = 30 * time.Second
+)
+
+// Cluster says how a machine reaches the controllers.
+type Cluster struct {
+	Addresses    []string
+	RetryTimeout time.Duration
+}
+
+func (c Cluster) dial(secure *tls.Config) (*client.Client, error) {
+	return client.New(c.Addresses, client.WithTLS(secure), client.WithRetryTimeout(c.RetryTimeout))
+}
+
+// Enrol exchanges the request's token for the certificate of a new key.
+func (c Cluster) Enrol(ctx context.Context, q *wire.EnrolRequest) (key []byte, _ *wire.EnrolResponse, _ error) {
+	pin, err := client.TokenPin(q.GetSecret())
+	if err == nil {
+		key, q.Request, err = pki.NewRequest()
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	to, err := c.dial((&pki.Trust{Pin: pin}).Client(nil))
+	if err != nil {
+		return nil, nil, command.UsageErrorf("join: %w", err)
+	}
+	defer to.Close()
+	enrolled, err := to.EnrolAs(ctx, q)
+	return key, enrolled, err
+}
+
+// Join makes the machine a member of a cluster, and returns the number of its controllers. It calls token only if the
+// cluster accepts no certificate that the machine has.
+func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (string, error)) (controllers int, _ error) {
+	m.cluster = cluster
+	if err := m.open(); err != nil {
+		return 0, err
+	}
+	if m.hasData && !m.config.TLS.Enabled() {
+		return 0, core.Errorf(core.Conflict, `this machine has a cluster of its own: stop both units, move %s away, `+
+			`and run "rowel agent --reset -f %s"`, m.config.DataDir, configFile)
+	}
+	if closed := closedPorts(ctx, cluster.Addresses); len(closed) == len(cluster.Addresses) {
+		return 0, errors.Join(closed...)
+	}
+	setup, err := m.ask(ctx)
+	if err != nil && core.KindOf(err) != core.Conflict {
+		if err := m.enrol(ctx, token); err != nil {
+			return 0, err
+		}
+		setup, err = m.ask(ctx)
+	}
+	if err == nil {
+		err = m.check(ctx, setup)
+	}
+	if err == nil && m.has(Controller) {
+		err = m.joinControllers(setup)
+	}
+	if err == nil {
+		err = m.configure(setup.GetFiles(), setup.GetApiAddresses(), portOf(cmp.Or(m.config.API.Listen, cmp.Or(setup.GetApiAddresses()...))))
+	}
+	if err == nil {
+		err = m.start(ctx)
+	}
+	if err == nil && m.has(Controller) {
+		err = m.awaitController(ctx, fmt.Sprintf("The other controllers must reach %s and %s: open these ports, or give --advertise.",
+			m.config.AdvertiseAPI(), m.config.AdvertiseRaft()))
+	}
+	if err == nil {
+		err = m.awaitAgent(ctx)
+	}
+	if err == nil {
+		setup, err = m.ask(ctx)
+	}
+	return len(setup.GetRaftAddresses()), err
+}
+
+// ask calls a controller with the machine's certificate.
+func (m *Machine) ask(ctx context.Context) (*wire.GetSetupResponse, error) {
+	credentials, err := m.credentials()
+	if err != nil {
+		return nil, withClock(err)
+	}
+	to, err := m.cluster.dial(credentials.Client())
+	if err != nil {
+		return nil, err
+	}
+	defer to.Close()
+	return to.Setup(ctx)
+}
+
+// withClock adds what makes a valid certificate look expired, or not yet valid.
+func withClock(err error) error {
+	return fmt.Errorf("%w\nthis machine's clock reads %s; correct it if that is wrong", err, time.Now().UTC().Format(time.RFC3339))
+}
+
+func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error {
+	secret, err := token()
+	pin, invalid := client.TokenPin(secret)
+	if err := cmp.Or(err, invalid, publicDir(filepath.Dir(m.Files.Key))); err != nil {
+		return err
+	}
+	text, _ := os.ReadFile(m.Files.CA)
+	roots, _ := pki.ReadCertificates(text) // a new machine has none
+	if len(roots) > 0 && !slices.ContainsFunc(roots, func(c *x509.Certificate) bool { return strings.HasPrefix(pki.Fingerprint(c), pin) }) {
+		return core.Errorf(core.Conflict, "the token is not from the CA in %s, so this machine belongs to another cluster: "+
+			"see docs/deployment.md to move it", m.Files.CA)
+	}
+	q := &wire.EnrolRequest{Secret: secret, Role: string(pki.Agent)}
+	if m.has(Controller) || m.hasData {
+		q.Role = string(pki.Controller)
+	}
+	for _, q.Name = range m.names {
+		key, enrolled, refusal := m.cluster.Enrol(ctx, q)
+		switch code := core.MessageOf(refusal).Code(); {
+		case refusal == nil:
+			return cmp.Or(m.write(m.Files.CA, enrolled.GetAuthorities(), 0o644), m.writeKeyPair(m.Files.Cert, m.Files.Key, enrolled.GetCertificate(), key))
+		case code == "": // not a controller's answer
+			return withClock(refusal)
+		case code != "join_token_scope":
+			return fmt.Errorf("%w\n\"rowel init\" on a controller prints new tokens", refusal)
+		}
+		err = fmt.Errorf("%w\nuse the command that \"rowel init\" printed for this machine, or give --name", refusal)
+	}
+	return err
+}
+
+// check compares the machine with the cluster before anything starts.
+func (m *Machine) check(ctx context.Context, setup *wire.GetSetupResponse) error {
+	if skew := time.Since(setup.GetTime().AsTime()).Round(time.Second); skew.Abs() > maxSkew {
+		return core.Errorf(core.Conflict, "wrong clock: this machine's differs from the controller's by %v; synchronize both, as with chrony, and repeat", skew)
+	}
+	if m.has(Login) && m.Holder.Role == pki.Agent && !setup.GetLoginNode() {
+		return core.Errorf(core.Denied, `%s is not in rights.login_nodes: run "rowel init --login-nodes %[1]s" on a controller, and repeat`, m.Holder.Name)
+	}
+	ports := [][]string{setup.GetApiAddresses()}
+	if m.has(Controller) {
+		ports = append(ports, setup.GetRaftAddresses())
+	}
+	for _, addresses := range ports {
+		closed := closedPorts(ctx, addresses)
+		if len(closed) > len(addresses)/2 { // a minority may be down, or be what this machine replaces
+			return errors.Join(closed...)
+		}
+		for _, err := range closed {
+			m.Warn(err.Error())
+		}
+	}
+	if differing := differingUIDs(setup.GetUids()); len(differing) > 0 {
+		m.Warn(fmt.Sprintf("differing UIDs: %.1000s; these users cannot use this machine until theirs are equal", strings.Join(differing, ", ")))
+	}
+	return nil
+}
+
+func closedPorts(ctx context.Context, addresses []string) (closed []error) {
+	for _, address := range addresses {
+		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+		if err == nil {
+			_ = conn.Close()
+			continue
+		}
+		closed = append(closed, core.Errorf(core.Unavailable, "cannot reach %s: %v; check that the name resolves, that its controller runs, "+
+			"and that the firewall opens port %s", address, err, portOf(address)))
+	}
+	return closed
+}
+
+// differingUIDs lists the users with another UID first, and then those that this machine lacks.
+func differingUIDs(uids map[string]string) []string {
+	var other, missing []string
+	for _, name := range slices.Sorted(maps.Keys(uids)) {
+		if own, err := user.Lookup(name); err != nil {
+			missing = append(missing, fmt.Sprintf("%s has %s on the controller and no account here", name, uids[name]))
+		} else if own.Uid != uids[name] {
+			other = append(other, fmt.Sprintf("%s has %s on the controller and %s here", name, uids[name], own.Uid))
+		}
+	}
+	return append(other, missing...)
+}
+
+// joinControllers drafts what a further controller needs to join, and to admit others.
+func (m *Machine) joinControllers(setup *wire.GetSetupResponse) error {
+	peers := setup.GetRaftAddresses()
+	current := slices.ContainsFunc(m.config.Raft.Peers, func(peer string) bool { return slices.Contains(peers, peer) })
+	m.draft.set("raft", "peers", peers, !current)
+	m.draft.set("raft", "join_only", true, !current)
+	keyFile := cmp.Or(m.config.TLS.CAKey, tlsDir+"ca.key")
+	if len(setup.GetCaKey()) == 0 {
+		m.Warn("that controller has no join_dir, and so shares no CA key: set tls.ca_key here, or no certificate is renewed while this one leads")
+		return nil
+	}
+	m.draft.set("tls", "ca_key", keyFile, true)
+	if !exists(keyFile) { // during a CA rotation, the present one may be newer
+		if err := m.write(keyFile, setup.GetCaKey(), 0o600); err != nil {
+			return err
+		}
+	}
+	return m.store(setup.GetFiles())
+}

@@ -1,0 +1,164 @@
+// Package setup configures a machine that has the package installed, for "rowel init" and "rowel join". Every step can be
+// repeated, and keeps what an administrator has written.
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"net"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+const (
+	configFile = "/etc/rowel/config.hcl"
+	tlsDir     = "/etc/rowel/tls/"
+	joinDir    = "/etc/rowel/join"
+)
+
+// The roles of a machine.
+const (
+	Controller = "controller"
+	Node       = "node"
+	Login      = "login"
+)
+
+// Machine is this machine while it is set up. The caller sets the first four fields.
+type Machine struct {
+	Roles     []string
+	Name      string // empty: the configured name or the host name, with or without its domain
+	Advertise string // the host by which others reach a controller; empty: unchanged
+	Warn      func(string)
+
+	Holder  pki.Holder // of its certificate
+	Files   pki.Files
+	Changed bool // a file was written
+
+	config  *config.Config // as last saved
+	draft   draft
+	cluster Cluster
+	names   []string // that it may have
+	hasData bool     // a controller has run here
+	owner   int      // the UID of the controller's unit
+	unread  bool     // running daemons have not read the new certificate
+}
+
+func (m *Machine) has(role string) bool { return slices.Contains(m.Roles, role) }
+
+// open reads the present state, and changes nothing.
+func (m *Machine) open() error {
+	if m.Advertise != "" && core.ValidateNodeName(m.Advertise) != nil && net.ParseIP(m.Advertise) == nil {
+		return command.UsageErrorf("invalid --advertise %.80q: give a host name or an IP address, without a port", m.Advertise)
+	}
+	if os.Geteuid() != 0 {
+		return core.Errorf(core.Denied, "permission denied: run this command as root")
+	}
+	account, err := user.Lookup("rowel")
+	if err != nil || !exists("/run/systemd/system") {
+		return core.Errorf(core.Conflict, "this command requires systemd and the rowel package: see docs/deployment.md")
+	}
+	m.owner, _ = strconv.Atoi(account.Uid) // decimal on Linux
+	text, err := inputfile.ReadSmall(configFile)
+	if errors.Is(err, os.ErrNotExist) {
+		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\nbootstrap { strict = true }\n"), nil
+	}
+	if err == nil {
+		m.draft, m.config, err = parseDraft(configFile, text)
+	}
+	if err != nil {
+		return &command.ExitError{Code: core.ExitBadConfig, Err: err}
+	}
+	c := m.config
+	m.Files = pki.Files{CA: cmp.Or(c.TLS.CA, tlsDir+"ca.pem"), Cert: cmp.Or(c.TLS.Cert, tlsDir+"own.pem"), Key: cmp.Or(c.TLS.Key, tlsDir+"own.key")}
+	m.hasData = exists(filepath.Join(c.DataDir, "raft"))
+	switch short, _, _ := strings.Cut(c.Name, "."); {
+	case m.hasData && cmp.Or(m.Name, c.Name) != c.Name:
+		return core.Errorf(core.Conflict, "this machine has the data of controller %s in %s: omit --name", c.Name, c.DataDir)
+	case m.hasData || m.Name != "" || short == c.Name:
+		m.names = []string{cmp.Or(m.Name, c.Name)}
+	default:
+		m.names = []string{short, c.Name}
+	}
+	return nil
+}
+
+// credentials opens the machine's certificate, as its daemons would.
+func (m *Machine) credentials() (c *pki.Credentials, err error) {
+	roles, files := []pki.Role{pki.Controller}, m.Files
+	if !m.has(Controller) {
+		roles = append(roles, pki.Agent)
+	}
+	for _, name := range m.names {
+		for _, files.State = range []string{m.config.ControllerTLSState(), m.config.AgentTLSState()} {
+			if c, err = pki.Open(files, "", name, roles...); err == nil {
+				m.Holder = c.Holder()
+				return c, nil
+			}
+		}
+	}
+	return nil, err
+}
+
+// write replaces a file unless it has these contents. A controller's user gets the private ones.
+func (m *Machine) write(path string, contents []byte, mode os.FileMode) error {
+	if err := publicDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	if present, err := os.ReadFile(path); err != nil || !bytes.Equal(present, contents) {
+		m.Changed = true
+		if err := command.ReplaceFile(path, contents, mode); err != nil {
+			return err
+		}
+	}
+	if mode&0o004 == 0 && (m.has(Controller) || m.hasData) {
+		return os.Chown(path, m.owner, -1)
+	}
+	return nil
+}
+
+// writeConfig keeps the file's owner and mode, and a symbolic link to it.
+func (m *Machine) writeConfig(text []byte) error {
+	var old syscall.Stat_t
+	path, err := filepath.EvalSymlinks(configFile)
+	if err != nil || syscall.Stat(path, &old) != nil {
+		return m.write(configFile, text, 0o644)
+	}
+	return cmp.Or(m.write(path, text, os.FileMode(old.Mode).Perm()), os.Chown(path, int(old.Uid), int(old.Gid)))
+}
+
+// writeKeyPair writes the certificate last, so that it is never without its key.
+func (m *Machine) writeKeyPair(certFile, keyFile string, cert, key []byte) error {
+	m.unread = true
+	if err := m.write(keyFile, key, 0o600); err != nil {
+		return err
+	}
+	return m.write(certFile, cert, 0o644)
+}
+
+// publicDir creates a directory that the controller's user can read, whatever the umask.
+func publicDir(dir string) error {
+	if exists(dir) {
+		return nil
+	}
+	if err := cmp.Or(publicDir(filepath.Dir(dir)), os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755)); err != nil {
+		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+	}
+	return nil
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

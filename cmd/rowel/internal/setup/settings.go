@@ -1,0 +1,127 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+// settings are the configuration files of an import, by name.
+type settings map[string][]byte
+
+func readSettings(dir string) (settings, error) {
+	all := settings{}
+	entries, err := os.ReadDir(dir)
+	for _, entry := range entries {
+		name := entry.Name()
+		if agent, _ := filepath.Match("agent-*.hcl", name); err == nil && (agent || name == slurmimport.ControllerFile) {
+			all[name], err = inputfile.ReadSmall(filepath.Join(dir, name))
+			_, invalid := config.Parse(filepath.Join(dir, name), all[name])
+			err = cmp.Or(err, invalid)
+		}
+	}
+	return all, err
+}
+
+// byNode returns the file of each node. The name "" has that of dynamic nodes, if there is exactly one.
+func (s settings) byNode() (map[string]string, error) {
+	files := map[string]string{}
+	var dynamic []string
+	for _, file := range slices.Sorted(maps.Keys(s)) {
+		nodes := slurmimport.NodesOf(s[file])
+		if len(nodes) == 0 && file != slurmimport.ControllerFile {
+			dynamic = append(dynamic, file)
+		}
+		for _, node := range nodes {
+			if files[node] != "" {
+				return nil, core.Errorf(core.Invalid, "both %s and %s are for node %s: remove the outdated file", files[node], file, node)
+			}
+			files[node] = file
+		}
+	}
+	if len(dynamic) == 1 {
+		files[""] = dynamic[0]
+	}
+	return files, nil
+}
+
+// store makes the settings those that this controller gives to joining machines.
+func (m *Machine) store(s settings) error {
+	dir := cmp.Or(m.config.JoinDir, joinDir)
+	m.draft.set("", "join_dir", dir, false)
+	err := publicDir(dir)
+	old, _ := readSettings(dir) // invalid files are replaced too
+	for name := range old {
+		if s[name] == nil {
+			err = cmp.Or(err, os.Remove(filepath.Join(dir, name)))
+		}
+	}
+	for name, text := range s {
+		err = cmp.Or(err, m.write(filepath.Join(dir, filepath.Base(name)), text, 0o600))
+	}
+	return err
+}
+
+// configure drafts the settings of the machine's roles. port is that of a controller's API.
+func (m *Machine) configure(s settings, controllers []string, port string) error {
+	d, first := m.draft, !m.config.TLS.Enabled()
+	d.set("", "cluster", m.Holder.Cluster, true)
+	if m.Holder.Name != m.config.Name {
+		d.set("", "name", m.Holder.Name, true)
+	}
+	d.set("tls", "ca", m.Files.CA, first)
+	d.set("tls", "cert", m.Files.Cert, first)
+	d.set("tls", "key", m.Files.Key, first)
+	d.set("agent", "controllers", controllers, first)
+	d.set("agent", "discover", true, first)
+	if m.runsAgent() {
+		d.set("agent", "login_only", !m.has(Node), true)
+	}
+	if m.Holder.Role == pki.Controller && m.has(Node) { // its route to a controller may be the loopback interface
+		d.set("agent", "listen", ":6824", false)
+	}
+	if m.Advertise != "" {
+		d.set("api", "advertise", net.JoinHostPort(m.Advertise, port), true)
+		d.set("raft", "advertise", net.JoinHostPort(m.Advertise, portOf(m.config.ListenRaft())), true)
+	}
+	files, err := s.byNode()
+	if m.has(Controller) {
+		d.set("api", "listen", ":"+port, port != portOf(m.config.ListenAPI()))
+		err = cmp.Or(err, m.merge(s, slurmimport.ControllerFile))
+	}
+	if m.has(Node) && len(s) > 0 {
+		file := cmp.Or(files[m.Holder.Name], files[""])
+		if file == "" {
+			m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, configFile))
+		}
+		err = cmp.Or(err, m.merge(s, file))
+	}
+	return err
+}
+
+func (m *Machine) merge(s settings, file string) error {
+	from, _, err := parseDraft(file, s[file])
+	if err != nil {
+		return err
+	}
+	if kept := m.draft.merge(from); len(kept) > 0 {
+		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", configFile, strings.Join(kept, ", "), file))
+	}
+	return nil
+}
+
+func portOf(address string) string {
+	_, port, _ := net.SplitHostPort(address)
+	return port
+}

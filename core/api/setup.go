@@ -1,0 +1,62 @@
+package api
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// getSetup tells an enrolled machine how to configure itself. The settings name programs that run as root, so they come from
+// the controller's own files and not from the state.
+func (s accessService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ *wire.GetSetupResponse, err error) {
+	id, fleet, view := callerOf(ctx), s.server.config.Fleet, s.server.config.View()
+	answer := &wire.GetSetupResponse{Time: wire.FromTime(time.Now()), Uids: ordinaryUsers(), Files: map[string][]byte{}}
+	answer.ApiAddresses, answer.RaftAddresses = s.server.memberAddresses()
+	answer.LoginNode = view.Rules().TrustOf(id.agent) != cluster.ComputeNode
+	node := view.Node(id.Certificate.Name)
+	answer.Connected = node != nil && node.Agent != "" && !node.Down
+	if fleet.JoinDir == "" || id.agent == "" && !id.controller {
+		return answer, nil
+	}
+	entries, err := os.ReadDir(fleet.JoinDir)
+	for _, entry := range entries {
+		if name := entry.Name(); err == nil && filepath.Ext(name) == ".hcl" && (id.controller || strings.HasPrefix(name, "agent-")) {
+			answer.Files[name], err = inputfile.ReadSmall(filepath.Join(fleet.JoinDir, name))
+		}
+	}
+	if err == nil && id.controller && fleet.CAKeyFile != "" {
+		answer.CaKey, err = inputfile.ReadSmall(fleet.CAKeyFile)
+	}
+	if err != nil {
+		return nil, core.Refuse(core.Conflict, "join_files_unreadable", s.server.config.Name, err)
+	}
+	return answer, nil
+}
+
+func (s *Server) memberAddresses() (api, raft []string) {
+	if s.config.Members == nil {
+		return nil, nil
+	}
+	return wire.MemberAddresses(s.config.Members.Members())
+}
+
+// ordinaryUsers returns the UIDs of the local accounts of people. Those of a directory service are equal everywhere.
+func ordinaryUsers() map[string]string {
+	uids := map[string]string{}
+	text, _ := os.ReadFile("/etc/passwd") // a container may have none
+	for line := range strings.Lines(strings.ToValidUTF8(string(text), "?")) {
+		fields := strings.Split(line+"::", ":")
+		if uid, _ := strconv.Atoi(fields[2]); uid >= 1000 && (uid < 60000 || uid > 65535) {
+			uids[fields[0]] = fields[2]
+		}
+	}
+	return uids
+}

@@ -1,0 +1,31 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Members lists the cluster's controllers.
+type Members interface{ Members() []*wire.MemberStatus }
+
+// followControllers tells the agents of a change. It needs no timer, because an idle leader still commits every two seconds.
+func (r *router) followControllers() {
+	if r.tenure.config.Members == nil || time.Since(r.listedAt) < time.Second {
+		return
+	}
+	r.listedAt = time.Now()
+	if now, _ := wire.MemberAddresses(r.tenure.config.Members.Members()); !slices.Equal(now, r.controllers) {
+		r.controllers = now
+		for _, s := range r.joined {
+			s.tellControllers(now)
+		}
+	}
+}
+
+func (s *session) tellControllers(addresses []string) {
+	if s.discovers {
+		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Controllers{Controllers: &wire.ControllerList{Addresses: addresses}}})
+	}
+}
