@@ -19,7 +19,6 @@ var rights = map[string]right{
 	wireconnect.AccessServiceListTokensProcedure:        {does: "list tokens (of other users: admin only)", takes: core.RoleViewer},
 	wireconnect.AccessServiceRevokeTokenProcedure:       {does: "revoke tokens (of other users: admin only)", takes: core.RoleViewer, recorded: true},
 	wireconnect.AccessServiceEnrolProcedure:             {does: "enrol a machine with a join token", everybody: true, recorded: true},
-	wireconnect.AccessServiceGetSetupProcedure:          {does: "read the settings of joining machines", takes: core.RoleAdmin, agents: true},
 	wireconnect.AccessServiceListEventsProcedure:        {does: "read the audit log", takes: core.RoleAdmin},
 	wireconnect.AccessServiceRecordEventsProcedure:      {does: "forward audit events to the leader", controllers: true},
 	wireconnect.DataServicePutFeedProcedure:             {does: "write a data feed", takes: core.RoleAdmin, feedWriters: true},
@@ -105,6 +104,7 @@ var rights = map[string]right{
 	wireconnect.QueueImportServiceLockProcedure:         {does: "import pending jobs", takes: core.RoleAdmin},
 	wireconnect.QueueImportServiceTestProcedure:         {does: "import pending jobs", takes: core.RoleAdmin},
 	wireconnect.QueueImportServiceMoveProcedure:         {does: "import pending jobs", takes: core.RoleAdmin},
+	wireconnect.SetupServiceGetSetupProcedure:           {does: "read the settings of joining machines", takes: core.RoleAdmin, agents: true},
 	wireconnect.SnapshotServiceSaveProcedure:            {does: "save a snapshot", takes: core.RoleAdmin, aside: true, recovery: true},
 	wireconnect.SnapshotServiceRestoreProcedure:         {does: "restore a snapshot", takes: core.RoleAdmin},
 	wireconnect.BackupServiceHistoryProcedure:           {does: "back up the job history", takes: core.RoleAdmin, aside: true, recovery: true},
@@ -187,6 +187,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewHistoryServiceHandler(historyService{s, new(importAudit)}, options...))
 	handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))
+	handle(wireconnect.NewSetupServiceHandler(setupService{s}, options...))
 	handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
 	handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
 	handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
@@ -209,10 +210,6 @@ func (s accessService) RevokeToken(ctx context.Context, request *connect.Request
 
 func (s accessService) Enrol(ctx context.Context, request *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.AccessServiceClient.Enrol, s.enrol)
-}
-
-func (s accessService) GetSetup(ctx context.Context, request *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
-	return respond(s.getSetup(ctx, request.Msg))
 }
 
 func (s accessService) ListEvents(ctx context.Context, request *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
@@ -532,6 +529,12 @@ func (s queueImportService) Test(ctx context.Context, request *connect.Request[w
 
 func (s queueImportService) Move(ctx context.Context, request *connect.Request[wire.MoveJobsRequest]) (*connect.Response[wire.ControlResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.QueueImportServiceClient.Move, s.move)
+}
+
+type setupService struct{ server *Server }
+
+func (s setupService) GetSetup(ctx context.Context, request *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
+	return respond(s.getSetup(ctx, request.Msg))
 }
 
 type snapshotService struct{ server *Server }

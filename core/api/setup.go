@@ -16,7 +16,7 @@ import (
 
 // getSetup tells an enrolled machine how to configure itself. The settings name programs that run as root, so they come from
 // the controller's own files and not from the state.
-func (s accessService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ *wire.GetSetupResponse, err error) {
+func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ *wire.GetSetupResponse, err error) {
 	id, fleet, view := callerOf(ctx), s.server.config.Fleet, s.server.config.View()
 	answer := &wire.GetSetupResponse{Time: wire.FromTime(time.Now()), Uids: ordinaryUsers(), Files: map[string][]byte{}}
 	answer.ApiAddresses, answer.RaftAddresses = s.server.memberAddresses()

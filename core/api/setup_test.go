@@ -17,7 +17,7 @@ func TestOnlyAControllerGetsTheCAKey(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s, controller := accessService{f.server}, identity{controller: true}
+	s, controller := setupService{f.server}, identity{controller: true}
 	told := func(id identity) string {
 		answer := valueOf(ask(id, s.GetSetup, &wire.GetSetupRequest{}))
 		return fmt.Sprint(string(answer.CaKey), slices.Sorted(maps.Keys(answer.Files)))

@@ -737,142 +737,6 @@ func (x *EnrolResponse) GetAuthorities() []byte {
 	return nil
 }
 
-type GetSetupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetSetupRequest) Reset() {
-	*x = GetSetupRequest{}
-	mi := &file_core_wire_access_proto_msgTypes[10]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetSetupRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetSetupRequest) ProtoMessage() {}
-
-func (x *GetSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[10]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetSetupRequest.ProtoReflect.Descriptor instead.
-func (*GetSetupRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{10}
-}
-
-type GetSetupResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`                                     // the controller's clock
-	ApiAddresses  []string               `protobuf:"bytes,2,rep,name=api_addresses,json=apiAddresses,proto3" json:"api_addresses,omitempty"` // of the controllers
-	RaftAddresses []string               `protobuf:"bytes,3,rep,name=raft_addresses,json=raftAddresses,proto3" json:"raft_addresses,omitempty"`
-	Uids          map[string]string      `protobuf:"bytes,4,rep,name=uids,proto3" json:"uids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`   // of the ordinary users in the controller's /etc/passwd
-	Files         map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // in its join_dir, by name; an agent gets only agent-*.hcl
-	CaKey         []byte                 `protobuf:"bytes,6,opt,name=ca_key,json=caKey,proto3" json:"ca_key,omitempty"`                                                              // PEM; only for a controller, and only with join_dir
-	LoginNode     bool                   `protobuf:"varint,7,opt,name=login_node,json=loginNode,proto3" json:"login_node,omitempty"`                                                 // the caller is in rights.login_nodes or rights.admin_nodes
-	Connected     bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                  // the caller's agent is registered, and not down
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *GetSetupResponse) Reset() {
-	*x = GetSetupResponse{}
-	mi := &file_core_wire_access_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *GetSetupResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*GetSetupResponse) ProtoMessage() {}
-
-func (x *GetSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use GetSetupResponse.ProtoReflect.Descriptor instead.
-func (*GetSetupResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *GetSetupResponse) GetTime() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Time
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetApiAddresses() []string {
-	if x != nil {
-		return x.ApiAddresses
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetRaftAddresses() []string {
-	if x != nil {
-		return x.RaftAddresses
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetUids() map[string]string {
-	if x != nil {
-		return x.Uids
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetFiles() map[string][]byte {
-	if x != nil {
-		return x.Files
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetCaKey() []byte {
-	if x != nil {
-		return x.CaKey
-	}
-	return nil
-}
-
-func (x *GetSetupResponse) GetLoginNode() bool {
-	if x != nil {
-		return x.LoginNode
-	}
-	return false
-}
-
-func (x *GetSetupResponse) GetConnected() bool {
-	if x != nil {
-		return x.Connected
-	}
-	return false
-}
-
 type ListEventsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Users         []string               `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"` // empty: all users
@@ -885,7 +749,7 @@ type ListEventsRequest struct {
 
 func (x *ListEventsRequest) Reset() {
 	*x = ListEventsRequest{}
-	mi := &file_core_wire_access_proto_msgTypes[12]
+	mi := &file_core_wire_access_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +761,7 @@ func (x *ListEventsRequest) String() string {
 func (*ListEventsRequest) ProtoMessage() {}
 
 func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[12]
+	mi := &file_core_wire_access_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +774,7 @@ func (x *ListEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsRequest.ProtoReflect.Descriptor instead.
 func (*ListEventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_access_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListEventsRequest) GetUsers() []string {
@@ -950,7 +814,7 @@ type ListEventsResponse struct {
 
 func (x *ListEventsResponse) Reset() {
 	*x = ListEventsResponse{}
-	mi := &file_core_wire_access_proto_msgTypes[13]
+	mi := &file_core_wire_access_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +826,7 @@ func (x *ListEventsResponse) String() string {
 func (*ListEventsResponse) ProtoMessage() {}
 
 func (x *ListEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[13]
+	mi := &file_core_wire_access_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +839,7 @@ func (x *ListEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListEventsResponse.ProtoReflect.Descriptor instead.
 func (*ListEventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_access_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListEventsResponse) GetEvents() []*AuditEvent {
@@ -994,7 +858,7 @@ type RecordEventsRequest struct {
 
 func (x *RecordEventsRequest) Reset() {
 	*x = RecordEventsRequest{}
-	mi := &file_core_wire_access_proto_msgTypes[14]
+	mi := &file_core_wire_access_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +870,7 @@ func (x *RecordEventsRequest) String() string {
 func (*RecordEventsRequest) ProtoMessage() {}
 
 func (x *RecordEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[14]
+	mi := &file_core_wire_access_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +883,7 @@ func (x *RecordEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEventsRequest.ProtoReflect.Descriptor instead.
 func (*RecordEventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_access_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RecordEventsRequest) GetEvents() []*AuditEvent {
@@ -1037,7 +901,7 @@ type RecordEventsResponse struct {
 
 func (x *RecordEventsResponse) Reset() {
 	*x = RecordEventsResponse{}
-	mi := &file_core_wire_access_proto_msgTypes[15]
+	mi := &file_core_wire_access_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +913,7 @@ func (x *RecordEventsResponse) String() string {
 func (*RecordEventsResponse) ProtoMessage() {}
 
 func (x *RecordEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_access_proto_msgTypes[15]
+	mi := &file_core_wire_access_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +926,7 @@ func (x *RecordEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEventsResponse.ProtoReflect.Descriptor instead.
 func (*RecordEventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_access_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_access_proto_rawDescGZIP(), []int{13}
 }
 
 var File_core_wire_access_proto protoreflect.FileDescriptor
@@ -1129,25 +993,7 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x03 \x01(\tR\acluster\x12 \n" +
 	"\vcertificate\x18\x04 \x01(\fR\vcertificate\x12 \n" +
-	"\vauthorities\x18\x05 \x01(\fR\vauthorities\"\x11\n" +
-	"\x0fGetSetupRequest\"\xcc\x03\n" +
-	"\x10GetSetupResponse\x12.\n" +
-	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12#\n" +
-	"\rapi_addresses\x18\x02 \x03(\tR\fapiAddresses\x12%\n" +
-	"\x0eraft_addresses\x18\x03 \x03(\tR\rraftAddresses\x128\n" +
-	"\x04uids\x18\x04 \x03(\v2$.rowel.v1.GetSetupResponse.UidsEntryR\x04uids\x12;\n" +
-	"\x05files\x18\x05 \x03(\v2%.rowel.v1.GetSetupResponse.FilesEntryR\x05files\x12\x15\n" +
-	"\x06ca_key\x18\x06 \x01(\fR\x05caKey\x12\x1d\n" +
-	"\n" +
-	"login_node\x18\a \x01(\bR\tloginNode\x12\x1c\n" +
-	"\tconnected\x18\b \x01(\bR\tconnected\x1a7\n" +
-	"\tUidsEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
-	"\n" +
-	"FilesEntry\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x89\x01\n" +
+	"\vauthorities\x18\x05 \x01(\fR\vauthorities\"\x89\x01\n" +
 	"\x11ListEventsRequest\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\tR\x05users\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
@@ -1157,14 +1003,13 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x06events\x18\x01 \x03(\v2\x14.rowel.v1.AuditEventR\x06events\"C\n" +
 	"\x13RecordEventsRequest\x12,\n" +
 	"\x06events\x18\x01 \x03(\v2\x14.rowel.v1.AuditEventR\x06events\"\x16\n" +
-	"\x14RecordEventsResponse2\x85\x04\n" +
+	"\x14RecordEventsResponse2\xc2\x03\n" +
 	"\rAccessService\x12J\n" +
 	"\vCreateToken\x12\x1c.rowel.v1.CreateTokenRequest\x1a\x1d.rowel.v1.CreateTokenResponse\x12G\n" +
 	"\n" +
 	"ListTokens\x12\x1b.rowel.v1.ListTokensRequest\x1a\x1c.rowel.v1.ListTokensResponse\x12J\n" +
 	"\vRevokeToken\x12\x1c.rowel.v1.RevokeTokenRequest\x1a\x1d.rowel.v1.RevokeTokenResponse\x128\n" +
-	"\x05Enrol\x12\x16.rowel.v1.EnrolRequest\x1a\x17.rowel.v1.EnrolResponse\x12A\n" +
-	"\bGetSetup\x12\x19.rowel.v1.GetSetupRequest\x1a\x1a.rowel.v1.GetSetupResponse\x12G\n" +
+	"\x05Enrol\x12\x16.rowel.v1.EnrolRequest\x1a\x17.rowel.v1.EnrolResponse\x12G\n" +
 	"\n" +
 	"ListEvents\x12\x1b.rowel.v1.ListEventsRequest\x1a\x1c.rowel.v1.ListEventsResponse\x12M\n" +
 	"\fRecordEvents\x12\x1d.rowel.v1.RecordEventsRequest\x1a\x1e.rowel.v1.RecordEventsResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
@@ -1182,7 +1027,7 @@ func file_core_wire_access_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 	file_core_wire_access_proto_goTypes  = []any{
 		(*Token)(nil),                 // 0: rowel.v1.Token
 		(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
@@ -1194,51 +1039,42 @@ var (
 		(*RevokeTokenResponse)(nil),   // 7: rowel.v1.RevokeTokenResponse
 		(*EnrolRequest)(nil),          // 8: rowel.v1.EnrolRequest
 		(*EnrolResponse)(nil),         // 9: rowel.v1.EnrolResponse
-		(*GetSetupRequest)(nil),       // 10: rowel.v1.GetSetupRequest
-		(*GetSetupResponse)(nil),      // 11: rowel.v1.GetSetupResponse
-		(*ListEventsRequest)(nil),     // 12: rowel.v1.ListEventsRequest
-		(*ListEventsResponse)(nil),    // 13: rowel.v1.ListEventsResponse
-		(*RecordEventsRequest)(nil),   // 14: rowel.v1.RecordEventsRequest
-		(*RecordEventsResponse)(nil),  // 15: rowel.v1.RecordEventsResponse
-		nil,                           // 16: rowel.v1.GetSetupResponse.UidsEntry
-		nil,                           // 17: rowel.v1.GetSetupResponse.FilesEntry
-		(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 19: rowel.v1.CodedMessage
+		(*ListEventsRequest)(nil),     // 10: rowel.v1.ListEventsRequest
+		(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
+		(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
+		(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
+		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 15: rowel.v1.CodedMessage
 	}
 )
 
 var file_core_wire_access_proto_depIdxs = []int32{
-	18, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
-	18, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp
-	18, // 2: rowel.v1.AuditEvent.at:type_name -> google.protobuf.Timestamp
-	19, // 3: rowel.v1.AuditEvent.coded:type_name -> rowel.v1.CodedMessage
+	14, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
+	14, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp
+	14, // 2: rowel.v1.AuditEvent.at:type_name -> google.protobuf.Timestamp
+	15, // 3: rowel.v1.AuditEvent.coded:type_name -> rowel.v1.CodedMessage
 	0,  // 4: rowel.v1.CreateTokenResponse.token:type_name -> rowel.v1.Token
 	0,  // 5: rowel.v1.ListTokensResponse.tokens:type_name -> rowel.v1.Token
-	18, // 6: rowel.v1.GetSetupResponse.time:type_name -> google.protobuf.Timestamp
-	16, // 7: rowel.v1.GetSetupResponse.uids:type_name -> rowel.v1.GetSetupResponse.UidsEntry
-	17, // 8: rowel.v1.GetSetupResponse.files:type_name -> rowel.v1.GetSetupResponse.FilesEntry
-	18, // 9: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
-	1,  // 10: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
-	1,  // 11: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
-	2,  // 12: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
-	4,  // 13: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
-	6,  // 14: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
-	8,  // 15: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
-	10, // 16: rowel.v1.AccessService.GetSetup:input_type -> rowel.v1.GetSetupRequest
-	12, // 17: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
-	14, // 18: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
-	3,  // 19: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
-	5,  // 20: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
-	7,  // 21: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
-	9,  // 22: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
-	11, // 23: rowel.v1.AccessService.GetSetup:output_type -> rowel.v1.GetSetupResponse
-	13, // 24: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
-	15, // 25: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
-	19, // [19:26] is the sub-list for method output_type
-	12, // [12:19] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	14, // 6: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
+	1,  // 7: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
+	1,  // 8: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
+	2,  // 9: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
+	4,  // 10: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
+	6,  // 11: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
+	8,  // 12: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
+	10, // 13: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
+	12, // 14: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
+	3,  // 15: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
+	5,  // 16: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
+	7,  // 17: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
+	9,  // 18: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
+	11, // 19: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
+	13, // 20: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_access_proto_init() }
@@ -1253,7 +1089,7 @@ func file_core_wire_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_access_proto_rawDesc), len(file_core_wire_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -65,7 +65,7 @@ func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire
 
 // Setup returns what an enrolled machine needs to configure itself.
 func (c *Client) Setup(ctx context.Context) (*wire.GetSetupResponse, error) {
-	return callAccessGetSetup(ctx, c, &wire.GetSetupRequest{})
+	return callSetupGetSetup(ctx, c, &wire.GetSetupRequest{})
 }
 
 // AuditFilter selects entries of the audit log. The zero value selects the newest 100.

@@ -138,14 +138,6 @@ func callAccessEnrol(ctx context.Context, c *Client, request *wire.EnrolRequest)
 	return response, err
 }
 
-func callAccessGetSetup(ctx context.Context, c *Client, request *wire.GetSetupRequest) (response *wire.GetSetupResponse, err error) {
-	err = attemptCall(ctx, c, wireconnect.AccessServiceGetSetupProcedure, func(ctx context.Context, e *endpoint) (err error) {
-		response, err = message(e.AccessService().GetSetup(ctx, connect.NewRequest(request)))
-		return err
-	})
-	return response, err
-}
-
 func callAccessListEvents(ctx context.Context, c *Client, request *wire.ListEventsRequest) (response *wire.ListEventsResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.AccessServiceListEventsProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.AccessService().ListEvents(ctx, connect.NewRequest(request)))
@@ -685,6 +677,14 @@ func callQueueImportTest(ctx context.Context, c *Client, request *wire.MoveJobsR
 func callQueueImportMove(ctx context.Context, c *Client, request *wire.MoveJobsRequest) (response *wire.ControlResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.QueueImportServiceMoveProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.QueueImportService().Move(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callSetupGetSetup(ctx context.Context, c *Client, request *wire.GetSetupRequest) (response *wire.GetSetupResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SetupServiceGetSetupProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SetupService().GetSetup(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

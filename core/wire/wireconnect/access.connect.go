@@ -12,7 +12,6 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
-
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,8 +46,6 @@ const (
 	AccessServiceRevokeTokenProcedure = "/rowel.v1.AccessService/RevokeToken"
 	// AccessServiceEnrolProcedure is the fully-qualified name of the AccessService's Enrol RPC.
 	AccessServiceEnrolProcedure = "/rowel.v1.AccessService/Enrol"
-	// AccessServiceGetSetupProcedure is the fully-qualified name of the AccessService's GetSetup RPC.
-	AccessServiceGetSetupProcedure = "/rowel.v1.AccessService/GetSetup"
 	// AccessServiceListEventsProcedure is the fully-qualified name of the AccessService's ListEvents
 	// RPC.
 	AccessServiceListEventsProcedure = "/rowel.v1.AccessService/ListEvents"
@@ -65,8 +62,6 @@ type AccessServiceClient interface {
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
 	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
-	// Tells an enrolled machine what "rowel join" needs to set it up.
-	GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
 	// Forwards a follower's audit events to the leader.
 	RecordEvents(context.Context, *connect.Request[wire.RecordEventsRequest]) (*connect.Response[wire.RecordEventsResponse], error)
@@ -107,12 +102,6 @@ func NewAccessServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(accessServiceMethods.ByName("Enrol")),
 			connect.WithClientOptions(opts...),
 		),
-		getSetup: connect.NewClient[wire.GetSetupRequest, wire.GetSetupResponse](
-			httpClient,
-			baseURL+AccessServiceGetSetupProcedure,
-			connect.WithSchema(accessServiceMethods.ByName("GetSetup")),
-			connect.WithClientOptions(opts...),
-		),
 		listEvents: connect.NewClient[wire.ListEventsRequest, wire.ListEventsResponse](
 			httpClient,
 			baseURL+AccessServiceListEventsProcedure,
@@ -134,7 +123,6 @@ type accessServiceClient struct {
 	listTokens   *connect.Client[wire.ListTokensRequest, wire.ListTokensResponse]
 	revokeToken  *connect.Client[wire.RevokeTokenRequest, wire.RevokeTokenResponse]
 	enrol        *connect.Client[wire.EnrolRequest, wire.EnrolResponse]
-	getSetup     *connect.Client[wire.GetSetupRequest, wire.GetSetupResponse]
 	listEvents   *connect.Client[wire.ListEventsRequest, wire.ListEventsResponse]
 	recordEvents *connect.Client[wire.RecordEventsRequest, wire.RecordEventsResponse]
 }
@@ -159,11 +147,6 @@ func (c *accessServiceClient) Enrol(ctx context.Context, req *connect.Request[wi
 	return c.enrol.CallUnary(ctx, req)
 }
 
-// GetSetup calls rowel.v1.AccessService.GetSetup.
-func (c *accessServiceClient) GetSetup(ctx context.Context, req *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
-	return c.getSetup.CallUnary(ctx, req)
-}
-
 // ListEvents calls rowel.v1.AccessService.ListEvents.
 func (c *accessServiceClient) ListEvents(ctx context.Context, req *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {
 	return c.listEvents.CallUnary(ctx, req)
@@ -182,8 +165,6 @@ type AccessServiceHandler interface {
 	RevokeToken(context.Context, *connect.Request[wire.RevokeTokenRequest]) (*connect.Response[wire.RevokeTokenResponse], error)
 	// Exchanges a join token for a certificate. It needs no other credential.
 	Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error)
-	// Tells an enrolled machine what "rowel join" needs to set it up.
-	GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error)
 	ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error)
 	// Forwards a follower's audit events to the leader.
 	RecordEvents(context.Context, *connect.Request[wire.RecordEventsRequest]) (*connect.Response[wire.RecordEventsResponse], error)
@@ -220,12 +201,6 @@ func NewAccessServiceHandler(svc AccessServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(accessServiceMethods.ByName("Enrol")),
 		connect.WithHandlerOptions(opts...),
 	)
-	accessServiceGetSetupHandler := connect.NewUnaryHandler(
-		AccessServiceGetSetupProcedure,
-		svc.GetSetup,
-		connect.WithSchema(accessServiceMethods.ByName("GetSetup")),
-		connect.WithHandlerOptions(opts...),
-	)
 	accessServiceListEventsHandler := connect.NewUnaryHandler(
 		AccessServiceListEventsProcedure,
 		svc.ListEvents,
@@ -248,8 +223,6 @@ func NewAccessServiceHandler(svc AccessServiceHandler, opts ...connect.HandlerOp
 			accessServiceRevokeTokenHandler.ServeHTTP(w, r)
 		case AccessServiceEnrolProcedure:
 			accessServiceEnrolHandler.ServeHTTP(w, r)
-		case AccessServiceGetSetupProcedure:
-			accessServiceGetSetupHandler.ServeHTTP(w, r)
 		case AccessServiceListEventsProcedure:
 			accessServiceListEventsHandler.ServeHTTP(w, r)
 		case AccessServiceRecordEventsProcedure:
@@ -277,10 +250,6 @@ func (UnimplementedAccessServiceHandler) RevokeToken(context.Context, *connect.R
 
 func (UnimplementedAccessServiceHandler) Enrol(context.Context, *connect.Request[wire.EnrolRequest]) (*connect.Response[wire.EnrolResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AccessService.Enrol is not implemented"))
-}
-
-func (UnimplementedAccessServiceHandler) GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.AccessService.GetSetup is not implemented"))
 }
 
 func (UnimplementedAccessServiceHandler) ListEvents(context.Context, *connect.Request[wire.ListEventsRequest]) (*connect.Response[wire.ListEventsResponse], error) {

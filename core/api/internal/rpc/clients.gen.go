@@ -27,6 +27,7 @@ type Clients struct {
 	HistoryService     func() wireconnect.HistoryServiceClient
 	PluginService      func() wireconnect.PluginServiceClient
 	QueueImportService func() wireconnect.QueueImportServiceClient
+	SetupService       func() wireconnect.SetupServiceClient
 	SnapshotService    func() wireconnect.SnapshotServiceClient
 	BackupService      func() wireconnect.BackupServiceClient
 	StepService        func() wireconnect.StepServiceClient
@@ -56,6 +57,7 @@ func newClients(e *endpoint) Clients {
 		HistoryService:     lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
 		PluginService:      lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),
 		QueueImportService: lazily(wireconnect.NewQueueImportServiceClient, e, wireconnect.QueueImportServiceName),
+		SetupService:       lazily(wireconnect.NewSetupServiceClient, e, wireconnect.SetupServiceName),
 		SnapshotService:    lazily(wireconnect.NewSnapshotServiceClient, e, wireconnect.SnapshotServiceName),
 		BackupService:      lazily(wireconnect.NewBackupServiceClient, e, wireconnect.BackupServiceName),
 		StepService:        lazily(wireconnect.NewStepServiceClient, e, wireconnect.StepServiceName),
