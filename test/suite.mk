@@ -1,6 +1,6 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
-.PHONY: reference test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
+.PHONY: lint-scripts test-rust reference test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
 .PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 # Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
@@ -45,6 +45,25 @@ test-timed: plugins ## run the tests that assert a duration, one at a time; the 
 reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurmcmd ./cmd/rowel/internal/slurmrest \
 		./core/controller ./sdk/abi ./test/differential ./test/structure
+
+LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh \
+	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
+	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
+	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
+
+lint-scripts: ## run shellcheck, ruff and eslint
+	shellcheck $(wildcard $(LINTED_SCRIPTS))
+	ruff check -q --no-cache test/ecosystem/testdata/parallelcluster
+	npm run --silent --prefix test/testdata/browser lint
+
+RUST_TARGET_DIR ?= $(CURDIR)/bin/rust
+
+test-rust: export CARGO_TARGET_DIR = $(RUST_TARGET_DIR)
+test-rust: ## lint and test the Rust SDK
+	cd sdk/rust && cargo fmt --check
+	cd sdk/rust && cargo clippy -q --all-targets -- -D warnings
+	cd sdk/rust && cargo clippy -q --target wasm32-unknown-unknown -- -D warnings
+	cd sdk/rust && cargo test -q --lib
 
 test-short: test
 

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// logDir has the output of each stage, below the source tree.
+const logDir = "bin/ci"
+
+// result is what happened to one stage.
+type result struct {
+	name  string
+	err   error // nil: it passed
+	began time.Time
+	wall  time.Duration
+	cpu   time.Duration // of make and of all processes that were waited for
+	tests []testTime
+}
+
+// runner runs stages. Each has a goroutine, which owns its result until run returns.
+type runner struct {
+	dir string // has the Makefile
+
+	mu  sync.Mutex
+	out io.Writer // guarded by mu
+}
+
+// run starts each stage once those in its list after have ended, whether they passed or not.
+func (r *runner) run(ctx context.Context, stages []stage) ([]result, error) {
+	if err := os.MkdirAll(filepath.Join(r.dir, logDir), 0o755); err != nil {
+		return nil, err
+	}
+	ended := map[string]chan struct{}{}
+	for _, s := range stages {
+		ended[s.name] = make(chan struct{})
+	}
+	results := make([]result, len(stages))
+	var all sync.WaitGroup
+	for i, s := range stages {
+		all.Go(func() {
+			defer close(ended[s.name])
+			for _, earlier := range s.after {
+				<-ended[earlier]
+			}
+			results[i] = r.runStage(ctx, s)
+		})
+	}
+	all.Wait()
+	return results, nil
+}
+
+func (r *runner) runStage(ctx context.Context, s stage) result {
+	done := result{name: s.name, began: time.Now(), err: ctx.Err()}
+	if done.err != nil {
+		return done
+	}
+	path := filepath.Join(r.dir, logDir, s.name+".log")
+	log, err := os.Create(path)
+	if err != nil {
+		done.err = err
+		return done
+	}
+	r.printf("== %s begins\n", s.name)
+
+	output := newTestOutput(log)
+	command := r.command(ctx, s)
+	command.Stdout = output
+	command.Stderr = output
+	err = command.Run()
+	done.err = errors.Join(err, output.Close(), log.Close())
+	done.wall = time.Since(done.began)
+	done.tests = output.times()
+	if state := command.ProcessState; state != nil {
+		done.cpu = state.UserTime() + state.SystemTime()
+	}
+
+	if done.err == nil {
+		r.printf("== %s passed in %.0f s\n", s.name, done.wall.Seconds())
+	} else {
+		text, _ := os.ReadFile(path) // the error is printed anyway
+		r.printf("%s== %s FAILED in %.0f s: %v\n", text, s.name, done.wall.Seconds(), done.err)
+	}
+	return done
+}
+
+func (r *runner) command(ctx context.Context, s stage) *exec.Cmd {
+	args := append([]string{"--no-print-directory", s.name, "TESTFLAGS=-json " + s.testFlags}, s.variables...)
+	command := exec.CommandContext(ctx, "make", args...)
+	command.Dir = r.dir
+	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) } // make passes it on
+	command.WaitDelay = 10 * time.Second
+	return command
+}
+
+func (r *runner) printf(format string, args ...any) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	fmt.Fprintf(r.out, format, args...)
+}
