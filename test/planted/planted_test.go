@@ -1,19 +1,16 @@
-// Package planted measures how many planted faults the tests of a package catch: make test-planted.
+// Package planted measures how many faults in changed lines the tests catch: make test-planted.
 //
-// The package is compiled once, with a switch for each fault. A first run of each test shows which faults it reaches,
+// The packages are compiled once, with a switch for each fault. A first run of each test shows which faults it reaches,
 // so a fault is tried only against those tests, the quickest first.
 package planted
 
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"flag"
-	"fmt"
+	"maps"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,120 +20,123 @@ import (
 )
 
 var (
-	directory = flag.String("package", "", "plant faults in this `directory` of the repository; DIR/... includes the packages below")
-	seed      = flag.Uint64("seed", 0, "of the sample; 0 draws one")
-	count     = flag.Int("faults", 300, "size of the sample")
+	since  = flag.String("since", "", "plant faults in the lines changed since this `commit`; without it and -paths, since the last release")
+	paths  = flag.String("paths", "", "plant faults only in these `files and directories`; without -since, in all of their lines")
+	limit  = flag.Duration("limit", 0, "stop after this `time`")
+	also   = flag.String("also", "", "try the survivors against the tests in these `directories` too")
+	only   = flag.String("only", "", "run only the tests that match this `regexp`")
+	seed   = flag.Uint64("seed", 0, "of the sample; 0 draws one")
+	sample = flag.Int("faults", 300, "the most faults to try in each package")
 )
 
-// leastPercent of a sample must be caught. That is 90% of the faults with an effect: in core/state, about 8% have none,
-// which only reading can tell.
+// leastPercent of the tried faults must be caught. That is 90% of the faults with an effect: in core/state, about 8% have
+// none, which only reading can tell.
 const leastPercent = 83
 
-// binary is a package's tests with the switches.
-type binary struct{ dir, path string }
-
-// build returns the faults of all chosen packages, and the tests of each that has any.
-func build(t *testing.T) (faults []string, binaries []binary) {
-	dirs, err := exec.Command("go", "list", "-f", "{{.Dir}}", "../../"+*directory).Output()
-	must(t, err)
-	work, replaced, names := t.TempDir(), map[string]string{}, map[string]string{}
-	replace := func(path string, source []byte) {
-		replaced[path] = filepath.Join(work, fmt.Sprint(len(replaced), ".go"))
-		must(t, os.WriteFile(replaced[path], source, 0o600))
-	}
-	var all instrumented
-	for dir := range strings.SplitSeq(strings.TrimSpace(string(dirs)), "\n") {
-		paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
-		isTest := func(path string) bool { return strings.HasSuffix(path, "_test.go") || strings.HasSuffix(dir, "test") }
-		if tests, _ := filepath.Glob(filepath.Join(dir, "*_test.go")); len(tests) > 0 {
-			binaries = append(binaries, binary{dir, filepath.Join(work, filepath.Base(dir)+".test")})
-		}
-		for _, path := range slices.DeleteFunc(paths, isTest) {
-			source, err := os.ReadFile(path)
-			must(t, err)
-			replace(path, all.add(t, path, source))
-			names[dir] = all.name
-		}
-	}
-	if len(all.faults) == 0 {
-		t.Fatalf("%s has no conditions", *directory)
-	}
-	for dir, name := range names {
-		replace(filepath.Join(dir, "planted_switches.go"), fmt.Appendf(nil, switches, name, len(all.faults)+1))
-	}
-	overlay, _ := json.Marshal(map[string]any{"Replace": replaced})
-	must(t, os.WriteFile(filepath.Join(work, "overlay.json"), overlay, 0o600))
-	compile := exec.Command("go", "test", "-vet=off", "-overlay", filepath.Join(work, "overlay.json"), "-c", "-o", work+"/", "../../"+*directory)
-	if out, err := compile.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return all.faults, binaries
+// experiment chooses the faults and the tests.
+type experiment struct {
+	root   string
+	since  string
+	paths  []string
+	limit  time.Duration
+	also   []string
+	only   *regexp.Regexp
+	seed   uint64
+	sample int
 }
 
-// run bounds the time and the memory of the tests, because a fault may make a loop endless.
-func (b binary) run(t *testing.T, limit time.Duration, variable string, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+// outcome has the sampled faults of one package.
+type outcome struct {
+	dir              string
+	sampled          []fault
+	caught, survived []fault
+}
+
+func (e experiment) run(t *testing.T) []*outcome {
+	ctx, cancel := context.WithTimeout(t.Context(), e.limit)
 	defer cancel()
-	command := exec.CommandContext(ctx, "prlimit", append([]string{"--data=4000000000", b.path}, args...)...)
-	command.Dir, command.Env, command.WaitDelay = b.dir, append(os.Environ(), variable), time.Second
-	return command.CombinedOutput()
-}
+	faults, overlay := plant(t, e.root, changedLines(t, e.root, e.since, e.paths))
+	tr := &trial{t: t, ctx: ctx, root: e.root, overlay: overlay, faults: len(faults), only: e.only, traces: map[string][]trace{}}
 
-// trace is a test's run without a fault.
-type trace struct {
-	binary
-	test    string
-	took    time.Duration
-	reached []byte // by the ID of the fault
-}
-
-func (b binary) traces(t *testing.T, faults int) (all []trace) {
-	list, err := b.run(t, time.Minute, "PLANTED_FAULT=0", "-test.list", "^(Test|Fuzz)")
-	must(t, err)
-	marks := filepath.Join(t.TempDir(), "marks")
-	for test := range strings.FieldsSeq(string(list)) {
-		must(t, os.WriteFile(marks, make([]byte, faults+1), 0o600))
-		began := time.Now()
-		if out, err := b.run(t, time.Hour, "PLANTED_MARKS="+marks, "-test.run", "^"+test+"$"); err != nil {
-			t.Fatalf("%s fails without a fault:\n%s", test, out)
-		}
-		reached, err := os.ReadFile(marks)
-		must(t, err)
-		all = append(all, trace{b, test, time.Since(began), reached})
+	outcomes := e.draw(faults)
+	for _, o := range outcomes {
+		o.caught, o.survived = tr.try(o.dir, o.sampled)
 	}
-	return all
+	// Other packages' tests get the time that is left.
+	for _, o := range outcomes {
+		for _, dir := range slices.Concat(e.also, owners(o.dir)) {
+			if len(o.survived) > 0 {
+				caught, _ := tr.try(dir, o.survived)
+				o.caught = append(o.caught, caught...)
+				o.survived = slices.DeleteFunc(o.survived, func(f fault) bool { return slices.Contains(caught, f) })
+			}
+		}
+	}
+	return outcomes
+}
+
+// draw returns a sample of each package's faults in random order. The package with the most comes first.
+func (e experiment) draw(faults []fault) []*outcome {
+	byDir := map[string]*outcome{}
+	for _, i := range rand.New(rand.NewPCG(e.seed, 0)).Perm(len(faults)) {
+		dir := faults[i].dir()
+		o := cmp.Or(byDir[dir], &outcome{dir: dir})
+		byDir[dir] = o
+		if len(o.sampled) < e.sample {
+			o.sampled = append(o.sampled, faults[i])
+		}
+	}
+	return slices.SortedFunc(maps.Values(byDir), func(a, b *outcome) int {
+		return cmp.Or(len(b.sampled)-len(a.sampled), strings.Compare(a.dir, b.dir))
+	})
+}
+
+// owners returns the package whose directory "internal" holds a package, such as core/state for its parts. Commands
+// have none, because the tests of cmd/rowel run a binary without switches.
+func owners(dir string) []string {
+	at := strings.LastIndex(dir, "/internal/")
+	if at < 0 || dir[:at] == "cmd/rowel" {
+		return nil
+	}
+	return []string{dir[:at]}
 }
 
 func TestPlantedFaultsAreCaught(t *testing.T) {
-	if *directory == "" {
-		testenv.Optional(t, "-package: run make test-planted")
+	if *limit <= 0 {
+		testenv.Optional(t, "-limit: run make test-planted")
 	}
-	faults, binaries := build(t)
-	var traces []trace
-	for _, b := range binaries {
-		traces = append(traces, b.traces(t, len(faults))...)
+	root, err := testenv.SourceDir()
+	must(t, err)
+	e := experiment{
+		root: root, since: *since, paths: strings.Fields(*paths), limit: *limit, also: strings.Fields(*also),
+		seed: cmp.Or(*seed, 1+rand.Uint64N(1e6)), sample: *sample,
 	}
-	slices.SortFunc(traces, func(a, b trace) int { return cmp.Compare(a.took, b.took) })
-	for *seed == 0 {
-		*seed = rand.Uint64N(1e6)
+	e.only, err = regexp.Compile(*only)
+	must(t, err)
+	if releases := testenv.Releases(); e.since == "" && len(e.paths) == 0 {
+		e.since = releases[len(releases)-1].Commit
 	}
-	caught, sample := 0, rand.New(rand.NewPCG(*seed, 0)).Perm(len(faults))[:min(*count, len(faults))]
-	for _, i := range sample {
-		fails := func(tr trace) bool {
-			if tr.reached[i+1] == 0 {
-				return false
-			}
-			_, err := tr.run(t, 5*tr.took+10*time.Second, fmt.Sprint("PLANTED_FAULT=", i+1), "-test.failfast", "-test.run", "^"+tr.test+"$")
-			return err != nil
-		}
-		if slices.ContainsFunc(traces, fails) {
-			caught++
-		} else {
-			t.Log("survived:", faults[i])
+	for _, path := range e.paths {
+		if git(t, root, "ls-files", "--cached", "--others", "--", path) == "" {
+			t.Fatalf("no file matches %q: give paths from the root of the repository", path)
 		}
 	}
-	t.Logf("%s, seed %d: caught %d of %d", *directory, *seed, caught, len(sample))
-	if 100*caught < leastPercent*len(sample) {
+
+	caught, survived, untried := 0, 0, 0
+	for _, o := range e.run(t) {
+		slices.SortFunc(o.survived, func(a, b fault) int { return a.id - b.id })
+		for _, f := range o.survived {
+			t.Log("survived:", f)
+		}
+		left := len(o.sampled) - len(o.caught) - len(o.survived)
+		t.Logf("%s: %d caught, %d survived, %d not tried", o.dir, len(o.caught), len(o.survived), left)
+		caught, survived, untried = caught+len(o.caught), survived+len(o.survived), untried+left
+	}
+	t.Logf("seed %d: caught %d of %d; %d not tried within %v", e.seed, caught, caught+survived, untried, e.limit)
+	if caught+survived == 0 && untried > 0 {
+		t.Error("no fault was tried in time: raise MINUTES, or choose fewer files with PLANT")
+	}
+	if 100*caught < leastPercent*(caught+survived) {
 		t.Errorf("fewer than %d%% were caught: add tests for the survivors that have an effect", leastPercent)
 	}
 }
