@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
 	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
@@ -85,6 +86,95 @@ func TestReadingAnUndeclaredInputNamesIt(t *testing.T) {
 				}
 			}()
 			sdk.Policy{Defer: read}.Run(picture)
+		}()
+	}
+}
+
+func TestRuleWithoutClassJudgesTheNodesForEachJob(t *testing.T) {
+	rule := sdk.Rule{
+		Info: info,
+		Exclude: func(job *sdk.Job, node *sdk.Node, _ *sdk.Cluster) string {
+			return job.Hint(node.Name)
+		},
+		Prefer: func(job *sdk.Job, node *sdk.Node, _ *sdk.Cluster) float64 {
+			return float64(job.GPUs * uint64(node.GPUs))
+		},
+	}
+	got := sdktest.Rule(t, rule, "", sdk.Cluster{
+		Nodes: []sdk.Node{{Name: "a", GPUs: 1}, {Name: "b", GPUs: 2}, {Name: "c", GPUs: 2}},
+		Jobs: []sdk.Job{
+			{ID: 1, GPUs: 1, Hints: []string{"a=old", "b=hot", "c=old"}},
+			{ID: 2, Hints: []string{"ab=other key", "b"}},
+			{ID: 3, GPUs: 2, Hints: []string{"b=old"}},
+			{ID: 4, GPUs: 1, Hints: []string{"b=hot"}},
+		},
+	})
+	want := abi.GateAnswer{
+		Excluded: []abi.Exclusion{
+			{Jobs: []uint64{1}, Nodes: []string{"a", "c"}, Reason: "old"},
+			{Jobs: []uint64{1, 4}, Nodes: []string{"b"}, Reason: "hot"},
+			{Jobs: []uint64{3}, Nodes: []string{"b"}, Reason: "old"},
+		},
+		Preferred: []abi.Preference{{Jobs: []uint64{1, 4}, Scores: []float64{1, 2, 2}}, {Jobs: []uint64{3}, Scores: []float64{2, 4, 4}}},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestRuleIsCalledOnceForAClassAndNotForADeferredJob(t *testing.T) {
+	var calls []uint64
+	rule := sdk.Rule{
+		Defer: func(job *sdk.Job, _ *sdk.Cluster) string { return job.Comment },
+		Exclude: func(job *sdk.Job, _ *sdk.Node, _ *sdk.Cluster) string {
+			calls = append(calls, job.ID)
+			return ""
+		},
+		Class: func(job *sdk.Job) string { return job.User },
+	}
+	jobs := []sdk.Job{{ID: 1, User: "a", Comment: "later"}, {ID: 2, User: "a"}, {ID: 3, User: "b"}, {ID: 4, User: "a"}}
+	rule.Gate().Judge(&sdk.Cluster{Nodes: []sdk.Node{{}}, Jobs: jobs}, new(abi.GateAnswer))
+	if !slices.Equal(calls, []uint64{2, 3}) {
+		t.Errorf("it was called for the jobs %v", calls)
+	}
+}
+
+func TestScoringCallGivesOnlyFiniteScores(t *testing.T) {
+	rule := sdk.Rule{
+		Score: func(job *sdk.Job, _ *sdk.Cluster) float64 { return job.Priority },
+		Defer: func(*sdk.Job, *sdk.Cluster) string { return "always" },
+	}
+	jobs := []sdk.Job{{Priority: math.NaN()}, {Priority: math.Inf(1)}, {Priority: math.Inf(-1)}, {Priority: -2}}
+	var got abi.GateAnswer
+	rule.Gate().Judge(&sdk.Cluster{Scoring: true, Jobs: jobs}, &got)
+	if diff := cmp.Diff(abi.GateAnswer{Scores: []float64{0, 0, 0, -2}}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestRulePassesItsSettingsToItsGate(t *testing.T) {
+	pass := func(*sdk.Job, *sdk.Cluster) string { return "" }
+	for given, want := range map[string]string{"": abi.OnFailureAllow, abi.OnFailureDeny: abi.OnFailureDeny} {
+		rule := sdk.Rule{Info: info, OnFailure: given, Defer: pass, Configure: func(json.Value) error { return nil }}
+		if gate := rule.Gate(); gate.OnFailure != want || gate.Name != info.Name || gate.Configure == nil || len(gate.Inputs) > 0 {
+			t.Errorf("on failure %q gives %+v", given, gate)
+		}
+	}
+}
+
+func TestRuleWithoutFunctionsOrInputsPanicsWithTheRemedy(t *testing.T) {
+	readsRequest := sdk.Rule{Defer: func(job *sdk.Job, _ *sdk.Cluster) string { return job.Request.Comment }}
+	for want, call := range map[string]func(){
+		"the rule has none of": func() { sdk.Rule{}.Gate() },
+		"requests":             func() { readsRequest.Gate().Judge(&sdk.Cluster{Jobs: []sdk.Job{{}}}, new(abi.GateAnswer)) },
+	} {
+		func() {
+			defer func() {
+				if got := fmt.Sprint(recover()); !strings.Contains(got, want) {
+					t.Errorf("got %q, want %q", got, want)
+				}
+			}()
+			call()
 		}()
 	}
 }
