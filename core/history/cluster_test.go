@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -153,7 +154,7 @@ func followTo(t testing.TB, h *history.History, c *cluster) {
 // waitFor waits until the history's index is the given one.
 func waitFor(t testing.TB, h *history.History, index uint64) {
 	t.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(testenv.Patience)
 	poll := time.NewTicker(time.Millisecond)
 	defer poll.Stop()
 	for h.Index() != index {
