@@ -68,6 +68,7 @@ func virtualCluster(t *testing.T, size int) []*virtualNode {
 // virtualClusterOf opens members, each with its configuration changed by change.
 func virtualClusterOf(t *testing.T, size int, change func(i int, cfg *Config)) []*virtualNode {
 	t.Helper()
+	oneThreadUnderRace(t)
 	var nodes []*virtualNode
 	var servers raft.Configuration
 	for i := range size {
