@@ -9,17 +9,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/devtest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
-	"github.com/rowelhq/rowel/test/testguest"
 )
 
 const maxTestBody = 1 << 16
@@ -32,22 +31,8 @@ type site struct {
 }
 
 func newSite(t *testing.T) site {
-	testenv.Slow(t)
-	s := site{T: t, dir: t.TempDir(), version: 42}
-	s.write("config.hcl", "name = \"n1\"\nagent {\ncpus = 8\nmemory = \"8GiB\"\ngres = \"gpu:a100:2\"\nkill_wait = \"1s\"\n}\n")
-	dev := s.command("dev", "--port=0", "--config=config.hcl", "--data="+filepath.Join(s.dir, "d"))
-	dev.Env = append(dev.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
-	dev.Cancel = func() error { return dev.Process.Signal(os.Interrupt) }
-	log, err := os.Create(filepath.Join(s.dir, "log"))
-	s.check(err)
-	defer log.Close()
-	dev.Stdout, dev.Stderr = log, log
-	s.check(dev.Start())
-	t.Cleanup(func() { _ = dev.Wait() })
-	s.await("the controller's socket", func() bool {
-		s.address = strings.TrimSpace(regexp.MustCompile(`unix:\S+\n`).FindString(s.read("log")))
-		return s.address != ""
-	})
+	dev := devtest.Start(t, "cpus = 8\nmemory = \"8GiB\"\ngres = \"gpu:a100:2\"")
+	s := site{T: t, dir: dev.Dir, address: dev.Address, version: 42}
 	s.run("slurm-links", "bin")
 	s = s.withToken()
 	s.await("the node", func() bool { return s.get(controller+"nodes").at("nodes.*.name") == "[n1]" })
