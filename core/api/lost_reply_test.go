@@ -25,6 +25,7 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
@@ -208,6 +209,7 @@ type outcome struct {
 }
 
 func TestEveryWriteSurvivesALostReply(t *testing.T) {
+	testenv.Slow(t)
 	run := func(t *testing.T, call string, lose, throughFollower, failOver bool) outcome {
 		s := newLossySite(t, wire.FeatureLevel)
 		s.populate()
@@ -255,6 +257,7 @@ func TestEveryWriteSurvivesALostReply(t *testing.T) {
 }
 
 func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
+	testenv.Slow(t)
 	const rollback, hold = wireconnect.PluginServiceRollbackProcedure, wireconnect.JobServiceHoldProcedure
 	for _, call := range slices.Sorted(maps.Keys(writes)) {
 		s := newLossySite(t, 5)

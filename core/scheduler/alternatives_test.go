@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/plancheck"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // listPolicy declares abi.InputAlternatives.
@@ -215,6 +216,7 @@ func TestRemovedPartitionLeavesTheLists(t *testing.T) {
 
 // The tiers differ, so no tie is left for the order to break.
 func TestOrderOfAListChangesNoStart(t *testing.T) {
+	testenv.Slow(t)
 	for seed := range uint64(30) {
 		run := func(reverse bool) (starts []string) {
 			random, c := rand.New(rand.NewPCG(seed, 0)), newCluster(t, size(4, 0), size(4, 0), size(4, 0), size(4, 0))

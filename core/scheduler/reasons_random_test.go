@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func onListed(tasks uint32, list string) func(*core.JobSpec) {
@@ -65,6 +66,7 @@ func unevenRequest(random *rand.Rand, nodes uint32) func(*core.JobSpec) {
 // Every pending job has a reason, in the queue and in its explanation. Once the cluster is idle, the jobs that still wait
 // are those that submission calls infeasible, and none waits for resources or for other jobs.
 func TestPendingJobsAlwaysHaveATrueReason(t *testing.T) {
+	testenv.Slow(t)
 	for seed := range uint64(150) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
@@ -178,6 +180,7 @@ func ruledRequest(random *rand.Rand, nodes uint32) func(*core.JobSpec) {
 // With limits, reservations and partition lists too, every pending job has a reason. None waits for resources or for
 // other jobs on an idle cluster, and one that waits for resources does not start when the limits are lifted.
 func TestLimitsAndReservationsAreNeverReportedAsResources(t *testing.T) {
+	testenv.Slow(t)
 	seeds := []uint64{125, 160, 227, 1633, 2071, 2413} // each has found a fault
 	for seed := range uint64(100) {
 		seeds = append(seeds, seed)

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 var ruleSeeds = flag.Uint64("rule-seeds", 40, "seeds of each property test of rules")
@@ -128,6 +129,7 @@ func (w *site) live(s *scheduler.Scheduler, check func(started *core.Job)) {
 }
 
 func TestDefaultPriorityAsScoreChangesNothing(t *testing.T) {
+	testenv.Slow(t)
 	forEachSite(t, func(t *testing.T, seed uint64) {
 		without, with := newSite(t, seed, false), newSite(t, seed, false)
 		without.live(without.ruled(nativePolicy(sdk.Policy{})), func(*core.Job) {})
@@ -139,6 +141,7 @@ func TestDefaultPriorityAsScoreChangesNothing(t *testing.T) {
 }
 
 func TestDeferredJobsAndExcludedNodesAreNeverUsed(t *testing.T) {
+	testenv.Slow(t)
 	rule := ruleGate("rule", sdk.Rule{
 		Score: func(job *sdk.Job, _ *sdk.Cluster) float64 { return shortFirst(job) },
 		Defer: func(job *sdk.Job, _ *sdk.Cluster) string {
@@ -176,6 +179,7 @@ func TestDeferredJobsAndExcludedNodesAreNeverUsed(t *testing.T) {
 // Within a partition, a job starts before one that is shown ahead of it only if that one cannot start, which strict
 // order rules out. The job that is shown first waits for no other.
 func TestJobsStartInTheShownOrderUnlessBackfilled(t *testing.T) {
+	testenv.Slow(t)
 	arbitrary := scoreBy(func(job *sdk.Job) float64 { return float64(job.TimeSeconds*7919%101) / 3 })
 	for name, mode := range map[string]backfill.Mode{"easy": backfill.ModeEASY, "strict": backfill.ModeStrict} {
 		t.Run(name, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // forgetful is a policy that preempts, but serves the oldest job first whatever its level, and keeps no room for any.
@@ -119,6 +120,7 @@ func (c *cluster) runUntilQuiet(s *scheduler.Scheduler, random *rand.Rand) (pree
 }
 
 func TestEveryAcceptedSpecificationSettles(t *testing.T) {
+	testenv.Slow(t)
 	preemptions := 0
 	for seed := range uint64(500) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 var (
@@ -179,6 +180,7 @@ func activationAsOperator(name string) core.ActivatePlugin {
 // TestRandomActionsKeepTheStateSound applies a random log to a leader, and to a follower that is often replaced by its
 // own snapshot.
 func TestRandomActionsKeepTheStateSound(t *testing.T) {
+	testenv.Slow(t)
 	source, r := newRandom(t), atLevel(wire.FeatureLevel, newReplica(t))
 	source.limits = true
 	r.specify(specifyLimits)

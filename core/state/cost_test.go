@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // costly are requests whose Apply could take quadratic time. Each prepares a state of size n and returns a command of
@@ -193,6 +194,7 @@ func (r *replica) applyCostly(entry [][]byte) uint64 {
 
 // Allocations stand in for time, which a busy machine distorts.
 func TestApplyCostIsLinear(t *testing.T) {
+	testenv.Slow(t)
 	for _, request := range costly {
 		t.Run(request.name, func(t *testing.T) {
 			allocated := func(n int) uint64 {

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // A kind of job is submitted and started by run, which returns the record whose script runs on n0.
@@ -97,6 +98,7 @@ var afterTheEnd = map[string]func(s *site, saved []byte){
 }
 
 func TestEveryWayToEndEveryKindOfJob(t *testing.T) {
+	testenv.Slow(t)
 	for kind, run := range jobKinds {
 		for way, end := range waysToEnd {
 			for _, requeue := range []bool{false, true} {
@@ -217,6 +219,7 @@ func TestEndsOfReleasedLevelsKeepTheirResults(t *testing.T) {
 
 // TestUsageEqualsTheHistoryUnderRandomEnds mixes all of the above with snapshots that are saved and restored at any time.
 func TestUsageEqualsTheHistoryUnderRandomEnds(t *testing.T) {
+	testenv.Slow(t)
 	source := newRandom(t)
 	for range 20 {
 		s, r := newSite(t, wire.FeatureLevel), &random{Rand: rand.New(rand.NewPCG(source.Uint64(), 0))}

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // TestPendingJobsAreSmall keeps a queue of 100,000 jobs at about 100 MB, whether they were
 // submitted together or one by one, each with a name and a script of its own. The key of a submission counts.
 func TestPendingJobsAreSmall(t *testing.T) {
+	testenv.Slow(t)
 	const jobs, most = 20_000, 1050
 	for _, batch := range []int{1000, 1} {
 		t.Run(fmt.Sprint("submitted by ", batch), func(t *testing.T) {

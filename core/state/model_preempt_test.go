@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state/internal/plans"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // tierNames are the partitions of specifyTiers, called after what becomes of their jobs.
@@ -19,6 +20,7 @@ func specifyTiers(s *core.ClusterSpec) {
 }
 
 func TestJobsMakeWayAsThePlainModelSays(t *testing.T) {
+	testenv.Slow(t)
 	compareStateWithModel(t, 700, func(r *replica, _ *model, source *random) {
 		r.specify(specifyTiers)
 		source.tiers = true

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 var submittedInSlurm = start.Add(-48 * time.Hour)
@@ -153,6 +154,7 @@ func TestReturnedJobsLeaveNoRecord(t *testing.T) {
 
 // Dependencies on an array end as they do in one cluster, wherever its elements run and whenever the jobs are submitted.
 func TestDependenciesOnAnArrayInBothSystems(t *testing.T) {
+	testenv.Slow(t)
 	source := newRandom(t)
 	for range 150 {
 		const id = 1000 // of the array in the single cluster; in the other it is 7

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func randomText(seed, size int) string {
@@ -92,6 +93,7 @@ func series() map[string]func(i int) core.Payload {
 }
 
 func TestSimilarPayloadsAreSmall(t *testing.T) {
+	testenv.Slow(t)
 	const jobs, batch, most = 400, 50, 3000
 	for name, payload := range series() {
 		t.Run(name, func(t *testing.T) {

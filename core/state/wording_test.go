@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/queue"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestAuditLogKeepsTheOldWordingBelowLevel4(t *testing.T) {
@@ -98,6 +99,7 @@ func auditedLog(t *testing.T, log []logEntry, keyed bool) (audited []logEntry) {
 }
 
 func TestRewordingChangesNoDigest(t *testing.T) {
+	testenv.Slow(t)
 	random, _ := randomLog(t, 1000)
 	for _, level := range []uint32{3, 5, feature.Codes} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {

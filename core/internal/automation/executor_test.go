@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // machine is an executor in the site's time. A test says when and how each run ends.
@@ -199,6 +200,7 @@ func TestRunsOfOneNodeKeepTheirOrder(t *testing.T) {
 }
 
 func TestRejectedRecordsHoldBackNoOthers(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := newSite(t, 8)
 	s.shipped("export", `{}`)

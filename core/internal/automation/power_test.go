@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func (s *site) lose(names ...string) {
@@ -189,6 +190,7 @@ func TestPowerStatesCanBeLeftWithoutTheAutomation(t *testing.T) {
 
 // Commands are slow, agents come and go, and an operator gives any order at any time.
 func TestNoPowerCommandMeetsAJob(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	s := newSite(t, 6)
 	s.shipped("power", `{"idle_seconds": 5, "suspend_seconds": 3, "resume_seconds": 20, "retry_seconds": 5}`)

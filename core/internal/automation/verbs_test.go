@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/plancheck"
 	"github.com/rowelhq/rowel/sdk/sdktest"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func allGrants() (grants []string) {
@@ -253,6 +254,7 @@ func TestEveryUpdatableFieldBecomesAChange(t *testing.T) {
 
 // Each situation ends with an event about job 1 and node n0. Every pair of actions is then proposed to both.
 func TestSDKTestRefusesWhatTheClusterRefuses(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	run := func(s *site, edits ...func(*core.JobSpec)) {
 		s.submit(1, edits...)
