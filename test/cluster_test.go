@@ -28,6 +28,8 @@ type cluster struct {
 	client   *api.Client
 	secure   *authority // nil: insecure = true
 	binary   string     // that the daemons run; empty: the one under test
+
+	variables []string // added to the environment of commands; t.Setenv would keep a test from being parallel
 }
 
 // replica is one controller process with its data.

@@ -78,6 +78,7 @@ func main() {
 
 // TestJobsRunInImages runs programs in a root directory, a tar archive and an OCI layout.
 func TestJobsRunInImages(t *testing.T) {
+	t.Parallel()
 	if _, err := exec.LookPath("crun"); err != nil {
 		if _, err := exec.LookPath("runc"); err != nil {
 			testenv.Missing(t, "an OCI runtime on PATH (Debian package crun or runc)")
@@ -111,7 +112,7 @@ func TestJobsRunInImages(t *testing.T) {
 	if err := os.Mkdir(data, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	t.Setenv("OF_JOB", "job")
+	c.variables = []string{"OF_JOB=job"}
 	script := writeFile(t, c.dir, "script", "#!/bin/tell\ntell word\n", 0o644)
 	for _, test := range []struct {
 		words []string

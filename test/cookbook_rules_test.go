@@ -10,6 +10,7 @@ import (
 )
 
 func TestCookbookRules(t *testing.T) {
+	t.Parallel()
 	tests, _ := filepath.Glob("../examples/cookbook/rule/*_test.lua")
 	if len(tests) == 0 {
 		t.Fatal("no rule has a test")

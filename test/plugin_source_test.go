@@ -46,6 +46,7 @@ func dockerRegistry(t *testing.T) (address string, _ *process) {
 
 // TestSpecificationInstallsPluginsFromTheirSources publishes a signed rule, and applies it with a health check from a file.
 func TestSpecificationInstallsPluginsFromTheirSources(t *testing.T) {
+	t.Parallel()
 	address, server := dockerRegistry(t)
 	trusted, key, err := minisign.GenerateKey(rand.Reader)
 	if err != nil {
@@ -81,7 +82,7 @@ func TestSpecificationInstallsPluginsFromTheirSources(t *testing.T) {
 	}
 
 	rulePin := sign("rule.wasm", "plugins/admission/limits", key)
-	t.Setenv("DOCKER_CONFIG", site)
+	c.variables = []string{"DOCKER_CONFIG=" + site}
 	writeFile(t, site, "config.json", "{}", 0o600)
 	push := []string{"plugin", "push", "site/rule.wasm", "oci://" + address + "/hpc/limits"}
 	expect(1, "docker login", push...)

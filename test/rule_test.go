@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // TestRuleOrdersTheQueueThatUsersSee follows a rule from shadow mode to its rollback, on three controllers.
@@ -85,6 +86,7 @@ func TestWFPGivesOneScheduleInEveryLanguage(t *testing.T) {
 		t.Helper()
 		command := exec.Command(rowel, args...)
 		command.Dir, command.Env = filepath.Join(dir, in), append(os.Environ(), "CARGO_NET_OFFLINE=true", "GOFLAGS=-trimpath")
+		command.Env = append(command.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 		var stderr strings.Builder
 		command.Stderr = &stderr
 		out, err := command.Output()
