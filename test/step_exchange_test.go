@@ -1,3 +1,5 @@
+//go:build compat
+
 package test
 
 import (
@@ -27,14 +29,22 @@ pmi finalize
 echo equal
 `
 
-// TestLargeExchangeWithOlderAgents has agents of this version and of 0.4.0, each with and without direct links.
+// TestLargeExchangeWithOlderAgents has agents of this version and of a release from 0.4.0, each with and without direct links.
 func TestLargeExchangeWithOlderAgents(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		if release.Level >= 6 {
+			testLargeExchange(t, release)
+		}
+	})
+}
+
+func testLargeExchange(t *testing.T, release testenv.Version) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 1)
 	c.addAgent("n2", 1, "direct_links = false")
-	c.binary = testenv.Releases()[3].Binary(t)
+	c.binary = release.Binary(t)
 	c.addAgent("n3", 1)
 	c.addAgent("n4", 1, "direct_links = false")
 	writeFile(t, c.dir, "task", largeExchangeTask, 0o755)

@@ -26,7 +26,7 @@ func TestAbbreviations(t *testing.T) {
 	} else if stored, _ := os.ReadFile(path); string(stored) != table {
 		t.Errorf("%s does not match the releases; run: make compat TESTFLAGS=-update", abbreviationsFile)
 	}
-	current := loadInventory(t, sourceTree(t), "current").Meanings
+	current := currentInventory(t).Meanings
 	for _, command := range slices.Sorted(maps.Keys(released)) {
 		for _, word := range slices.Sorted(maps.Keys(released[command])) {
 			option := released[command][word]
@@ -42,7 +42,7 @@ func TestAbbreviations(t *testing.T) {
 func releasedMeanings(t *testing.T) map[string]map[string]string {
 	merged := map[string]map[string]string{}
 	for _, release := range testenv.Releases() {
-		for command, meanings := range loadInventory(t, release.Tree(t), release.Name).Meanings {
+		for command, meanings := range releasedInventory(t, release).Meanings {
 			if merged[command] == nil {
 				merged[command] = map[string]string{}
 			}

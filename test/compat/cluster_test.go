@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // cluster is one controller and one agent in a temporary directory.
@@ -74,6 +75,7 @@ func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, c.binary, args...)
 	command.Dir = c.dir
 	command.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "TZ=UTC", "HOME=" + c.dir, "ROWEL_ADDR=" + c.address()}
+	command.Env = append(command.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(c.t))
 	return command
 }
 
@@ -84,6 +86,9 @@ func (c *cluster) start(daemon string) (kill func()) {
 		socket = "" // 0.1.0 has neither the key nor the socket
 	}
 	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket)+c.agentBlocks)
+	if daemon == "controller" {
+		testguest.LinkCodeCache(c.t, filepath.Join(c.dir, "controller", "cache")) // compiling plugins is most of a start
+	}
 	return c.startWith(daemon, daemon+".hcl")
 }
 

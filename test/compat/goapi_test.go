@@ -34,7 +34,7 @@ func TestGoAPI(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			current := loadAPI(t, sourceTree(t), tc.patterns, tc.platform...)
-			for _, release := range testenv.Releases() { // in sequence, so that shared packages are compiled once
+			for _, release := range testenv.ChosenReleases(t) { // in sequence, so that shared packages are compiled once
 				for _, change := range incompatibleChanges(loadAPI(t, release.Tree(t), tc.patterns, tc.platform...), current) {
 					if !allowedChanges.MatchString(change) {
 						t.Errorf("since %s: %s", release.Name, change)

@@ -3,8 +3,6 @@
 package compat
 
 import (
-	"encoding/json"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,62 +11,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
-
-// inventory is the output of testdata/inventory.go.
-type inventory struct {
-	Commands map[string][]option // by path, once for each alias: "rowel node drain"
-	Keys     []string            // of the configuration and the specification
-
-	Meanings map[string]map[string]string // by command or "#SBATCH", then by the word after "--": the option's name
-}
-
-type option struct {
-	Names      []string
-	TakesValue bool
-	Type       string // in Go
-}
-
-// inventories caches a func() (inventory, error) for each version.
-var inventories sync.Map
-
-// loadInventory builds and runs the inventory program of a version, once.
-func loadInventory(t *testing.T, tree, version string) inventory {
-	t.Helper()
-	root := sourceTree(t)
-	parser := filepath.Join(root, "test/compat/testdata/parse-"+version+".go")
-	if _, err := os.Stat(parser); err != nil {
-		parser = filepath.Join(root, "test/compat/testdata/parse.go")
-	}
-	overlay := writeFile(t, t.TempDir(), "overlay.json", fmt.Sprintf(
-		`{"Replace": {"cmd/rowel/compat.go": %q, "cmd/rowel/compat_parse.go": %q}}`,
-		filepath.Join(root, "test/compat/testdata/inventory.go"), parser))
-	load, _ := inventories.LoadOrStore(version, sync.OnceValues(func() (v inventory, err error) {
-		binary := filepath.Join(root, "bin", "test", "inventory-"+version)
-		unlock, err := testenv.Lock(binary)
-		if err != nil {
-			return v, err
-		}
-		defer unlock()
-		build := exec.Command("go", "build", "-C", tree, "-buildvcs=false", "-ldflags=-s", "-overlay", overlay, "-o", binary, "./cmd/rowel")
-		if _, err := output(build); err != nil {
-			return v, err
-		}
-		text, err := output(exec.Command(binary))
-		if err != nil {
-			return v, err
-		}
-		err = json.Unmarshal([]byte(text), &v)
-		return v, err
-	}))
-	v, err := load.(func() (inventory, error))()
-	check(t, err)
-	return v
-}
 
 // keeps reports the released names that are no longer current.
 func keeps(t *testing.T, kind string, released, current []string) {
@@ -90,8 +36,8 @@ func TestCommandsFlagsAndKeys(t *testing.T) {
 }
 
 func testCommandsFlagsAndKeys(t *testing.T, release testenv.Version) {
-	released := loadInventory(t, release.Tree(t), release.Name)
-	current := loadInventory(t, sourceTree(t), "current")
+	released := releasedInventory(t, release)
+	current := currentInventory(t)
 	keeps(t, "key", released.Keys, current.Keys)
 	keeps(t, "command", slices.Sorted(maps.Keys(released.Commands)), slices.Sorted(maps.Keys(current.Commands)))
 	for path, options := range released.Commands {

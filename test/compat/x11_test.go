@@ -14,12 +14,20 @@ import (
 func TestX11WithAnOlderAgentWarnsAndRuns(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		if release.Name == "0.4.0" { // the last without X11
+			testX11Warning(t, release)
+		}
+	})
+}
+
+func testX11Warning(t *testing.T, release testenv.Version) {
 	display, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer display.Close()
 	c := newCluster(t, testenv.Binary(t), logStores[0])
 	c.start("controller")
-	c.binary = testenv.Releases()[3].Binary(t)
+	c.binary = release.Binary(t)
 	c.start("agent")
 	c.binary = testenv.Binary(t)
 	c.await("n1", "nodes")

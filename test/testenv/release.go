@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,9 +27,26 @@ func Releases() []Version {
 	}
 }
 
-// EachRelease runs a parallel subtest for every release.
+// ChosenReleases returns the releases that the variable ROWEL_RELEASES names, separated by spaces, or without it all.
+func ChosenReleases(t testing.TB) (chosen []Version) {
+	t.Helper()
+	all, names := Releases(), strings.Fields(os.Getenv("ROWEL_RELEASES"))
+	if len(names) == 0 {
+		return all
+	}
+	for _, name := range names {
+		at := slices.IndexFunc(all, func(v Version) bool { return v.Name == name })
+		if at < 0 {
+			t.Fatalf("unknown release %q in ROWEL_RELEASES: give names such as %s, separated by spaces", name, all[0].Name)
+		}
+		chosen = append(chosen, all[at])
+	}
+	return chosen
+}
+
+// EachRelease runs a parallel subtest for each of ChosenReleases.
 func EachRelease(t *testing.T, test func(*testing.T, Version)) {
-	for _, release := range Releases() {
+	for _, release := range ChosenReleases(t) {
 		t.Run(release.Name, func(t *testing.T) {
 			t.Parallel()
 			test(t, release)
