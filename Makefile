@@ -12,10 +12,24 @@ MODULE = github.com/rowelhq/rowel
 VERSION := $(shell test -e .git && git describe --tags --always --dirty 2>/dev/null || \
 	tr ' ' '\n' <core/buildinfo/archive.txt | grep -m1 -x '[^%][^%]*' || echo dev)
 
-# All targets, and the builds that tests start, use the release's flags and so share one compilation.
 # Without the tag, a Markdown library that Rowel does not call is initialised at every start.
 TAGS = -tags=urfave_cli_no_docs
-override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(TAGS)
+
+# Compilers and linkers are short-lived, so they collect garbage only when they grow large. Their output is the same.
+TOOLS = '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
+
+# The demo, the linters and the tests compile our packages without debug information, and most without inlining. They
+# share one compilation with the builds that tests start. Other goals use the release's flags, and with FAST= all do.
+FAST_GOALS = $(filter-out test-release% test-kubelet,$(filter demo lint% proto% reference compat test test-%,$(MAKECMDGOALS)))
+FAST      ?= $(if $(filter-out $(FAST_GOALS),$(or $(MAKECMDGOALS),build)),,yes)
+
+# The tests of these packages compute for long or count allocations, and the child of spawn must call no function.
+INLINED    = core core/cluster core/scheduler/... core/state/... core/wire core/plugin/meter sdk/... \
+	core/agent/internal/procfs core/agent/internal/spawn
+FAST_FLAGS = '-gcflags=$(MODULE)/...=-dwarf=false -l' $(INLINED:%=-gcflags=$(MODULE)/%=-dwarf=false)
+LINK_FLAGS = $(if $(FAST),-w) -X main.version=$(VERSION)
+
+override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(TAGS) $(TOOLS) $(if $(FAST),$(FAST_FLAGS))
 
 .DELETE_ON_ERROR:
 .PHONY: build demo test test-all lint proto proto-api plugins clean help
@@ -24,11 +38,12 @@ override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
 
 # $(call programs,DIR) builds both into DIR.
-programs = go build -ldflags '-X main.version=$(VERSION)' -o $(1)/rowel-lite ./cmd/rowel/rowel-lite && \
-	go build -ldflags "-X main.version=$(VERSION) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid $(1)/rowel-lite)" -o $(1)/rowel ./cmd/rowel
+programs = test/progress.sh '$(1)/rowel-lite and $(1)/rowel' go list -v -export ./cmd/rowel/rowel-lite ./cmd/rowel && \
+	go build -ldflags '$(LINK_FLAGS)' -o $(1)/rowel-lite ./cmd/rowel/rowel-lite && \
+	go build -ldflags "$(LINK_FLAGS) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid $(1)/rowel-lite)" -o $(1)/rowel ./cmd/rowel
 
 build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
-	$(call programs,bin)
+	@$(call programs,bin)
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
@@ -36,14 +51,21 @@ demo: build ## run examples/hello.sh as a job on a temporary single-process clus
 	bin/rowel dev --port 0 --wasm -- examples/hello.sh
 
 # -count=1 because Go's result cache does not know the programs that tests build. `make lint` runs vet.
-GOTEST = test -count=1 -vet=off -parallel 8 -timeout 30m $(TESTFLAGS)
+TEST_OPTIONS = -count=1 -vet=off -parallel 8 -timeout 30m
+GOTEST       = test $(TEST_OPTIONS) $(TESTFLAGS)
+
+# Tests also wait, so more packages run at a time than there are cores.
+CORES  := $(shell nproc)
+OVERLAP = -p $$(($(CORES) + 1))
 
 # The tests that -short skips add their names to this file, for test-rest.
 SLOW_TESTS = bin/slow-tests.txt
 
 test: plugins ## run the quick tests; TESTFLAGS=-v passes flags to go test
+	@test/progress.sh 'the tests' go list -v -export -test ./...
+	@echo "link and run the quick tests of each package"
 	@: >$(SLOW_TESTS)
-	ROWEL_SLOW_LOG="$$PWD/$(SLOW_TESTS)" go $(GOTEST) -short ./...
+	@ROWEL_SLOW_LOG="$$PWD/$(SLOW_TESTS)" go $(GOTEST) $(OVERLAP) -short ./...
 	@echo "make test-all adds the slow, cluster, timed and Kubernetes tests, those that need root or other programs, and the race detector."
 
 test-all: test ## run the whole suite, and list the tests that lack a requirement
@@ -53,9 +75,9 @@ lint: plugins ## run gofumpt, go vet and staticcheck
 	@unformatted=$$(go run $(GOFUMPT) -l .) || exit 1; \
 	if [ -n "$$unformatted" ]; then echo "not formatted; run: go run $(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; fi
 	go vet $(TAGS),compat,install,ecosystem ./...
-	go run $(STATICCHECK) $(TAGS),compat,install,ecosystem ./...
+	GOGC=400 go run $(STATICCHECK) $(TAGS),compat,install,ecosystem ./...
 	go -C kubernetes/test vet $(TAGS),kubelet ../...
-	cd kubernetes/test && go run $(STATICCHECK) $(TAGS),kubelet ../...
+	cd kubernetes/test && GOGC=400 go run $(STATICCHECK) $(TAGS),kubelet ../...
 
 proto-api:
 	$(RUN_BUF) generate
@@ -74,12 +96,14 @@ SHIPPED  := $(patsubst %,bin/plugins/%.wasm,$(notdir $(patsubst %/main.go,%,$(wi
 SOURCES  := $(shell find sdk plugins -name node_modules -prune -o -type f \( -name '*.go' -o -name prelude.lua -o -name schema.json \) -not -name '*_test.go' -print)
 EMBEDDED := core/plugin/embedded
 
-plugins: $(EMBEDDED)/backfill.wasm $(EMBEDDED)/SHA256SUMS ## build the shipped plugins to WebAssembly
+# The first one compiles the standard library for the others, which are then built in parallel.
+plugins: $(EMBEDDED)/backfill.wasm ## build the shipped plugins to WebAssembly
+	@$(MAKE) --silent --no-print-directory $(if $(findstring jobserver,$(MAKEFLAGS)),,--jobs $(CORES)) $(EMBEDDED)/SHA256SUMS
 
 # A plugin is identified by its SHA-256, so equal sources must give equal bytes.
 $(SHIPPED): bin/plugins/%.wasm: go.mod $(SOURCES)
 	@echo "compile $@"
-	@GOFLAGS= GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags=-w -o $@ ./$(wildcard plugins/*/$*)
+	@GOFLAGS= GOOS=wasip1 GOARCH=wasm go build $(TOOLS) -buildmode=c-shared -trimpath -buildvcs=false -ldflags=-w -o $@ ./$(wildcard plugins/*/$*)
 	@touch $@
 
 $(EMBEDDED)/backfill.wasm: bin/plugins/backfill.wasm

@@ -33,16 +33,7 @@ const (
 // Its rules include deadlines, and a cluster uses over half a core. So it runs beside no other test, with a core for each seed.
 func TestChaos(t *testing.T) {
 	cores := make(chan struct{}, runtime.GOMAXPROCS(0))
-	var first, last uint64 = 1, 4
-	if os.Getenv(torture) != "" {
-		last = 200
-	}
-	if seeds := os.Getenv("ROWEL_SEEDS"); seeds != "" {
-		if _, err := fmt.Sscanf(seeds+"-"+seeds, "%d-%d", &first, &last); err != nil || last < first {
-			t.Fatalf("ROWEL_SEEDS=%s: want a number or a range such as 1-50", seeds)
-		}
-	}
-	for seed := first; seed <= last; seed++ {
+	for _, seed := range chaosSeeds(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			cores <- struct{}{}
@@ -67,6 +58,23 @@ func TestChaos(t *testing.T) {
 			c.supervise()
 		})
 	}
+}
+
+func chaosSeeds(t *testing.T) (seeds []uint64) {
+	ranges := "1-4"
+	if os.Getenv(torture) != "" {
+		ranges = "1-200"
+	}
+	for text := range strings.FieldsSeq(cmp.Or(os.Getenv("ROWEL_SEEDS"), ranges)) {
+		var first, last uint64
+		if _, err := fmt.Sscanf(text+"-"+text, "%d-%d", &first, &last); err != nil || last < first {
+			t.Fatalf("invalid %q in ROWEL_SEEDS: want numbers or ranges such as 1-50, separated by spaces", text)
+		}
+		for seed := first; seed <= last; seed++ {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // chaos is a cluster under faults.

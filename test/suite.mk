@@ -1,38 +1,53 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
-.PHONY: lint-scripts test-rust reference test-rest test-parallel test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
+.PHONY: lint-scripts test-rust reference test-rest test-chaos test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
 .PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
 
-# Each stage can keep two cores busy. Beside compilers, real clusters miss their heartbeats and deadlines.
+# Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 test-parallel test-cluster test-timed
-
-test-parallel:
-	@$(MAKE) --no-print-directory --keep-going --jobs 2 test-slow test-race test-kubernetes
+	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 RACED=core \
+		test-slow test-race test-kubernetes test-slurm test-chaos test-cluster test-timed
 
 test-cluster: plugins
-	@go $(GOTEST) -skip '^Test(Smoke|Timed)' ./test
+	@go $(GOTEST) -skip '^Test(Smoke|Timed|Chaos$$)' ./test
 
-# Each line of the file is a package and a test.
-test-slow: plugins
-	@test -s $(SLOW_TESTS) || { echo "$(SLOW_TESTS) lists no tests: run make test first" >&2; exit 1; }
-	@go $(GOTEST) -run "^($$(cut -d' ' -f2 $(SLOW_TESTS) | sort -u | paste -sd'|'))$$" $$(cut -d' ' -f1 $(SLOW_TESTS) | sort -u)
+CHAOS_SEEDS ?= $(ROWEL_SEEDS)
 
-# The race detector repeats the core's packages that start goroutines. The scheduler's slow tests start none.
-UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler core/scheduler/internal/% core/state \
+test-chaos: plugins
+	@ROWEL_SEEDS='$(CHAOS_SEEDS)' go $(GOTEST) -run '^TestChaos$$' ./test
+
+# The race detector runs the core's packages that start goroutines.
+UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler/internal/% core/state \
 	core/trial core/wire core/internal/%gen $(filter-out %/btree %/delta %/readahead,$(wildcard core/state/internal/*))
+
+# The scheduler's slow tests start none, so it leaves those to test-slow.
+RACED_IF_QUICK = core/scheduler
+
+# $(call raced,DIRECTORIES) gives those of them and below them.
+raced = $(if $(1),$(filter-out $(UNRACED),$(patsubst $(MODULE)/%,%,$(shell go list $(1:%=./%/...)))))
+
+$(SLOW_TESTS):
+	@$(MAKE) --no-print-directory test
+
+# Each line of the file is a package and a test. RACED has the directories for which test-race runs too.
+ELSEWHERE = test/ecosystem $(filter-out $(RACED_IF_QUICK),$(call raced,$(RACED)))
+
+test-slow: plugins $(SLOW_TESTS)
+	@go $(GOTEST) $(OVERLAP) -run "^($$(cut -d' ' -f2 $(SLOW_TESTS) | sort -u | paste -sd'|'))$$" \
+		$(filter-out $(ELSEWHERE:%=./%),$(sort $(shell cut -d' ' -f1 $(SLOW_TESTS))))
 
 # Compiling plugins takes six times as long under the detector, and hashicorp/raft's updateLastAppended reads a server's
 # ID while its address changes. The linker may take generic code such as sync.Map's from these packages, so their atomic
 # operations must remain calls: otherwise the detector reports false races anywhere in the program.
 UNWATCHED = github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
-RACETEST  = $(GOTEST) -race $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
+RACETEST  = $(GOTEST) $(OVERLAP) -race $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
+RACE     ?= core
 
 # By default, every process built with -race sleeps for a second when it exits.
 test-race: export GORACE = atexit_sleep_ms=0
-test-race: plugins
-	@go $(RACETEST) $(filter-out $(UNRACED:%=$(MODULE)/%),$(shell go list ./core/...))
-	@go $(RACETEST) -short ./core/scheduler
+test-race: plugins ## run the race detector on RACE="core/api core/agent", by default on all of core
+	@go $(RACETEST) $(addprefix ./,$(filter-out $(RACED_IF_QUICK),$(call raced,$(RACE))))
+	@$(if $(filter core $(RACED_IF_QUICK),$(RACE)),go $(RACETEST) -short ./$(RACED_IF_QUICK))
 
 test-kubernetes: plugins
 	@go -C kubernetes/test $(GOTEST) ../...
@@ -74,9 +89,10 @@ test-slurm: plugins
 	@go $(GOTEST) ./test/ecosystem
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
-compat: plugins ## check compatibility with every release; needs the git history
-	CI=true go $(GOTEST) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)'
-	CI=true go $(GOTEST) $(TAGS),compat -run '^TestRollingUpgrade' ./test
+compat: export ROWEL_RELEASES = $(RELEASES)
+compat: plugins ## check compatibility with every release, or with RELEASES="0.4.0 0.5.0"; needs the git history
+	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)' $(TESTFLAGS)
+	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|.*OlderAgents)' ./test $(filter-out -update,$(TESTFLAGS))
 
 test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
 	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
@@ -101,10 +117,10 @@ test-differential: plugins ## unpack Slurm 24.11 and compare its decisions with 
 test-pairs: plugins ## unpack Slurm 24.11 and compare jobs, steps and listings whose options cross, for SEEDS; requires root
 	$(WITH_SLURM) go test -count=1 -vet=off -parallel 8 -timeout 0 -run '^TestPairs$$' ./test/differential -seeds '$(SEEDS)' $(TESTFLAGS)
 
-PLANT ?= core/cluster core/state/... core/api cmd/rowel/internal/importcmd/internal/move/queue
+MINUTES ?= 15
 
-test-planted: plugins ## plant 300 random faults in each package of PLANT, and list those that its tests miss
-	status=0; for package in $(PLANT); do go test -count=1 -vet=off -timeout 0 -v ./test/planted -run Planted -package $$package $(TESTFLAGS) || status=1; done; exit $$status
+test-planted: plugins ## plant faults in the lines changed SINCE=COMMIT, or in PLANT=PATHS, for MINUTES=15, and list those that no test catches
+	go test -count=1 -vet=off -timeout 0 -v -run '^TestPlanted' ./test/planted -since '$(SINCE)' -paths '$(PLANT)' -limit $(MINUTES)m $(TESTFLAGS)
 
 test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; requires root
 	$(WITH_SLURM) go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move '*' $(TESTFLAGS)
@@ -112,10 +128,8 @@ test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; re
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
 
-SUITES ?= test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd test-journeys test-release test-kubelet fuzz torture
-
-test-release-candidate: ## run the longer suites of SUITES for several hours, and print one table; requires what each of them does
-	@MAKE='$(MAKE)' test/run-suites.sh bin/suites $(SUITES)
+test-release-candidate: ## run every suite of .ci/run and the long ones, or SUITES, with the release's flags; takes several hours
+	FAST= .ci/run $(or $(SUITES),-release)
 
 torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test

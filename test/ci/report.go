@@ -29,9 +29,13 @@ func parseSetup(text string) ([]result, error) {
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-func writeReport(out io.Writer, results []result) {
-	writeSlowest(out, results)
-	writeStages(out, results)
+func writePlan(out io.Writer, p plan) {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "STAGE\tSUITE\tRUNS, FOR THE CHANGES SINCE %s\n", p.base)
+	for _, c := range p.choices {
+		fmt.Fprintf(table, "%s\t%s\t%s\n", c.stage, c.name, cmp.Or(c.reason, "no"))
+	}
+	_ = table.Flush() // a closed pipe is no failure
 }
 
 func writeSlowest(out io.Writer, results []result) {
@@ -58,7 +62,7 @@ func writeSlowest(out io.Writer, results []result) {
 }
 
 // writeStages ends with the total. Stages overlap, so its wall time is less than the sum.
-func writeStages(out io.Writer, results []result) {
+func writeStages(out io.Writer, results []result, p plan) {
 	total := result{name: "total", err: failure(results)}
 	total.began = slices.MinFunc(results, func(a, b result) int { return a.began.Compare(b.began) }).began
 	for _, r := range results {
@@ -76,6 +80,18 @@ func writeStages(out io.Writer, results []result) {
 		fmt.Fprintf(table, "%s\t%7.0f\t%6.0f\t%5.0f\t%s\n", r.name, start.Seconds(), r.wall.Seconds(), r.cpu.Seconds(), outcome)
 	}
 	_ = table.Flush() // the exit status has the result
+
+	var leftOut []string
+	for _, c := range p.choices {
+		if c.reason == "" && !c.long {
+			leftOut = append(leftOut, c.name)
+		} else if c.reason != "" && c.files != nil {
+			fmt.Fprintf(out, "Included: %s (%s)\n", c.name, c.reason)
+		}
+	}
+	if len(leftOut) > 0 {
+		fmt.Fprintf(out, "Left out, for the changes since %s: %s\n", p.base, strings.Join(leftOut, " "))
+	}
 }
 
 // failure returns an error that names the failed stages, if there are any.
@@ -89,5 +105,5 @@ func failure(results []result) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	return fmt.Errorf("failed stages: %s; their output is in %s", strings.Join(failed, " "), logDir)
+	return fmt.Errorf("stages failed, with their output in %s; to repeat them: .ci/run %s", logDir, strings.Join(failed, " "))
 }

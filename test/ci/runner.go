@@ -26,7 +26,21 @@ type result struct {
 	tests []testTime
 }
 
-// runner runs stages. Each has a goroutine, which owns its result until run returns.
+// lane says what a stage runs beside. The stages of one lane run in sequence.
+type lane int
+
+const (
+	foreground lane = iota
+
+	// background begins after the earlier stages of the foreground, and gets only the CPU time that the later ones leave.
+	// It can be paused for long, so it is for work without deadlines.
+	background
+
+	// alone is the foreground, once the background has ended.
+	alone
+)
+
+// runner runs stages. The goroutine of a stage owns its result until run returns.
 type runner struct {
 	dir string // has the Makefile
 
@@ -34,27 +48,31 @@ type runner struct {
 	out io.Writer // guarded by mu
 }
 
-// run starts each stage once those in its list after have ended, whether they passed or not.
+// run runs every stage, whether the earlier ones have passed or not.
 func (r *runner) run(ctx context.Context, stages []stage) ([]result, error) {
 	if err := os.MkdirAll(filepath.Join(r.dir, logDir), 0o755); err != nil {
 		return nil, err
 	}
-	ended := map[string]chan struct{}{}
-	for _, s := range stages {
-		ended[s.name] = make(chan struct{})
-	}
 	results := make([]result, len(stages))
-	var all sync.WaitGroup
+	idle := make(chan struct{}) // closed when the background has ended
+	close(idle)
 	for i, s := range stages {
-		all.Go(func() {
-			defer close(ended[s.name])
-			for _, earlier := range s.after {
-				<-ended[earlier]
-			}
-			results[i] = r.runStage(ctx, s)
-		})
+		if s.lane == background {
+			earlier, ended := idle, make(chan struct{})
+			idle = ended
+			go func() {
+				defer close(ended)
+				<-earlier
+				results[i] = r.runStage(ctx, s)
+			}()
+			continue
+		}
+		if s.lane == alone {
+			<-idle
+		}
+		results[i] = r.runStage(ctx, s)
 	}
-	all.Wait()
+	<-idle
 	return results, nil
 }
 
@@ -93,8 +111,12 @@ func (r *runner) runStage(ctx context.Context, s stage) result {
 }
 
 func (r *runner) command(ctx context.Context, s stage) *exec.Cmd {
-	args := append([]string{"--no-print-directory", s.name, "TESTFLAGS=-json " + s.testFlags}, s.variables...)
-	command := exec.CommandContext(ctx, "make", args...)
+	argv := []string{"make", "--no-print-directory", s.makeTarget(), "TESTFLAGS=-json " + s.testFlags}
+	argv = append(argv, s.variables...)
+	if s.lane == background {
+		argv = append([]string{"chrt", "--idle", "0"}, argv...)
+	}
+	command := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	command.Dir = r.dir
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) } // make passes it on
 	command.WaitDelay = 10 * time.Second

@@ -1,36 +1,99 @@
 package main
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
 
-// stage is one call of make.
-type stage struct {
-	name      string   // also its make target
-	variables []string // NAME=VALUE, for make
-	testFlags string   // for go test
-	after     []string // the stages that must have ended first
-}
+	"github.com/rowelhq/rowel/test/testenv"
+)
 
+// The files on which several suites depend.
+var (
+	dependencies = []string{"go.mod"}
+	packaging    = []string{"Makefile", "deploy/release.mk", "deploy/package/", "core/internal/mangen/"}
+	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemoncmd/"}
+	formats      = []string{
+		"core/wire/", "core/internal/feature/", "core/state/internal/snapshots/", "core/agent/spool/", "sdk/abi/",
+		"cmd/rowel/internal/abbrev/", "test/compat/", "test/upgrade_test.go", "test/step_upgrade_test.go",
+	}
+)
+
+// stages returns all stages in their order. Those with real clusters mostly wait, so they come first, beside the linters.
+// The linters also compile the tests of the later stages.
 func stages(commit string) []stage {
 	seed := draw(commit, 30)*10 + 1
-	return []stage{
-		{name: "lint-scripts"},
-		{name: "test-rust", after: []string{"lint-scripts"}},
-		{name: "proto-api", after: []string{"test-rust"}},
-		{name: "lint", variables: []string{"GOGC=400"}, after: []string{"proto-api"}},
-		{name: "demo", after: []string{"lint"}},
-		{name: "test", after: []string{"demo"}},
-		{name: "compat", after: []string{"test"}},
-		{name: "test-install", after: []string{"compat"}},
-		{name: "test-slow", after: []string{"test-install"}},
-		{name: "test-race", after: []string{"test-install"}},
-		{name: "test-kubernetes", after: []string{"test-slow"}},
-		{name: "test-cluster", after: []string{"test-race", "test-kubernetes"}},
-		{name: "test-timed", after: []string{"test-cluster"}},
-		{name: "test-pairs", variables: []string{fmt.Sprintf("SEEDS=%d-%d", seed, seed+9)}, after: []string{"test-timed"}},
+	return append([]stage{
+		{name: "proto-api"}, // it rewrites sources; .ci/run then finds a generated file that was stale
+		{name: "demo"},
+
+		{name: "lint", lane: background},
+		{name: "lint-scripts", lane: background},
+		{name: "test-rust", lane: background},
+
+		{name: "test-chaos", list: "CHAOS_SEEDS", suites: []suite{
+			{name: "chaos-3-4", value: "3-4"}, // they have every scenario
+			{name: "chaos-1-2", value: "1-2", files: []string{"test/chaos_"}},
+		}},
+		{name: "test-cluster"},
+		{name: "test-slurm"},
+		{name: "compat", testFlags: "-skip Fixtures", list: "RELEASES", suites: releases()}, // test-slow has all fixtures
 		{
-			name:      "test-systemd",
-			testFlags: "-run 'TestSingleMachine/(quickstart|daily|packages)|TestNewCluster'",
-			after:     []string{"test-pairs"},
+			name: "pairs-sample", target: "test-pairs", variables: []string{fmt.Sprintf("SEEDS=%d-%d", seed, seed+9)},
+			suites: []suite{{files: []string{"test/differential/pairs", "cmd/rowel/batch/", "core/agent/internal/layout/"}}},
 		},
+		{
+			name: "systemd-sample", target: "test-systemd", variables: []string{"GOTOOLCHAIN=local"},
+			testFlags: "-run 'TestSingleMachine/(quickstart|daily|packages)|TestNewCluster'",
+			suites: []suite{{files: slices.Concat(packaging, daemonSetup, []string{
+				"deploy/systemd/", "cmd/rowel/internal/setup/", "test/install/systemd/", "docs/quickstart.md", "docs/deployment.md",
+			})}},
+		},
+		{name: "test-kubernetes", suites: []suite{{files: slices.Concat(dependencies, daemonSetup, []string{
+			"kubernetes/", "deploy/kubernetes/", "core/api/client/",
+		})}}},
+		{name: "test-install", suites: []suite{{files: slices.Concat(dependencies, packaging, []string{
+			"test/install/", "plugins/guest.", "core/buildinfo/", "core/plugin/internal/guestbuild/",
+		})}}},
+
+		{name: "test"},
+		{name: "test-slow"},
+		{name: "test-race", list: "RACE", exports: "RACED", suites: []suite{
+			race("consensus", "consensus", "supervisor", "probe"),
+			race("agent", "agent"),
+			race("api", "api", "dispatch", "lobby", "oidc", "pki"),
+			race("controller", "controller", "health", "mail", "internal"),
+			race("history", "history", "state", "buildinfo", "inputfile"),
+			race("plugins", "plugin", "activation", "scheduler", "shadow", "recording", "simulation"),
+		}},
+		{name: "test-timed", lane: alone},
+	}, longStages()...)
+}
+
+// releases has the newest release always, and the older ones when a format changes.
+func releases() (suites []suite) {
+	for _, release := range testenv.Releases() {
+		suites = append(suites, suite{name: "compat-" + release.Name, value: release.Name, files: formats})
 	}
+	suites[len(suites)-1].files = nil
+	return suites
+}
+
+// race returns the suite that runs directories of core/ under the race detector.
+func race(name string, dirs ...string) suite {
+	s := suite{name: "race-" + name, files: slices.Clone(dependencies)}
+	for _, dir := range dirs {
+		s.value = strings.TrimSpace(s.value + " core/" + dir)
+		s.files = append(s.files, "core/"+dir+"/")
+	}
+	return s
+}
+
+func longStages() (long []stage) {
+	const targets = `test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd
+		test-journeys test-release test-kubelet fuzz torture`
+	for target := range strings.FieldsSeq(targets) {
+		long = append(long, stage{name: target, suites: []suite{{long: true}}})
+	}
+	return long
 }

@@ -85,7 +85,7 @@ func Build(name string, env []string, args ...string) (string, error) {
 }
 
 var buildBinary = sync.OnceValues(func() (string, error) {
-	lite, err := Build("rowel-lite", nil, "./cmd/rowel/rowel-lite")
+	lite, err := Build("rowel-lite", nil, "-ldflags=-w", "./cmd/rowel/rowel-lite")
 	if err != nil {
 		return "", err
 	}

@@ -26,7 +26,7 @@ func File(t testing.TB, dir string) string {
 	t.Helper()
 	build, _ := builds.LoadOrStore(dir, sync.OnceValues(func() (string, error) {
 		return testenv.Build(filepath.Join("guests", dir+".wasm"), []string{"GOFLAGS=", "GOOS=wasip1", "GOARCH=wasm"},
-			"-buildmode=c-shared", "-trimpath", "-ldflags=-w", "./"+dir)
+			"-toolexec=env GOGC=off GOMEMLIMIT=1GiB", "-buildmode=c-shared", "-trimpath", "-ldflags=-w", "./"+dir)
 	}))
 	file, err := build.(func() (string, error))()
 	if err != nil {
