@@ -18,15 +18,16 @@ TAGS = -tags=urfave_cli_no_docs
 # Compilers and linkers are short-lived, so they collect garbage only when they grow large. Their output is the same.
 TOOLS = '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 
-# The demo, the linters and the tests compile our packages without debug information, and most without inlining. They
+# The demo, the linters and the tests compile our packages without debug information, and many without inlining. They
 # share one compilation with the builds that tests start. Other goals use the release's flags, and with FAST= all do.
 FAST_GOALS = $(filter-out test-release% test-kubelet,$(filter demo lint% proto% reference compat test test-%,$(MAKECMDGOALS)))
 FAST      ?= $(if $(filter-out $(FAST_GOALS),$(or $(MAKECMDGOALS),build)),,yes)
 
-# The tests of these packages compute for long or count allocations, and the child of spawn must call no function.
-INLINED    = core core/cluster core/scheduler/... core/state/... core/wire core/plugin/meter sdk/... \
-	core/agent/internal/procfs core/agent/internal/spawn
-FAST_FLAGS = '-gcflags=$(MODULE)/...=-dwarf=false -l' $(INLINED:%=-gcflags=$(MODULE)/%=-dwarf=false)
+# Inlining is half of the time that these take to compile, and their tests compute little. The patterns are relative, to
+# the root and to kubernetes/test: for an import path, go compiles a regular expression for each package that it loads.
+UNINLINED  = cmd/... test/... core/api/... core/consensus/... \
+	core/activation core/agent core/controller core/dispatch core/wire/wireconnect
+FAST_FLAGS = -gcflags=work=-dwarf=false $(foreach root,. ../..,$(UNINLINED:%='-gcflags=$(root)/%=-dwarf=false -l'))
 LINK_FLAGS = $(if $(FAST),-w) -X main.version=$(VERSION)
 
 override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(TAGS) $(TOOLS) $(if $(FAST),$(FAST_FLAGS))

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 // parseFlags changes two defaults of `go test`. These tests mostly wait, so two at a time on two cores would exceed its
-// timeout. With -short, only the tests named TestSmoke… run; `make test-cluster` runs the others.
+// timeout. With -short, only the tests named TestSmoke… run; `make test-rest` runs the others.
 func parseFlags() {
 	_ = flag.Set("test.parallel", "8")
 	flag.Parse()

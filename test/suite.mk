@@ -33,6 +33,7 @@ $(SLOW_TESTS):
 ELSEWHERE = test/ecosystem $(filter-out $(RACED_IF_QUICK),$(call raced,$(RACED)))
 
 test-slow: plugins $(SLOW_TESTS)
+	@test -s $(SLOW_TESTS) || { echo "$(SLOW_TESTS) lists no tests: run make test first" >&2; exit 1; }
 	@go $(GOTEST) $(OVERLAP) -run "^($$(cut -d' ' -f2 $(SLOW_TESTS) | sort -u | paste -sd'|'))$$" \
 		$(filter-out $(ELSEWHERE:%=./%),$(sort $(shell cut -d' ' -f1 $(SLOW_TESTS))))
 
@@ -46,7 +47,8 @@ RACE     ?= core
 # By default, every process built with -race sleeps for a second when it exits.
 test-race: export GORACE = atexit_sleep_ms=0
 test-race: plugins ## run the race detector on RACE="core/api core/agent", by default on all of core
-	@go $(RACETEST) $(addprefix ./,$(filter-out $(RACED_IF_QUICK),$(call raced,$(RACE))))
+	@packages='$(addprefix ./,$(filter-out $(RACED_IF_QUICK),$(call raced,$(RACE))))'; \
+	test '$(RACE)' = $(RACED_IF_QUICK) || go $(RACETEST) $${packages:?RACE names no package that the race detector runs}
 	@$(if $(filter core $(RACED_IF_QUICK),$(RACE)),go $(RACETEST) -short ./$(RACED_IF_QUICK))
 
 test-kubernetes: plugins

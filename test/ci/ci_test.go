@@ -23,6 +23,7 @@ func newCheckout(t *testing.T, makefile string) checkout {
 	testenv.Program(t, "git", "git")
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	t.Setenv("MAKEFLAGS", "")
+	t.Setenv("TESTFLAGS", "")
 	c := checkout{t: t, dir: t.TempDir()}
 	c.git("init", "--quiet", "--initial-branch=main")
 	c.write(".gitignore", "/bin/\n")
@@ -94,7 +95,7 @@ func TestBackgroundRunsBesideTheForegroundAndBeforeAStageThatIsAlone(t *testing.
 	c := newCheckout(t, `
 await = i=0; until [ -e bin/$(1) ]; do sleep 0.05; [ $$((i += 1)) -lt 2000 ] || exit; done
 first:
-	touch bin/first
+	test -z "$(TESTFLAGS)" && touch bin/first
 lint:
 	test -e bin/first && chrt -p $$$$ | grep -q SCHED_IDLE && touch bin/lint && $(call await,tests) && sleep 0.2 && touch bin/linted
 second-lint:
@@ -105,7 +106,7 @@ timed:
 	test -e bin/second
 `)
 	out, err := c.run(t.Context(), []stage{
-		{name: "first"}, {name: "lint", lane: background}, {name: "second-lint", lane: background}, {name: "tests"}, {name: "timed", lane: alone},
+		{name: "first", plain: true}, {name: "lint", lane: background}, {name: "second-lint", lane: background}, {name: "tests"}, {name: "timed", lane: alone},
 	})
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)

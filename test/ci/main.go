@@ -33,7 +33,7 @@ func run(ctx context.Context, dir string, stagesOf func(commit string) []stage, 
 	flags := flag.NewFlagSet("ci", flag.ContinueOnError)
 	flags.SetOutput(out)
 	flags.Usage = func() {
-		fmt.Fprintln(out, usage)
+		fmt.Fprint(out, usage)
 		flags.PrintDefaults()
 	}
 	var want request

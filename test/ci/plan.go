@@ -13,6 +13,7 @@ type stage struct {
 	target    string   // empty: the name
 	variables []string // NAME=VALUE, for make
 	testFlags string   // for go test
+	plain     bool     // its tests get no flags, not even -json, so the log has all of their output
 	lane      lane
 
 	// suites are the parts that can be chosen. Their values are joined in the make variable list.

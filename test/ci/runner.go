@@ -57,7 +57,8 @@ func (r *runner) run(ctx context.Context, stages []stage) ([]result, error) {
 	idle := make(chan struct{}) // closed when the background has ended
 	close(idle)
 	for i, s := range stages {
-		if s.lane == background {
+		switch s.lane {
+		case background:
 			earlier, ended := idle, make(chan struct{})
 			idle = ended
 			go func() {
@@ -65,12 +66,12 @@ func (r *runner) run(ctx context.Context, stages []stage) ([]result, error) {
 				<-earlier
 				results[i] = r.runStage(ctx, s)
 			}()
-			continue
-		}
-		if s.lane == alone {
+		case alone:
 			<-idle
+			results[i] = r.runStage(ctx, s)
+		case foreground:
+			results[i] = r.runStage(ctx, s)
 		}
-		results[i] = r.runStage(ctx, s)
 	}
 	<-idle
 	return results, nil
@@ -111,7 +112,10 @@ func (r *runner) runStage(ctx context.Context, s stage) result {
 }
 
 func (r *runner) command(ctx context.Context, s stage) *exec.Cmd {
-	argv := []string{"make", "--no-print-directory", s.makeTarget(), "TESTFLAGS=-json " + s.testFlags}
+	argv := []string{"make", "--no-print-directory", s.makeTarget()}
+	if !s.plain {
+		argv = append(argv, "TESTFLAGS=-json "+s.testFlags)
+	}
 	argv = append(argv, s.variables...)
 	if s.lane == background {
 		argv = append([]string{"chrt", "--idle", "0"}, argv...)

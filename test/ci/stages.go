@@ -93,7 +93,7 @@ func longStages() (long []stage) {
 	const targets = `test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd
 		test-journeys test-release test-kubelet fuzz torture`
 	for target := range strings.FieldsSeq(targets) {
-		long = append(long, stage{name: target, suites: []suite{{long: true}}})
+		long = append(long, stage{name: target, plain: true, suites: []suite{{long: true}}})
 	}
 	return long
 }

@@ -87,7 +87,7 @@ func (tr *trial) compile(b binary) []string {
 	if tests, _ := filepath.Glob(filepath.Join(b.dir, "*_test.go")); len(tests) == 0 {
 		return nil
 	}
-	compile := command(tr.ctx, b.dir, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", tr.overlay, "-c", "-o", b.path, ".")
+	compile := command(tr.ctx, tr.root, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", tr.overlay, "-c", "-o", b.path, b.dir)
 	out, err := compile.CombinedOutput()
 	if err == nil {
 		out, err = tr.run(b, time.Minute, "PLANTED_FAULT=0", "-test.list", "^(Test|Fuzz|Example)")

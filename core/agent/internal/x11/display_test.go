@@ -50,7 +50,7 @@ func TestCookieIsThatOfTheServer(t *testing.T) {
 		c.entry.protocol, c.entry.cookie = cookieProtocol, "secret"
 		must(0, os.WriteFile(filepath.Join(home, ".Xauthority"), c.entry.appendTo(nil), 0o600))
 		if got := credentials(c.server, "7"); (got == c.entry) != c.want {
-			t.Errorf("%s: got %q", name, got)
+			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }
@@ -101,7 +101,7 @@ func TestBytesOfSetupAndAuthority(t *testing.T) {
 		t.Errorf("the file is %q", file)
 	}
 	if last := parseAuthorities(make([]byte, 10)); len(last) != 1 {
-		t.Errorf("an entry that ends with an empty field gives %q", last)
+		t.Errorf("an entry that ends with an empty field gives %v", last)
 	}
 	for order, lengths := range map[byte]string{'B': "\x00\x01\x00\x05", 'l': "\x01\x00\x05\x00"} {
 		message := setup{order, 0, 11}.with(entry)

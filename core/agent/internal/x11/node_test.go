@@ -41,7 +41,7 @@ func TestEachDisplayHasItsOwnCookieInAPrivateFile(t *testing.T) {
 			{family: 65535, display: display, protocol: "MIT-MAGIC-COOKIE-1", cookie: cookie},
 		}
 		if !slices.Equal(entries, want) || len(cookie) != 16 || number < 1100 {
-			t.Errorf("display %d has %q", number, entries)
+			t.Errorf("display %d has %v", number, entries)
 		}
 		numbers, cookies = append(numbers, number), append(cookies, cookie)
 	}
