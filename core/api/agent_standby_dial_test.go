@@ -50,7 +50,7 @@ func TestInvitedStreamEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	stream := valueOf(b.dial(ctx, b.follower.address))
 	cancel()
-	for late := time.Now().Add(time.Minute); stream.CloseRequest() == nil; time.Sleep(time.Millisecond) {
+	for late := time.Now().Add(time.Minute); stream.Send(new(wire.AgentMessage)) == nil; time.Sleep(time.Millisecond) {
 		if time.Now().After(late) {
 			t.Fatal("the connection is still open")
 		}
