@@ -40,8 +40,9 @@ test-slow: plugins $(SLOW_TESTS)
 # Compiling plugins takes six times as long under the detector, and hashicorp/raft's updateLastAppended reads a server's
 # ID while its address changes. The linker may take generic code such as sync.Map's from these packages, so their atomic
 # operations must remain calls: otherwise the detector reports false races anywhere in the program.
+# The detector slows every call, so all of our packages keep their inlining.
 UNWATCHED = github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
-RACETEST  = $(GOTEST) $(OVERLAP) -race $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
+RACETEST  = $(GOTEST) $(OVERLAP) -race -gcflags=work=-dwarf=false $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
 RACE     ?= core
 
 # By default, every process built with -race sleeps for a second when it exits.
