@@ -178,3 +178,17 @@ func TestRuleWithoutFunctionsOrInputsPanicsWithTheRemedy(t *testing.T) {
 		}()
 	}
 }
+
+func TestRuleWithOneFunctionForNodesSharesEqualAnswers(t *testing.T) {
+	cluster := sdk.Cluster{Nodes: []sdk.Node{{Name: "a", CPUs: 1}, {Name: "b"}}, Jobs: []sdk.Job{{ID: 1}, {ID: 2}}}
+	excludes := sdk.Rule{Info: info, Exclude: func(*sdk.Job, *sdk.Node, *sdk.Cluster) string { return "never" }}
+	prefers := sdk.Rule{Info: info, Prefer: func(_ *sdk.Job, node *sdk.Node, _ *sdk.Cluster) float64 { return float64(node.CPUs) }}
+	want := []abi.GateAnswer{
+		{Excluded: []abi.Exclusion{{Jobs: []uint64{1, 2}, Nodes: []string{"a", "b"}, Reason: "never"}}},
+		{Preferred: []abi.Preference{{Jobs: []uint64{1, 2}, Scores: []float64{1, 0}}}},
+	}
+	got := []abi.GateAnswer{sdktest.Rule(t, excludes, "", cluster), sdktest.Rule(t, prefers, "", cluster)}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,8 +16,10 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // failOver stops the leader, and returns once the agent has the follower's invitation.
@@ -57,11 +61,38 @@ func TestInvitedStreamEndsWithItsContext(t *testing.T) {
 	}
 }
 
-func TestAgentThatIsRevokedAfterItsInvitationIsNotWelcomed(t *testing.T) {
+// heldConn sends its request, and nothing more until it is released. The echo of a keepalive would answer an invitation.
+type heldConn struct {
+	net.Conn
+	hasRead  atomic.Bool
+	released chan struct{}
+}
+
+func (c *heldConn) Read(p []byte) (int, error) {
+	c.hasRead.Store(true)
+	return c.Conn.Read(p)
+}
+
+func (c *heldConn) Write(p []byte) (int, error) {
+	if c.hasRead.Load() {
+		<-c.released
+	}
+	return c.Conn.Write(p)
+}
+
+func TestAgentThatIsRevokedBeforeItAnswersItsInvitationIsNotWelcomed(t *testing.T) {
 	b := newStandingBy(t)
-	b.failOver(t)
+	b.follower.leads.Store(true)
+	conn, request, err := rpc.DialHTTP1(t.Context(), b.follower.address, b.options, wireconnect.AgentServiceConnectProcedure)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set(agentconn.StandbyHeader, "true")
+	held := &heldConn{Conn: conn, released: make(chan struct{})}
+	stream := valueOf(agentconn.Upgrade(t.Context(), held, request))
+
 	b.follower.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: b.follower.store.View().AgentCertificate("n1").Serial}}})
-	stream := valueOf(b.dial(t.Context(), b.follower.address))
+	close(held.released)
 	_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{Node: &wire.RegisterNode{Name: "n1"}}}})
 	if message, err := stream.Receive(); err == nil {
 		t.Errorf("it got %v", message)

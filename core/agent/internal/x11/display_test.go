@@ -100,6 +100,11 @@ func TestBytesOfSetupAndAuthority(t *testing.T) {
 	if file := entry.appendTo(nil); string(file) != "\x01\x00\x00\x01h\x00\x0210\x00\x01P\x00\x05abcde" {
 		t.Errorf("the file is %q", file)
 	}
+	for size := range entry.appendTo(nil) {
+		if entries := parseAuthorities(entry.appendTo(nil)[:size]); len(entries) > 0 {
+			t.Errorf("%d bytes of an entry give %v", size, entries)
+		}
+	}
 	if last := parseAuthorities(make([]byte, 10)); len(last) != 1 {
 		t.Errorf("an entry that ends with an empty field gives %v", last)
 	}
