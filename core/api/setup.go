@@ -23,7 +23,7 @@ func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ 
 	answer.LoginNode = view.Rules().TrustOf(id.agent) != cluster.ComputeNode
 	node := view.Node(id.Certificate.Name)
 	answer.Connected = node != nil && node.Agent != "" && !node.Down
-	if fleet.JoinDir == "" || id.agent == "" && !id.controller {
+	if fleet.JoinDir == "" || (id.agent == "" && !id.controller) {
 		return answer, nil
 	}
 	entries, err := os.ReadDir(fleet.JoinDir)
