@@ -43,7 +43,10 @@ programs = test/progress.sh '$(1)/rowel-lite and $(1)/rowel' go list -v -export 
 	go build -ldflags '$(LINK_FLAGS)' -o $(1)/rowel-lite ./cmd/rowel/rowel-lite && \
 	go build -ldflags "$(LINK_FLAGS) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid $(1)/rowel-lite)" -o $(1)/rowel ./cmd/rowel
 
-build: plugins ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
+# rowel-lite embeds no plugin, so its packages use the cores that the plugins leave idle.
+build: ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
+	@test/progress.sh bin/rowel-lite go list -v -export ./cmd/rowel/rowel-lite cmd/buildid & \
+		$(MAKE) --silent --no-print-directory plugins; made=$$?; wait $$! && exit $$made
 	@$(call programs,bin)
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
