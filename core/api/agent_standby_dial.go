@@ -26,6 +26,10 @@ const redialSpread = 250 * time.Millisecond
 // that the leader names. After a failover the lost stream's error names the new leader, and the stream to that one needs
 // no TLS handshake.
 func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
+	return newStandbyDialer(ctx, options...).open
+}
+
+func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
 	s := &standbyDialer{dial: AgentDialer(options...), invitations: make(chan invitation), stop: map[string]context.CancelFunc{}}
 	s.hurry = make(chan time.Duration)
 	for _, option := range options {
@@ -33,7 +37,7 @@ func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
 	}
 	s.follow = func(wanted agentconn.Standbys) { s.keepAll(ctx, wanted) }
 	s.redial = func(address string) { s.offer(ctx, address, false) }
-	return s.open
+	return s
 }
 
 type standbyDialer struct {

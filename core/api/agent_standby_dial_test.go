@@ -194,3 +194,19 @@ func TestUpgradedStreamsRunOnlyWhileTheServerServes(t *testing.T) {
 		same(t, "started after", streams.start(slow), false)
 	})
 }
+
+func TestStandbyInvitationOutlastsTheOldLeadersTimeout(t *testing.T) {
+	b := newStandingBy(t)
+	b.follower.leads.Store(true)
+	s := &standbyDialer{options: b.options, invitations: make(chan invitation)}
+	go s.offer(t.Context(), b.follower.address, true)
+	s.offer(t.Context(), b.follower.address, false) // an ordinary connection is given up after a second
+	s.offer(t.Context(), b.follower.address, false)
+	select {
+	case next := <-s.invitations:
+		same(t, "the invitation", next.address, b.follower.address)
+		_ = next.client.CloseResponse()
+	case <-time.After(invitationLife):
+		t.Error("the invitation was given up too")
+	}
+}

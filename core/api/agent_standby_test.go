@@ -16,6 +16,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/pki"
@@ -196,9 +197,9 @@ func TestInvitationsArePacedAndRevocationsAreNot(t *testing.T) {
 func TestALostLeaderHurriesMissingStandbyConnections(t *testing.T) {
 	b := newStandingBy(t)
 	b.follower.leads.Store(true)
-	s := &standbyDialer{options: b.options, invitations: make(chan invitation), hurry: make(chan time.Duration)}
+	s := newStandbyDialer(t.Context(), WithTLS(b.options.TLS))
 	s.connected.Store(1) // to a follower that loses the election
-	go s.keep(t.Context(), b.follower.address, 1000*time.Hour)
+	s.follow(agentconn.Standbys{Addresses: []string{b.follower.address}, Within: 1000 * time.Hour})
 	for range 20 {
 		if s.successor(t.Context(), time.Second) != nil {
 			return
