@@ -1,6 +1,7 @@
 package luascript
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -80,6 +81,17 @@ func TestRuleSeesTheClockOfEachCall(t *testing.T) {
 	err := try(`local loaded = os.time()
 		rowel.rule { score = function(job, cluster) return loaded + os.time() - cluster.now / 1000 end }`,
 		`for now = 1000, 2000, 1000 do expect(call {now = now, jobs = {{id = 1}}}.scores, {now / 1000}) end`)
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestEachJobHasAnInstructionLimitOfItsOwn(t *testing.T) {
+	loop := fmt.Sprintf("for i = 1, %d do end", maxSteps/4)
+	err := try("rowel.rule { score = function() "+loop+" return 1 end }",
+		`local jobs = {}
+		for id = 1, 5 do jobs[id] = {id = id} end
+		expect(call {jobs = jobs}.scores, {1, 1, 1, 1, 1})`)
 	if err != nil {
 		t.Error(err)
 	}

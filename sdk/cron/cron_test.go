@@ -80,3 +80,26 @@ func FuzzNext(f *testing.F) {
 		}
 	})
 }
+
+func TestErrorNamesItsField(t *testing.T) {
+	for schedule, want := range map[string]string{
+		"*/61 * * * *": `invalid minute "*/61": give * or values and rising ranges within 0-60`,
+		"* 25 * * *":   `invalid hour "25": give * or values and rising ranges within 0-24`,
+		"* * 32 * *":   `invalid day of month "32": give * or values and rising ranges within 1-31`,
+		"* * * 0 *":    `invalid month "0": give * or values and rising ranges within 1-12`,
+		"* * * * 8":    `invalid day of week "8": give * or values and rising ranges within 0-7`,
+		"1-9/10 * * *": `invalid minute "1-9/10": steps count from 0`,
+		"0 0 31 4 *":   "invalid date: month 4 has no day 31",
+	} {
+		if _, err := Next(schedule, time.Now()); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%q: got %v, want %s", schedule, err, want)
+		}
+	}
+}
+
+func TestLongestStepAndWait(t *testing.T) {
+	wantTimes(t, map[string]string{"*/60 */24 * * *": "01-01T00:00 01-02T00:00"})
+	if next, err := Next("0 0 29 2 *", time.Date(2096, 3, 1, 0, 0, 0, 0, time.UTC)); err != nil || next.Year() != 2104 {
+		t.Errorf("the leap day after 2096: %v, %v", next, err)
+	}
+}

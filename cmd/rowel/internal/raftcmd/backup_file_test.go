@@ -1,7 +1,9 @@
 package raftcmd
 
 import (
+	"archive/zip"
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -49,4 +51,23 @@ func FuzzInspectFile(f *testing.F) {
 			t.Errorf("accepted as %+v", contents)
 		}
 	})
+}
+
+func TestTruncatedBackupIsCalledThat(t *testing.T) {
+	whole, err := os.ReadFile(recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "backup")
+	if err := os.WriteFile(path, whole[:len(whole)/2], 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if _, err := inspectFile(file, io.Discard); !errors.Is(err, zip.ErrFormat) {
+		t.Errorf("got %v", err)
+	}
 }

@@ -235,3 +235,33 @@ func TestGateSeesWhatItDeclares(t *testing.T) {
 		}
 	})
 }
+
+func TestScorerIsActiveWhileAGateScores(t *testing.T) {
+	inQueue(t, func(q *queue) {
+		if q.update(0); !q.scorer.Active {
+			t.Error("not active with a gate that scores")
+		}
+		q.gates[0].Inputs = nil
+		if q.update(0); q.scorer.Active {
+			t.Error("active without one")
+		}
+	})
+}
+
+func TestFaultOfAShadowGateIsReported(t *testing.T) {
+	inQueue(t, func(q *queue) {
+		var findings []core.ShadowFinding
+		q.gates = append(q.gates, Gate{
+			Name: "b", Inputs: []string{abi.InputScoring},
+			Call: func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
+				return abi.GateAnswer{}, errors.New("trap")
+			},
+			Shadow: func(f core.ShadowFinding) { findings = append(findings, f) },
+		})
+		q.submit(1, core.JobSpec{})
+		q.update(0)
+		if len(findings) != 1 || findings[0].Outcome != "fault" || findings[0].Reason != "trap" {
+			t.Errorf("got %+v", findings)
+		}
+	})
+}
