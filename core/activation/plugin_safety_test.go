@@ -78,3 +78,38 @@ func TestExpectedCallHasTheFewestNodes(t *testing.T) {
 		t.Errorf("expected calls %v, others %v, error %v", expected, others, err)
 	}
 }
+
+func TestShadowRuleNamesWhatItWouldChange(t *testing.T) {
+	s := newSite(t)
+	ref := s.gate("gate")
+	for config, outcome := range map[string]string{`{"refuse":"bob"}`: "accept", `{"mark":"1"}`: "amend"} {
+		s.activate(core.ActivatePlugin{Plugin: ref, Partition: core.ShadowSlot, Config: config})
+		if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
+			t.Fatal(err)
+		}
+		s.askShadow(t.Context(), <-s.shadowed)
+		got := s.ShadowFindings()[0]
+		named := len(got.Last) == 1 && got.Last[0].Subject == `new job "a" of ada` && got.Last[0].Reason == "sets comment: marked with 1"
+		if !maps.Equal(got.Outcomes, map[string]uint64{outcome: 1}) || named != (outcome == "amend") {
+			t.Errorf("%s: the findings are %+v", config, got)
+		}
+	}
+}
+
+func TestShadowRuleGetsACopyOfTheJob(t *testing.T) {
+	s := newSite(t)
+	c := &candidate{user: "ada", job: job("a"), update: &abi.Update{JobID: 7}}
+	c.job.Spec.Terms = &core.Terms{Constraint: "big"}
+	s.offerToShadow(&core.Activation{}, c)
+	c.job.Spec.Name, c.job.Spec.Terms.Constraint, c.update.JobID = "b", "small", 8
+	got := <-s.shadowed
+	if got.job.Spec.Name != "a" || got.job.Spec.Terms.Constraint != "big" || got.update.JobID != 7 {
+		t.Errorf("it gets %+v and %+v", got.job.Spec, got.update)
+	}
+	for range 2 { // the rule was deactivated meanwhile
+		s.askShadow(t.Context(), got)
+	}
+	if findings := s.ShadowFindings(); len(findings) > 0 {
+		t.Errorf("without a shadow rule: %+v", findings)
+	}
+}
