@@ -45,7 +45,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	force = s.absent.refresh(view, s.clock()) || force
 	due := s.throttle.Due(s.clock(), force)
 	for i, a := range assignments {
-		out, err := s.schedule(ctx, view, a, force)
+		out, err := s.schedule(ctx, view, a, force, false)
 		if i == 0 {
 			total = out
 		} else {
@@ -63,6 +63,9 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	s.order.Store(s.order.Load().keepOnly(assignments))
 	for _, a := range assignments {
 		if err := s.oversubscribe(ctx, a, force, &total); err != nil {
+			return total, err
+		}
+		if err := s.preemptAfterSharing(ctx, a, &total); err != nil {
 			return total, err
 		}
 	}

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -35,7 +36,7 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 		}
 		first.shared[name], p.turn = p, first.turn
 		view := s.view()
-		out, err := s.runPass(ctx, p, pass{a.policy, s.sharingScope(a, view, name), view, force})
+		out, err := s.runPass(ctx, p, pass{policy: a.policy, scope: s.sharingScope(a, view, name), view: view, force: force})
 		if out.Policy != "" {
 			out.Jobs = 0 // the first pass has counted them
 			s.record(out, err)
@@ -46,6 +47,35 @@ func (s *Scheduler) oversubscribe(ctx context.Context, a assignment, force bool,
 		}
 	}
 	return nil
+}
+
+// postponeSharingPreemptors takes the preemptions for jobs that may share CPUs out of a plan, until they have tried that.
+func (p *pipeline) postponeSharingPreemptors(r pass, plan *core.Plan) {
+	p.postponed = nil
+	if r.afterSharing {
+		return
+	}
+	plan.Preempts = slices.DeleteFunc(slices.Clone(plan.Preempts), func(preempt core.Preempt) bool {
+		spec := r.view.Job(preempt.Job).Spec
+		shares := eligible.MayShare(r.view.Rules(), spec, cmp.Or(preempt.Partition, spec.Partition))
+		if shares {
+			p.postponed = append(p.postponed, preempt.Job)
+		}
+		return shares
+	})
+}
+
+// preemptAfterSharing calls a policy once more if a job whose preemption was postponed has found no CPUs to share.
+func (s *Scheduler) preemptAfterSharing(ctx context.Context, a assignment, total *Outcome) error {
+	view := s.view()
+	waits := func(id core.JobID) bool { return view.Job(id) != nil && view.Job(id).State == core.JobPending }
+	if !slices.ContainsFunc(s.pipelineOf(a.policy).postponed, waits) {
+		return nil
+	}
+	out, err := s.schedule(ctx, view, a, true, true)
+	out.Jobs = 0 // the first pass has counted them
+	total.add(out)
+	return err
 }
 
 // sharingScope returns the scope of a partition's sharing jobs. All reservations bind them, except their own.

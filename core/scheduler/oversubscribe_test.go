@@ -138,3 +138,25 @@ func TestEveryWaitEndsAmongSharingJobs(t *testing.T) {
 		}
 	}
 }
+
+func TestJobPreemptsOnlyIfItCannotShare(t *testing.T) {
+	for memory, victim := range map[uint64]core.JobState{400: core.JobRunning, 600: core.JobCompleting} {
+		c := newCluster(t, size(4, 1000))
+		c.specify(func(s *core.ClusterSpec) {
+			sharing := core.JobRules{Oversubscribe: core.Oversubscribe{Jobs: 2, Force: true}}
+			s.Partitions = []core.Partition{{Name: "main", Default: true, Jobs: sharing}}
+			s.QOS = []core.QOS{{Name: "low", Preempt: core.PreemptCancel}, {Name: "high", Preempts: []string{"low"}}}
+		})
+		s := c.sharing(backfill.Options{})
+		low := c.submit(4, func(s *core.JobSpec) { s.QOS, s.MemoryMiB = "low", memory })
+		c.runCycles(s)
+		high := c.submit(4, func(s *core.JobSpec) { s.QOS, s.MemoryMiB = "high", memory })
+		c.runCycles(s)
+		c.wants(low, victim)
+		if victim == core.JobCompleting {
+			c.end(low)
+			c.runCycles(s)
+		}
+		c.wants(high, core.JobRunning)
+	}
+}

@@ -19,6 +19,8 @@ type pass struct {
 	scope  eligible.Scope
 	view   *state.View
 	force  bool // call the policy even if it has answered the same input
+
+	afterSharing bool // the jobs that may share CPUs have tried that in this cycle, so they may preempt
 }
 
 // cycleScope is scopeOf with the claims that bind a policy's cycle.
@@ -35,7 +37,7 @@ func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) el
 }
 
 // schedule runs the first pass of a policy, and keeps its backfill reservations.
-func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, error) {
+func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force, afterSharing bool) (Outcome, error) {
 	preemptors, err := s.startPreemptors(ctx, view, a)
 	if err != nil {
 		return Outcome{}, err
@@ -49,7 +51,9 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		p.turn, p.turned = p.turn+1, now
 	}
 	p.loadReservations(s.reserved.of(a.policy))
-	out, err := s.runPass(ctx, p, pass{a.policy, s.cycleScope(a, view, now), view, force})
+	out, err := s.runPass(ctx, p, pass{
+		policy: a.policy, scope: s.cycleScope(a, view, now), view: view, force: force, afterSharing: afterSharing,
+	})
 	if out.Cycle == 0 {
 		return out, err
 	}
@@ -127,6 +131,7 @@ func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Pl
 	first, q := r.scope.Sharing.JobsPerCPU == 0, &p.queue
 	if first {
 		p.setBacklogReasons(len(plan.Starts) > 0)
+		p.postponeSharingPreemptors(r, &plan)
 	} else {
 		plan.Preempts = nil
 	}

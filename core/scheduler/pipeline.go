@@ -33,6 +33,7 @@ type pipeline struct {
 	claims    []eligible.Claim     // its reservations, as other policies must respect them
 	blocked   map[core.JobID]bool  // of the substitute: see prober.placeComponents
 	shared    map[string]*pipeline // by partition: for the jobs that share CPUs
+	postponed []core.JobID         // would have preempted in its last pass, but try to share CPUs first
 
 	turn     int // of the window's rotating share
 	turned   time.Time

@@ -245,15 +245,6 @@ var intended = []exception{
 		},
 	},
 	{
-		"preemption before sharing",
-		"A job that could either preempt or share CPUs preempts, and so gets CPUs of its own. Slurm shares.",
-		func(s *scenario, d *difference) bool {
-			victim, played := d.rowel.Jobs[d.job], d.slurm.Jobs[d.played.Job]
-			return s.shares() && d.field == "state" && (victim.Requeued || victim.State == "PREEMPTED") &&
-				d.slurm.Jobs[d.job].State == "RUNNING" && played.State == "RUNNING" && played.Partition == victim.Partition
-		},
-	},
-	{
 		"exclusive sharing",
 		"An exclusive job starts only on idle nodes, also with `OverSubscribe=FORCE`.",
 		func(s *scenario, d *difference) bool {

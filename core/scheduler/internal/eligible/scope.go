@@ -66,11 +66,8 @@ func (s *Scope) wants(job *core.Job) bool { return s.Partitions == nil || s.Has(
 
 // Has reports whether a job may run in a partition of the scope.
 func (s *Scope) Has(spec *core.JobSpec) bool {
-	if s.Sharing.JobsPerCPU > 0 {
-		there := core.JobSpec{Partition: s.Sharing.Partition, Exclusive: spec.Exclusive, Terms: spec.Terms}
-		if match.NeedsIdleNodes(spec) || s.Source.Rules().JobsPerCPU(&there) == 0 {
-			return false
-		}
+	if s.Sharing.JobsPerCPU > 0 && !MayShare(s.Source.Rules(), spec, s.Sharing.Partition) {
+		return false
 	}
 	for partition := range strings.SplitSeq(cmp.Or(spec.On().Partitions, spec.Partition), ",") {
 		if s.hasPartition(partition) {
@@ -78,4 +75,10 @@ func (s *Scope) Has(spec *core.JobSpec) bool {
 		}
 	}
 	return false
+}
+
+// MayShare reports whether a job may take CPUs that other jobs of a partition use.
+func MayShare(rules *cluster.Rules, spec *core.JobSpec, partition string) bool {
+	there := core.JobSpec{Partition: partition, Exclusive: spec.Exclusive, Terms: spec.Terms}
+	return !match.NeedsIdleNodes(spec) && rules.JobsPerCPU(&there) > 0
 }
