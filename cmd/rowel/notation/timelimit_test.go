@@ -23,6 +23,9 @@ func TestParseTimeLimitReadsEveryFormOfSbatch(t *testing.T) {
 		"infinite":   core.Unlimited,
 		"3650-0":     core.MaxTimeLimit,
 		"0-00:00:01": time.Second,
+		"2h":         2 * time.Hour,
+		"90m":        90 * time.Minute,
+		"1d2h3m4s":   Day + 2*time.Hour + 3*time.Minute + 4*time.Second,
 	} {
 		got, err := ParseTimeLimit(text)
 		if err != nil || got != want {
@@ -33,7 +36,7 @@ func TestParseTimeLimitReadsEveryFormOfSbatch(t *testing.T) {
 
 func TestParseTimeLimitRefusesTheRest(t *testing.T) {
 	for _, text := range []string{
-		"", "-5", "-1-0", "1.5", "1h", "1:2:3:4", "-", "1-2:3:4:5", ":", "1:", ":1", "1-2-3", " 5", "5 ", "+5",
+		"", "-5", "-1-0", "1.5", "h", "1h2", "1m1h", "1h1h", "1.5h", "1:00h", "3651d", "1:2:3:4", "-", "1-2:3:4:5", ":", "1:", ":1", "1-2-3", " 5", "5 ", "+5",
 		"3650-0:0:1", "99999999999999999999", "18446744073709551615", "9223372036854775807-0", "NaN",
 	} {
 		if got, err := ParseTimeLimit(text); err == nil {

@@ -105,8 +105,9 @@ func (r *report) minutes(s *setting) core.Duration {
 	if s == nil || slurmattr.Clears(s.Value) || lower(s) == "none" {
 		return 0
 	}
+	hasUnits := strings.ContainsAny(s.Value, "dhms") // which Slurm lacks
 	d, err := notation.ParseTimeLimit(s.Value)
-	if err == nil {
+	if err == nil && !hasUnits {
 		return core.Duration((d + time.Minute - 1).Truncate(time.Minute))
 	}
 	zeroed := strings.Map(func(r rune) rune {
@@ -115,7 +116,7 @@ func (r *report) minutes(s *setting) core.Duration {
 		}
 		return r
 	}, s.Value)
-	if _, err := notation.ParseTimeLimit(zeroed); err != nil {
+	if _, err := notation.ParseTimeLimit(zeroed); err != nil || hasUnits {
 		r.invalid(s, "minutes, M:S, H:M:S, D-H, D-H:M, D-H:M:S or UNLIMITED")
 		return 0
 	}
