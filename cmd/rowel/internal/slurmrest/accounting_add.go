@@ -18,6 +18,7 @@ const condition = "association_condition/"
 // additionForm returns the form of such a request, with the settings of a new association below condition.
 func additionForm(entity, lists string, own []attribute, lacks string) form {
 	f := form{attributes: own, lacks: lacks + " " + condition + "association/comment", readOnly: "meta errors warnings"}
+	f.inert = condition + "association/priority"
 	f.schemas = map[string]string{"association_condition": entity + "s_add_cond", "association": "assoc_rec_set", entity: entity + "_short"}
 	for _, a := range attributes(list, lists) {
 		a.name = condition + a.name

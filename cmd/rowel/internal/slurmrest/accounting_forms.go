@@ -35,10 +35,10 @@ func associationForm() form {
 		attributes: slices.Concat(
 			attributes(text, "account user partition cluster parent_account:ParentName"),
 			attributes(boolean, "is_default"),
-			attributes(bound, "priority:Priority min/priority_threshold:MinPrioThres"),
+			attributes(bound, "min/priority_threshold:MinPrioThres"),
 			clearing(attributes(amounts, "max/tres/minutes/total:MaxTRESRunMins")), holderAttributes(slurmattr.Association),
 		),
-		lacks: "comment flags", readOnly: "id lineage accounting", marker: "lineage",
+		lacks: "comment flags", inert: "priority", readOnly: "id lineage accounting", marker: "lineage",
 	}
 }
 
@@ -62,7 +62,7 @@ func newAssociationForm() form {
 	return form{
 		attributes: slices.Concat(
 			attributes(text, "parent:ParentName defaultqos:DefaultQOS"), attributes(list, "qoslevel:QOS"),
-			attributes(bound, "fairshare:Share priority:Priority minpriothresh:MinPrioThres"),
+			attributes(bound, "fairshare:Share minpriothresh:MinPrioThres"),
 			attributes(amounts, "maxtresrunmins:MaxTRESRunMins"), limits,
 		),
 		lacks: "comment",

@@ -35,7 +35,8 @@ func changeAccounts(s site) {
 	s.post(newestDB+"associations", `{"associations": [%s, {"account": "sub", "user": "", "max": {"jobs": {"active": 20}}}]}`,
 		record.edited("associations.0", `max.tres.total=[{"type": "cpu", "count": 6}]`)).want(200, "warnings=[]")
 	s.wantAssociations("user,account,share,maxjobs,grptres", "ann|lab|1||cpu=4,gres/gpu=1 ann|sub|1|20|cpu=6 bob|sub|3|20| bob|physics|1||")
-	s.post(newestDB+"associations", `{"associations": [{"account": "sub", "priority": 5}]}`).fails(422, 9000)
+	s.post(newestDB+"associations", `{"associations": [{"account": "sub", "priority": 5, "colour": "red"}]}`).
+		want(200, "warnings.0.description=ignored unknown fields: colour")
 	s.post(newestDB+"associations", `{"associations": [{"account": "sub", "cluster": "other"}]}`).fails(422, 9000)
 
 	account := s.get(newestDB+"account/lab?with_assocs").want(200, "accounts.0.description="+awkward, "accounts.0.organization=Uni")

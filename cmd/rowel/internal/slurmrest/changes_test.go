@@ -74,7 +74,7 @@ func changeNodes(s site) {
 	s.get(node).want(200, "nodes.0.state=[IDLE]")
 	s.post(node, `{"state": ["DRAIN"]}`).fails(422, 9000)
 	s.post(node, `{"weight": 1, "gres": "gpu:9"}`).fails(422, 9000)
-	s.post(node, `{"wieght": 0}`).fails(422, 9000)
+	s.post(node, `{"wieght": 0}`).want(200, "warnings.0.description=ignored unknown fields: wieght")
 	s.post(node, `{"state": ["FUTURE"]}`).fails(500, 2028)
 	s.post(newest+"node/x", `{"state": ["RESUME"]}`).fails(500, 2018)
 	s.send("DELETE", newest+"node/x", "").fails(500, 2018)

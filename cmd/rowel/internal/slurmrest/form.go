@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 )
 
 // form describes a record that a request changes. Clients send either the members to change, or all that GET returned,
@@ -22,6 +23,7 @@ type form struct {
 	// These are space-separated paths.
 	lacks    string // settings that Rowel does not have: accepted only if empty or unchanged
 	readOnly string // ignored with a warning; "*" stands for the other members of the current record
+	inert    string // settings that would change nothing in Rowel: ignored with a warning that names the remedy
 	marker   string // one member that only a whole record has
 }
 
@@ -72,6 +74,7 @@ type posted struct {
 	given, current, changed values
 	whole                   bool     // it came from GET, so what a list lacks has been removed
 	ignored                 []string // read-only members that differ
+	unknown, without        []string // members that Slurm does not have, and inert ones
 }
 
 // parse compares a record with the current one, which is nil if there is none.
@@ -93,12 +96,30 @@ func (c *call) parseRecord(f form, body, current object) (*posted, error) {
 	if err != nil {
 		return nil, invalidf("%w", err)
 	}
-	if len(p.ignored) > 0 {
-		if text := "ignored read-only fields: " + strings.Join(p.ignored, ", "); !slices.Contains(c.warnings, text) {
-			c.warn(text)
-		}
+	c.warnOfFields("ignored read-only fields", p.ignored)
+	c.warnOfUnknown(p.unknown)
+	for _, member := range p.without {
+		c.warnOnce(fmt.Sprintf("ignored field %s, which Rowel does not have: %s", member, acctedit.Remedy(member[strings.LastIndex(member, "/")+1:])))
 	}
 	return p, nil
+}
+
+// warnOfUnknown answers members that Slurm does not know either, as slurmrestd does.
+func (c *call) warnOfUnknown(members []string) { c.warnOfFields("ignored unknown fields", members) }
+
+func (c *call) warnOfFields(problem string, members []string) {
+	if len(members) > 0 {
+		c.warnOnce(fmt.Sprintf("%s: %.2000s", problem, strings.Join(members, ", ")))
+	}
+}
+
+// maxWarnings bounds the answer to a request whose records all differ in their faults.
+const maxWarnings = 100
+
+func (c *call) warnOnce(text string) {
+	if len(c.warnings) < maxWarnings && !slices.Contains(c.warnings, text) {
+		c.warn(text)
+	}
 }
 
 func (p *posted) walk(prefix string, body, current object) error {
@@ -127,8 +148,12 @@ func (p *posted) walk(prefix string, body, current object) error {
 			if !reflect.DeepEqual(value, old) && !isBlank(value) {
 				p.ignored = append(p.ignored, path)
 			}
+		case isListed(path, p.inert):
+			if !isBlank(value) {
+				p.without = append(p.without, path)
+			}
 		case !isEmptyList(value):
-			err = fmt.Errorf("unsupported field %.80q: /openapi/v3 lists the supported ones", path)
+			p.unknown = append(p.unknown, path)
 		}
 		if err != nil {
 			return err
@@ -221,8 +246,8 @@ func checkCount(n, most int, noun string) error {
 	return nil
 }
 
-// recordsIn returns the records of a body that has only those lists, and the members of any response.
-func recordsIn(body object, keys ...string) (map[string][]object, error) {
+// recordsIn returns the records of a body that has those lists, and perhaps the members of any response.
+func (c *call) recordsIn(body object, keys ...string) (map[string][]object, error) {
 	lists := map[string][]object{}
 	for _, key := range slices.Sorted(maps.Keys(body)) {
 		items, isList := body[key].([]any)
@@ -230,7 +255,8 @@ func recordsIn(body object, keys ...string) (map[string][]object, error) {
 		case body[key] == nil, isListed(key, "meta errors warnings last_update"):
 			continue
 		case !slices.Contains(keys, key):
-			return nil, invalidf("unsupported field %.80q: give %s", key, strings.Join(keys, ", "))
+			c.warnOfUnknown([]string{key})
+			continue
 		case !isList:
 			return nil, invalidf("invalid field %s: expected a list of objects", key)
 		}
@@ -255,7 +281,7 @@ func (c *call) readRecords(keys ...string) (map[string][]object, error) {
 	if err != nil {
 		return nil, err
 	}
-	return recordsIn(body, keys...)
+	return c.recordsIn(body, keys...)
 }
 
 // inRecord adds a record's place in the request to an error.

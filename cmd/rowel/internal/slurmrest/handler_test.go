@@ -89,7 +89,7 @@ func testComponents(s site) {
 		return s.send("POST", controller+"job/submit", `{"script": "#!/bin/sh", "jobs": [
 			{"name": "first", "account": "physics", "hold": true, "current_working_directory": "/tmp", "environment": ["A=1"]}, `+later+`]}`)
 	}
-	submit(`{"no_such_field": 1}`).fails(422, 9000)
+	submit(`{"burst_buffer": "pool=a"}`).fails(422, 9000)
 	submit(`{"array": "1-2"}`).fails(422, 9000)
 	submit(`{"user_id": "nobody-else"}`).fails(500, 2010)
 	id := submit(`{"name": "second", "account": "physics", "tasks": 2}`).want(200, "errors=[]").at("job_id")

@@ -44,7 +44,7 @@ func submitJob(c *call) (any, error) {
 // submissions builds a job's components from nothing but the request and the caller's identity.
 func (c *call) submissions(body object) ([]core.Submission, error) {
 	fields := submitFields(c.version)
-	jobs, err := parseJobs(body, fields)
+	jobs, err := c.parseJobs(body, fields)
 	if err != nil {
 		return nil, failure{err, slurmerr.InvalidQuery}
 	}
@@ -101,7 +101,7 @@ func (c *call) component(job values, fields []field) (*batch.Request, error) {
 }
 
 // parseJobs returns the fields of the job in a request, or of each of its components.
-func parseJobs(body object, fields []field) ([]values, error) {
+func (c *call) parseJobs(body object, fields []field) ([]values, error) {
 	components := []any{body["job"]}
 	if body["jobs"] != nil {
 		components, _ = body["jobs"].([]any)
@@ -121,16 +121,27 @@ func parseJobs(body object, fields []field) ([]values, error) {
 		maps.DeleteFunc(given, func(name string, value any) bool { // clients send the members that they leave at their defaults
 			return value == "" || isBlank(value) && !slices.ContainsFunc(fields, func(f field) bool { return f.name == name })
 		})
+		c.dropUnknown(given, slurmJobMembers)
 		var err error
 		if jobs[i], err = parseValues(given, known, "field"); err != nil {
 			return nil, batch.Blame(err, i, len(jobs))
 		}
 	}
+	c.dropUnknown(body, "script")
 	outer, err := parseValues(body, parameters(text, "script"), "field")
 	if outer.text("script") != "" {
 		jobs[0]["script"] = outer["script"]
 	}
 	return jobs, err
+}
+
+// dropUnknown removes the members that are not among Slurm's, with a warning.
+func (c *call) dropUnknown(given object, slurms string) {
+	unknown := except(slices.Sorted(maps.Keys(given)), strings.Fields(slurms)...)
+	for _, name := range unknown {
+		delete(given, name)
+	}
+	c.warnOfUnknown(unknown)
 }
 
 func checkRequired(job values) error {

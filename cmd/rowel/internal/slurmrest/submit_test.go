@@ -124,3 +124,20 @@ func FuzzQuery(f *testing.F) {
 		}
 	})
 }
+
+func TestMembersThatSlurmDoesNotKnowOnlyCauseAWarning(t *testing.T) {
+	body, err := parseBody([]byte(`{"extra": 1, "job": {"script": "#!/bin/sh", "environment": ["A="], "current_working_directory": "/w",
+		"name": "x", "get_user_environment": 1}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &call{caller: ann, now: testTime}
+	jobs, err := c.submissions(body)
+	want := []string{"ignored unknown fields: get_user_environment", "ignored unknown fields: extra"}
+	if err != nil || jobs[0].Spec.Name != "x" || !reflect.DeepEqual(c.warnings, want) {
+		t.Errorf("got the warnings %q, and %v", c.warnings, err)
+	}
+	if _, err := submissionOf(`"burst_buffer": "pool=a"`); err == nil {
+		t.Error("a member of Slurm's that Rowel lacks is accepted")
+	}
+}

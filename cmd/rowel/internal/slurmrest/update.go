@@ -72,6 +72,7 @@ func (p *posted) jobUpdate(now time.Time) (u update, failed error) {
 func (c *call) parseJobUpdate(ref core.JobRef, body object) (*posted, error) {
 	f := jobForm()
 	if body[f.marker] == nil {
+		f.lacks = slurmJobMembers
 		p, err := c.parseRecord(f, body, nil)
 		if err == nil && len(p.changed) == 0 {
 			err = invalidf("nothing to change: give a field such as time_limit")
