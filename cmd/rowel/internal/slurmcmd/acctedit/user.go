@@ -105,6 +105,18 @@ func (e *Editor) SetUser(name string, s Setting) error {
 	})
 }
 
+// SetAddedUser is SetUser for "add user", where a default account that the user lacks is only a warning, as in Slurm.
+func (e *Editor) SetAddedUser(name string, s Setting) error {
+	u := e.users.find(name)
+	if s.Key != "DefaultAccount" || u == nil {
+		return e.SetUser(name, s)
+	}
+	if setDefaultAccount(u, s.Value) != nil {
+		e.notef("user %s is not associated with account %.80q, so the default account is %s", u.Name, s.Value, u.Accounts[0].Account)
+	}
+	return nil
+}
+
 func setDefaultAccount(u *core.User, account string) error {
 	at := slices.IndexFunc(u.Accounts, func(m core.Membership) bool { return strings.EqualFold(m.Account, account) })
 	if at < 0 {

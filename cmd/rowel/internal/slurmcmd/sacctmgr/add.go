@@ -89,7 +89,7 @@ func (t *transaction) AddUser(name string, accounts, partitions []string, list s
 			}
 		}
 	}
-	return Apply(name, t.SetUser, ofUser)
+	return Apply(name, t.SetAddedUser, ofUser)
 }
 
 func (t *transaction) addMember(a acctedit.Association) (added bool, err error) {
