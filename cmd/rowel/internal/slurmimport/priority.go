@@ -76,6 +76,9 @@ func (im *importer) billing(s *setting) core.Billing {
 	return b
 }
 
+// preemptWithin is the PreemptMode in which jobs preempt those of lower priority in their own QOS.
+const preemptWithin = "within"
+
 // preemptMode returns what happens to a preempted job, or "" if it cannot be preempted.
 func (im *importer) preemptMode(s *setting) (mode string) {
 	for _, item := range split(lower(s)) {
@@ -85,6 +88,8 @@ func (im *importer) preemptMode(s *setting) (mode string) {
 		case "on":
 			mode = core.PreemptSuspend
 		case "off", "cluster":
+		case preemptWithin:
+			im.note(Unsupported, s, "jobs of one QOS do not preempt each other; give the urgent ones a QOS that preempts this one")
 		default:
 			im.note(Unsupported, s, "Rowel has no %s; its modes are cancel, requeue and suspend", strings.ToUpper(item))
 		}
@@ -113,6 +118,9 @@ func (im *importer) convertPreemption(all []*partition, kind, mode *setting) {
 		}
 	}
 	if byQOS && len(victims) == 0 {
+		if slices.Contains(split(lower(mode)), preemptWithin) {
+			im.preemptMode(mode) // reports the loss
+		}
 		im.note(Changed, kind, "no job is preempted: no imported QOS has a Preempt list")
 	}
 	if len(im.qos) > 0 {
@@ -125,6 +133,8 @@ func (im *importer) convertPreemption(all []*partition, kind, mode *setting) {
 			q.Preempt = im.preemptMode(q.preemptMode)
 		case victims[name]:
 			q.Preempt = im.preemptMode(mode)
+		case own && byQOS && slices.Contains(split(lower(q.preemptMode)), preemptWithin):
+			im.preemptMode(q.preemptMode) // reports the loss
 		case own:
 			im.note(Unneeded, q.preemptMode, "has no effect: no QOS preempts this one")
 		}
