@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // SlurmSettings is the specification's slurm block. It requires feature level 4.
@@ -21,7 +23,34 @@ type SlurmSettings struct {
 	// These require feature level 7.
 	UseInteractiveStep     bool   `json:"use_interactive_step,omitempty"`     // salloc opens its shell on the job's first node
 	InteractiveStepOptions string `json:"interactive_step_options,omitempty"` // see InteractiveStep
+
+	// These require feature level 8. PreserveDefaultsOf sets them in an upgraded cluster.
+	PrivateTmpDir    *bool `json:"private_tmpdir,omitempty"`    // a job's default TMPDIR is its own directory, and not /tmp
+	ForwardInterrupt *bool `json:"forward_interrupt,omitempty"` // srun passes a first SIGINT on; unset: unless Strict
+	KillAfterTerm    *bool `json:"kill_after_term,omitempty"`   // srun's SIGTERM is followed by SIGKILL; unset: true
+	CoreForEachCPU   *bool `json:"core_for_each_cpu,omitempty"` // --ntasks-per-core=1 gives each CPU of a task a core
+
+	// RootTokensActForOthers lets a new token of root or of the controller's user act for other users without asking for that.
+	RootTokensActForOthers *bool `json:"root_tokens_act_for_others,omitempty"`
 }
+
+// PreserveDefaultsOf sets the unset keys whose defaults have changed with feature level 8 to their values at an earlier
+// level. Level 0 stands for a cluster that was founded later, and changes nothing.
+func (s *SlurmSettings) PreserveDefaultsOf(level uint32) {
+	if level == 0 || level >= feature.UpgradedFrom {
+		return
+	}
+	s.PrivateTmpDir = cmp.Or(s.PrivateTmpDir, new(true))
+	s.ForwardInterrupt = cmp.Or(s.ForwardInterrupt, new(true))
+	s.KillAfterTerm = cmp.Or(s.KillAfterTerm, new(false))
+	s.CoreForEachCPU = cmp.Or(s.CoreForEachCPU, new(true))
+	if level == feature.Impersonation {
+		s.RootTokensActForOthers = cmp.Or(s.RootTokensActForOthers, new(true))
+	}
+}
+
+// ImpliesActsFor returns RootTokensActForOthers, which is false if it is unset.
+func (s SlurmSettings) ImpliesActsFor() bool { return *cmp.Or(s.RootTokensActForOthers, new(false)) }
 
 // InteractiveStep returns the arguments of the srun that opens salloc's shell, as text for a shell.
 func (s SlurmSettings) InteractiveStep() string {

@@ -27,10 +27,13 @@ type CPULayout struct {
 	WholeCores     bool   `json:"whole_cores,omitempty"`      // set by JobRules.WholeCores, from feature level 5
 
 	IdleThreadMemory bool `json:"idle_thread_memory,omitempty"` // with whole cores, memory per CPU also counts for idle threads; feature level 7
+
+	// In a request this replaces a ThreadsPerCore of 1, unless the cluster has SlurmSettings.CoreForEachCPU.
+	SiblingThreads bool `json:"sibling_threads,omitempty"` // whole cores, of which the tasks use all threads; feature level 8
 }
 
 // HoldsCores reports whether the job's CPUs are rounded up to whole cores.
-func (l CPULayout) HoldsCores() bool { return l.WholeCores || l.ThreadsPerCore > 0 }
+func (l CPULayout) HoldsCores() bool { return l.WholeCores || l.SiblingThreads || l.ThreadsPerCore > 0 }
 
 // UsedThreads returns how many threads the job uses of a whole core that has so many.
 func (l CPULayout) UsedThreads(threads uint32) uint32 {

@@ -79,6 +79,11 @@ type Origin struct {
 	Attached bool
 
 	Omitted Omitted // set by the controller, and kept from feature level 5
+
+	// Billing is the weighted size of the request on its fewest nodes, if Weighted. The controller sets them when the
+	// request is submitted or updated, from feature level 8.
+	Billing  uint64
+	Weighted bool // billing weights applied then
 }
 
 // MaxCommandLineBytes bounds Origin.Line.

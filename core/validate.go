@@ -30,7 +30,7 @@ const (
 
 // Validate makes the checks that do not depend on the cluster, and returns an Invalid error that names the
 // field, or nil.
-func (s *JobSpec) Validate() error { return s.ValidateAt(feature.SlurmFeatures) }
+func (s *JobSpec) Validate() error { return s.ValidateAt(feature.NodeChoice) }
 
 // ValidateAt is Validate for a cluster at a feature level.
 func (s *JobSpec) ValidateAt(level uint32) error {
@@ -82,7 +82,7 @@ func (s *JobSpec) ValidateAt(level uint32) error {
 	if err := s.validateCounts(); err != nil {
 		return err
 	}
-	return s.validateWhere()
+	return s.validateWhere(level)
 }
 
 func (a *ArraySpec) validate() error {

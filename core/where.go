@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Site holds the attributes of a node that job constraints test.
@@ -17,6 +19,7 @@ type Site struct {
 type Where struct {
 	constraint Constraint
 	listed     []string
+	among      hostPatterns // nil: any node
 	excluded   hostPatterns
 	tmpMiB     uint64
 	contiguous bool
@@ -35,6 +38,30 @@ func (t *Terms) Where() *Where {
 	}
 	if t.Exclude != "" {
 		w.excluded, _ = parseHosts(t.Exclude)
+	}
+	return w
+}
+
+// ListOffersChoice reports whether the job's node list has more nodes than the job may have. It then runs on any of them.
+func (s *JobSpec) ListOffersChoice() bool {
+	list := s.On().NodeList
+	return list != "" && CountHosts(list) > uint64(s.MostNodes()) && len(s.On().Where().Listed()) > int(s.MostNodes())
+}
+
+// Where returns the node constraints of a valid job, or nil if there are none.
+func (s *JobSpec) Where() *Where {
+	if s.ListOffersChoice() {
+		return s.On().WhereAmongListed()
+	}
+	return s.On().Where()
+}
+
+// WhereAmongListed is Where for a node list that offers a choice, and requires none of its nodes.
+func (t *Terms) WhereAmongListed() *Where {
+	w := t.Where()
+	if t.NodeList != "" {
+		w.listed = nil
+		w.among, _ = parseHosts(t.NodeList)
 	}
 	return w
 }
@@ -84,9 +111,9 @@ func (w *Where) Lacks(features []string) bool {
 	return true
 }
 
-// Excludes reports whether a node is excluded.
+// Excludes reports whether a node is excluded, or is none of those that the job chooses from.
 func (w *Where) Excludes(node string) bool {
-	return w != nil && w.excluded.has(node)
+	return w != nil && (w.excluded.has(node) || (w.among != nil && !w.among.has(node)))
 }
 
 // Kinds returns the counts toward which a node can count: bit i is set for count i.
@@ -145,8 +172,11 @@ func (w *Where) matches(sites []Site) bool {
 }
 
 // validateWhere refuses terms that no choice of nodes could meet.
-func (s *JobSpec) validateWhere() error {
+func (s *JobSpec) validateWhere(level uint32) error {
 	w := s.On().Where()
+	if level >= feature.NodeChoice {
+		w = s.Where()
+	}
 	if listed := len(w.Listed()); listed > int(s.Nodes) {
 		return Refuse(Invalid, "node_list_exceeds_count", listed, s.Nodes)
 	}

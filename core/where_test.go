@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // sites makes nodes of "n1:a b, n2:c": names with their features.
@@ -44,7 +46,7 @@ func TestTermsSayWhichNodesWillDoTogether(t *testing.T) {
 
 func TestTermsThatNoNodesCouldMeetAreInvalid(t *testing.T) {
 	for _, terms := range []Terms{
-		{NodeList: "n[1-3]"}, {Constraint: "a*2&b*1"}, {NodeList: "n1", Exclude: "n[1-9]"},
+		{Constraint: "a*2&b*1"}, {NodeList: "n1", Exclude: "n[1-9]"},
 	} {
 		spec := JobSpec{Name: "x", Partition: "main", Nodes: 2, Tasks: 2, CPUsPerTask: 1, Terms: &terms}
 		if err := spec.Validate(); KindOf(err) != Invalid {
@@ -123,4 +125,19 @@ func serves(kinds []uint, counts []FeatureCount) bool {
 		return false
 	}
 	return true
+}
+
+func TestLongerNodeListOffersAChoiceFromItsLevel(t *testing.T) {
+	spec := JobSpec{Name: "x", Partition: "main", Nodes: 2, Tasks: 2, CPUsPerTask: 1, Terms: &Terms{NodeList: "n[1-3]"}}
+	if err := spec.ValidateAt(feature.NodeChoice - 1); CodeOf(err) != "node_list_exceeds_count" {
+		t.Errorf("before that level: %v", err)
+	}
+	if err := spec.ValidateAt(feature.NodeChoice); err != nil {
+		t.Fatal(err)
+	}
+	for nodes, allowed := range map[string]bool{"n1, n3": true, "n2, n3": true, "n1, n4": false} {
+		if err := spec.Where().Refuses(sites(nodes)); (err == nil) != allowed {
+			t.Errorf("on %s: %v", nodes, err)
+		}
+	}
 }

@@ -81,6 +81,7 @@ func TestNoMultithreadGivesWholeCores(t *testing.T) {
 		{"--hint=nomultithread", script, "0: 0|1 2 0-1"},
 		{"--threads-per-core=1", script, "0: 0|1 2 0-1"},
 		{"--ntasks-per-core=1", script, "0: 0|1 2 0-1"},
+		{"--ntasks-per-core=1 -c2", script, "0: 0-1|2 2 0-1"},
 		{"--threads-per-core=2", script, "0: 0|1: 1|2 2 0-1"},
 		{"-n2 --hint=multithread", script, "0: 0|1: 1|2 2 0-1"},
 	})

@@ -1,6 +1,7 @@
 package test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -11,11 +12,19 @@ import (
 
 func TestJobsMoveAwayFromANodeThatCannotLaunch(t *testing.T) {
 	t.Parallel()
-	c, job := gang(t, 1, 3, 2, rowel+" run echo ran")
-	job.Spec.Nodes = 2
+	c := newCluster(t, 1, "")
+	for _, name := range []string{"n1", "n2", "n3"} {
+		tmp := filepath.Join(c.dir, name+".tmp")
+		if err := os.Mkdir(tmp, 0o755); err != nil {
+			t.Fatal(err)
+		}
+		c.addAgent(name, 2, fmt.Sprintf("tmp_dir = %q", tmp))
+	}
+	job := c.script("gang", rowel+" run echo ran")
+	job.Spec.Nodes, job.Spec.Tasks, job.Spec.Output = 2, 2, "out"
 	withBroken := func(node string, run func()) {
 		t.Helper()
-		tmp := filepath.Join(c.dir, node, "spool", "tmp")
+		tmp := filepath.Join(c.dir, node+".tmp")
 		if err := os.Rename(tmp, tmp+".away"); err != nil {
 			t.Fatal(err)
 		}

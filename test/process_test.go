@@ -236,8 +236,7 @@ func writeFile(t testing.TB, dir, name, text string, mode os.FileMode) string {
 func cli(t testing.TB, c *cluster, stdin string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), rowel, args...)
-	cmd.Env = append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","), "ROWEL_CODE_CACHE="+testguest.CodeCache(t),
-		"XDG_STATE_HOME="+c.dir+"/state")
+	cmd.Env = append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
 	cmd.Env = append(cmd.Env, c.variables...)
 	cmd.Dir = c.dir
 	if stdin != "" { // else it is /dev/null, which nobody reads for a job

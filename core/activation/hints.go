@@ -24,7 +24,7 @@ func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	}
 	for _, slot := range r.config.View().ActiveSlots(core.PluginAutomation) { // and an automation those that bear its name
 		hints = slices.DeleteFunc(slices.Clone(hints), func(hint string) bool {
-			return strings.HasPrefix(hint, slot.Name+"=") || strings.HasPrefix(hint, slot.Name+"-")
+			return strings.HasPrefix(hint, slot.Name+"=") || strings.HasPrefix(hint, slot.Name+"-") || strings.HasPrefix(hint, slot.Name+".")
 		})
 	}
 	if len(hints) == 0 || len(r.config.View().ActiveSlots(core.PluginGate)) > 0 {

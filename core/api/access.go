@@ -128,9 +128,12 @@ func (s accessService) toldToken(t *core.Token) *wire.Token {
 
 // listTokens lists tokens.
 func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
-	answer := &wire.ListTokensResponse{}
+	answer := &wire.ListTokensResponse{Roles: map[string]string{}}
 	for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
 		answer.Tokens = append(answer.Tokens, s.toldToken(token))
+		if token.Role == core.TokenUser && token.ActsFor != core.ActsForUsers { // that has the role of whom it acts for
+			answer.Roles[token.ID] = s.server.holderOf(token, s.server.config.Credentials == nil).Role.String()
+		}
 	}
 	return answer, nil
 }

@@ -113,6 +113,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return "plugin " + c.Name, true
 	case core.ClearPluginState:
 		return "plugin " + c.Plugin, true
+	case core.PutJobTable:
+		return fmt.Sprintf("%s table of %s", c.Table.Automation, c.Table.User), true
 	case core.PutFeed:
 		return "feed " + c.Name, true
 	case core.RemoveFeed:

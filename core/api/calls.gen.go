@@ -89,6 +89,8 @@ var rights = map[string]right{
 	wireconnect.HistoryServiceListBatchesProcedure:      {does: "copy imported job history", controllers: true},
 	wireconnect.HistoryServiceGetBatchProcedure:         {does: "copy imported job history", controllers: true},
 	wireconnect.HistoryServiceGetScriptsProcedure:       {does: "copy stored scripts", controllers: true},
+	wireconnect.JobTableServiceGetProcedure:             {does: "read a job table", takes: core.RoleViewer},
+	wireconnect.JobTableServicePutProcedure:             {does: "replace a job table", takes: core.RoleUser},
 	wireconnect.PluginServiceInstallProcedure:           {does: "install plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceActivateProcedure:          {does: "activate plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceDeactivateProcedure:        {does: "deactivate plugins", takes: core.RoleAdmin},
@@ -151,6 +153,7 @@ var writes = map[string]writeKind{
 	wireconnect.AutomationServicePowerProcedure:         replicated,
 	wireconnect.AutomationServiceControlRunsProcedure:   replicated,
 	wireconnect.StatisticsServiceResetProcedure:         repeatable,
+	wireconnect.JobTableServicePutProcedure:             replicated,
 	wireconnect.PluginServiceInstallProcedure:           replicated,
 	wireconnect.PluginServiceActivateProcedure:          replicated,
 	wireconnect.PluginServiceDeactivateProcedure:        replicated,
@@ -185,6 +188,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewStatisticsServiceHandler(statisticsService{s}, options...))
 	handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
 	handle(wireconnect.NewHistoryServiceHandler(historyService{s, new(importAudit)}, options...))
+	handle(wireconnect.NewJobTableServiceHandler(jobTableService{s}, options...))
 	handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))
 	handle(wireconnect.NewSetupServiceHandler(setupService{s}, options...))
@@ -471,6 +475,16 @@ func (s historyService) GetBatch(ctx context.Context, request *connect.Request[w
 
 func (s historyService) GetScripts(ctx context.Context, request *connect.Request[wire.GetScriptsRequest]) (*connect.Response[wire.GetScriptsResponse], error) {
 	return respond(s.getScripts(ctx, request.Msg))
+}
+
+type jobTableService struct{ server *Server }
+
+func (s jobTableService) Get(ctx context.Context, request *connect.Request[wire.GetJobTableRequest]) (*connect.Response[wire.GetJobTableResponse], error) {
+	return read(ctx, s.server, false, request, wireconnect.JobTableServiceClient.Get, s.get)
+}
+
+func (s jobTableService) Put(ctx context.Context, request *connect.Request[wire.PutJobTableRequest]) (*connect.Response[wire.PutJobTableResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.JobTableServiceClient.Put, s.put)
 }
 
 type pluginService struct{ server *Server }

@@ -39,6 +39,7 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Certificates = s.server.certificateSummary()
 	status.Warnings = append(status.Warnings, s.server.CertificateWarnings()...)
 	status.Warnings = append(status.Warnings, s.server.rootTokenWarnings(id)...)
+	status.Warnings = append(status.Warnings, s.server.jobTableWarnings()...)
 	if _, stale := s.server.staleness(); stale != nil {
 		status.Warnings = append(status.Warnings, "this controller's state is not up to date: its counts may be wrong, and it accepts no token or certificate")
 	}

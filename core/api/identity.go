@@ -188,9 +188,14 @@ func (s *Server) bearer(text string) (identity, error) {
 	if token.Role != core.TokenUser {
 		return stranger, core.Refuse(core.Denied, "join_token_for_api", token.Role, token.Name)
 	}
+	return s.holderOf(token, shown.Pin == rpc.NoPin), nil
+}
+
+// holderOf returns the caller who shows an API token. One without a pin was issued by a controller without TLS.
+func (s *Server) holderOf(token *core.Token, withoutPin bool) identity {
 	id := s.person(token.Name)
 	id.ByToken, id.TokenID = true, token.ID
-	if shown.Pin == rpc.NoPin && s.privileged(id.UID) { // as on the socket, so that "rowel dev" needs no rights
+	if withoutPin && s.privileged(id.UID) { // as on the socket, so that "rowel dev" needs no rights
 		id.Role, id.RoleFromSpec = core.RoleAdmin, false
 	}
 	if most, err := core.ParseRole(token.Most); err == nil {
@@ -199,7 +204,7 @@ func (s *Server) bearer(text string) (identity, error) {
 	if token.ActsFor == core.ActsForUsers { // its own user is privileged, so it needs another's name to do more than read
 		id.UID, id.GID, id.Role = noID, noID, core.RoleViewer
 	}
-	return id, nil
+	return id
 }
 
 // signedIn returns whom the site's OpenID provider vouches for. That is never root or the

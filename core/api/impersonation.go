@@ -66,6 +66,10 @@ func (s *Server) impersonate(service identity, name string) (identity, error) {
 
 // grantActsFor gives a new token the right that its creator asks for, if the token's user can have it.
 func (s *Server) grantActsFor(creator identity, token *core.Token, asked string) error {
+	implied := asked == "" && creator.Role >= core.RoleAdmin && s.config.View().SlurmSettings().ImpliesActsFor()
+	if implied && s.formerRight(token) != core.ActsForSelf {
+		return nil // it is stored without a right, and so has the former one
+	}
 	switch asked = cmp.Or(asked, core.ActsForSelf); {
 	case asked == core.ActsForSelf:
 	case asked != core.ActsForUsers && asked != core.ActsForRoot:
@@ -98,6 +102,10 @@ func (s *Server) formerRight(token *core.Token) string {
 
 // rootTokenWarnings tells an admin of the tokens that act as root without having asked for it.
 func (s *Server) rootTokenWarnings(id identity) (warnings []string) {
+	if id.Role >= core.RoleAdmin && s.config.View().Rules().Spec().Slurm.ImpliesActsFor() {
+		return []string{`new tokens of root can act as root and for any user: let portals ask for "actsfor=users", ` +
+			`then set slurm.root_tokens_act_for_others = false`}
+	}
 	for _, token := range s.config.View().Tokens(s.accountOf(0).name) {
 		if id.Role >= core.RoleAdmin && token.ActsFor == "" && s.formerRight(token) == core.ActsForRoot && token.ExpiresAt.After(time.Now()) {
 			warnings = append(warnings, fmt.Sprintf(`token %s can act as root and for any user: at feature level 7, replace it `+

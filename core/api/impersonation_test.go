@@ -164,3 +164,24 @@ func TestActingForOthersNeedsAStoredTokenAndEndsWithIt(t *testing.T) {
 		same(t, "the right stored during an upgrade", older.ActsFor, "")
 	})
 }
+
+func TestKeyLetsANewTokenOfRootActForOthers(t *testing.T) {
+	for _, key := range []bool{false, true} {
+		r, _ := withNodes(t, nil, "")
+		spec, index := r.store.View().Spec()
+		spec.Slurm.RootTokensActForOthers = &key
+		r.must(core.ReplaceSpec{By: "root", Spec: spec, Seen: index})
+		admin := identity{User: "root", Role: core.RoleAdmin}
+		for owner, acts := range map[string]bool{"root": key, "eve": false} {
+			made, err := accessService{r.server}.createToken(t.Context(), admin, &wire.CreateTokenRequest{Name: owner})
+			if err != nil {
+				t.Fatal(err)
+			}
+			id, err := r.server.delegated(t.Context(), http.Header{rpc.DelegatedHeader: {"for alice " + made.GetSecret()}}, "socket")
+			if (err == nil && id.User == "alice") != acts || (err != nil && !strings.Contains(err.Error(), "slurm.root_tokens_act_for_others")) {
+				t.Errorf("with the key %v, a token of %s acts as %s: %v", key, owner, id.User, err)
+			}
+		}
+		same(t, "an admin is warned", len(r.server.rootTokenWarnings(admin)) == 1, key)
+	}
+}

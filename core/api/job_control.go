@@ -68,6 +68,7 @@ func (s *Server) selection(id identity, m *wire.JobSelection) (core.JobSelection
 	if err != nil {
 		return core.JobSelection{}, err
 	}
+	jobs.Filter.Accounts, jobs.Filter.QOS = s.config.View().Rules().FoldFilter(jobs.Filter.Accounts, jobs.Filter.QOS)
 	jobs.Owner = nil
 	if id.Role < core.RoleOperator {
 		jobs.Owner = &id.UID

@@ -61,10 +61,19 @@ func (d drafter) normalizeJob(job *core.Submission) {
 		preferMostNodes(job)
 	}
 	if spec.Terms != nil {
-		spec.Terms.Layout.IdleThreadMemory = spec.Terms.Layout.IdleThreadMemory && d.view.Has(feature.IdleThreadMemory)
+		d.normalizeLayout(&spec.Terms.Layout)
 	}
 	if !d.view.Has(feature.CPULayout) {
 		restrictToPlainCores(spec)
+	}
+}
+
+func (d drafter) normalizeLayout(layout *core.CPULayout) {
+	layout.IdleThreadMemory = layout.IdleThreadMemory && d.view.Has(feature.IdleThreadMemory)
+	corePerCPU := !d.view.Has(feature.SiblingThreads) || *cmp.Or(d.view.SlurmSettings().CoreForEachCPU, new(false))
+	layout.SiblingThreads = layout.SiblingThreads && !corePerCPU
+	if layout.SiblingThreads {
+		layout.ThreadsPerCore = 0
 	}
 }
 

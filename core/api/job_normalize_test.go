@@ -90,6 +90,7 @@ func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
 	}
 	layout := func(l core.CPULayout) jobChange { return withTerms(core.Terms{Layout: l}) }
 	idle, single := layout(core.CPULayout{IdleThreadMemory: true}), layout(core.CPULayout{ThreadsPerCore: 1})
+	siblings := layout(core.CPULayout{ThreadsPerCore: 1, SiblingThreads: true})
 	const now = wire.FeatureLevel
 	for name, c := range map[string]struct {
 		level      uint32
@@ -105,6 +106,8 @@ func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
 		"without GPUs":                {now, "", perGPU("", 5), perGPU("", 0)},
 		"idle threads":                {feature.IdleThreadMemory, "", idle, nil},
 		"before their level":          {feature.IdleThreadMemory - 1, "", idle, layout(core.CPULayout{})},
+		"sibling threads":             {now, "", siblings, layout(core.CPULayout{SiblingThreads: true})},
+		"a core for each CPU":         {feature.SiblingThreads - 1, "", siblings, single},
 		"one thread":                  {feature.CPULayout, "", single, nil},
 		"before layouts":              {feature.CPULayout - 1, "", single, withTerms(core.Terms{Constraint: core.LabelThreads + "=1"})},
 		"another layout then":         {feature.CPULayout - 1, "", layout(core.CPULayout{Sockets: 2}), nil},

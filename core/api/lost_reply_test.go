@@ -89,6 +89,9 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			done, err := c.Submit(ctx, NewRequestKey(), []core.Submission{sleepJob(0)})
 			return done.Jobs, err
 		},
+		wireconnect.JobTableServicePutProcedure: func() (any, error) {
+			return c.PutJobTable(ctx, &core.JobTable{User: "root", Automation: "scrontab"})
+		},
 		wireconnect.JobServiceCancelProcedure:  func() (any, error) { return controlled(c.Cancel(ctx, selecting(pendingJob, 99))) },
 		wireconnect.JobServiceHoldProcedure:    func() (any, error) { return controlled(c.Hold(ctx, selecting(pendingJob), false)) },
 		wireconnect.JobServiceReleaseProcedure: func() (any, error) { return controlled(c.Release(ctx, selecting(heldJob))) },
@@ -264,7 +267,7 @@ func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 		s.populate()
 		write := everyWrite(t.Context(), s, s.admin(s.other.address))[call]
 		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) ||
-			call == wireconnect.QueueImportServiceMoveProcedure { // which require level 6
+			call == wireconnect.QueueImportServiceMoveProcedure || call == wireconnect.JobTableServicePutProcedure { // of later levels
 			continue
 		}
 		if call == rollback || call == hold {

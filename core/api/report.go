@@ -31,6 +31,7 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	report, usages := history.NewReport(since, until), history.Usages{}
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
+	filter.Accounts, _ = s.server.config.View().Rules().FoldFilter(filter.Accounts, nil)
 	sight := s.server.sightOf(ctx)
 	live := s.server.live(filter)
 	known := history.Known(live)

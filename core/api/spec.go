@@ -17,7 +17,10 @@ import (
 func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 	view := s.server.config.View()
 	spec, index := view.Spec()
-	answer := &wire.GetSpecResponse{Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves()}
+	answer := &wire.GetSpecResponse{
+		Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves(), UpgradedFrom: view.UpgradedFrom(),
+		AppliedAt: view.SpecAppliedAt(),
+	}
 	if q.GetOnlyUsers() {
 		spec.Users = usersNamed(spec.Users, q.GetUsers())
 	}

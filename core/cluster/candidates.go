@@ -11,7 +11,7 @@ import (
 // whatever their size and state. It may yield more nodes than the scheduler would use, never fewer.
 func (r *Rules) Candidates(job *core.JobSpec, nodes iter.Seq[*core.Node]) iter.Seq[*core.Node] {
 	return func(yield func(*core.Node) bool) {
-		partition, where := r.partitions[job.Partition], job.On().Where()
+		partition, where := r.partitions[job.Partition], job.Where()
 		if partition == nil {
 			return
 		}

@@ -55,7 +55,7 @@ func (c *Class) mostNodes(nodes uint32) uint32 {
 
 // holdsOnOneOption is holds for nodes that all meet the same alternative of the job's constraint.
 func (r *Rules) holdsOnOneOption(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
-	where := job.On().Where()
+	where := job.Where()
 	if where == nil || len(where.Options()) < 2 {
 		return r.holds(job, nodes)
 	}
@@ -67,10 +67,10 @@ func (r *Rules) holdsOnOneOption(job *core.JobSpec, nodes iter.Seq[*core.Node]) 
 
 // holds reports whether enough candidate nodes are large enough for the job at some node count that it accepts.
 func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
-	if where := job.On().Where(); where != nil && r.missingNode(job, where.Listed(), nodes) != "" {
+	if where := job.Where(); where != nil && r.missingNode(job, where.Listed(), nodes) != "" {
 		return false
 	}
-	most, listed := r.partitions[job.Partition].MaxCPUsPerNode, setOf(job.On().Where().Listed())
+	most, listed := r.partitions[job.Partition].MaxCPUsPerNode, setOf(job.Where().Listed())
 	fits := func(need core.Resources, node *core.Node) bool {
 		here := job.Rounded(need, node.ThreadsPerCore())
 		return here.FitsIn(node.Capacity) && (most == 0 || job.Takes(here, node.Capacity).CPUs <= most)
@@ -130,7 +130,7 @@ func (r *Rules) holds(job *core.JobSpec, nodes iter.Seq[*core.Node]) bool {
 
 // missingNode returns a required node that the job's partition does not have, or "".
 func (r *Rules) missingNode(job *core.JobSpec, required []string, nodes iter.Seq[*core.Node]) string {
-	if len(required) == 0 || len(required) > int(job.MostNodes()) { // a longer list offers a choice
+	if len(required) == 0 {
 		return ""
 	}
 	present := map[string]bool{}
@@ -147,7 +147,7 @@ func (r *Rules) missingNode(job *core.JobSpec, required []string, nodes iter.Seq
 
 // shortfall explains why the nodes of the job's partition cannot hold it.
 func (r *Rules) shortfall(job *core.JobSpec, members []*core.Node) core.Message {
-	in, where := job.Partition, job.On().Where()
+	in, where := job.Partition, job.Where()
 	if where != nil {
 		if name := r.missingNode(job, where.Listed(), slices.Values(members)); name != "" {
 			return core.NewMessage("infeasible_node_name", in, name)

@@ -162,6 +162,12 @@ func (r *Rules) Reserved(job *core.JobSpec, at time.Time) Verdict {
 	return Verdict{}
 }
 
+// ReservationEnded reports whether a reservation is over at a time, or does not exist.
+func (r *Rules) ReservationEnded(name string, at time.Time) bool {
+	own := r.named(name)
+	return own == nil || !at.Before(own.At(at).End)
+}
+
 // ReservedPartition returns the partition of the first reservation that a job names, or "".
 func (r *Rules) ReservedPartition(job *core.JobSpec) string {
 	first, _, _ := strings.Cut(job.On().Reservation, ",")

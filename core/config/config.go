@@ -138,7 +138,7 @@ type Agent struct {
 	Memory      Size              `hcl:"memory"`
 	Gres        string            `hcl:"gres"`      // empty: the machine's GPUs; "none"
 	KillWait    time.Duration     `hcl:"kill_wait"` // from SIGTERM to SIGKILL
-	TmpDir      string            `hcl:"tmp_dir"`   // of jobs; empty: in the spool directory
+	TmpDir      string            `hcl:"tmp_dir"`   // of jobs; empty: /var/tmp
 	Groups      string            `hcl:"control_groups"`
 	MaxProcs    int               `hcl:"max_processes"` // of one job; 0: any number
 	MaxOutput   Size              `hcl:"max_output"`    // in the spool; 0: any

@@ -22,7 +22,7 @@ func (s *session) tellSlurmSettings(view *state.View) {
 	if !s.takesSlurmSettings {
 		return
 	}
-	settings := wire.FromSlurmSettings(view.Rules().Spec().Slurm)
+	settings := wire.FromSlurmSettings(view.SlurmSettings())
 	if !proto.Equal(settings, s.slurm) {
 		s.slurm = settings
 		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Slurm{Slurm: settings}})

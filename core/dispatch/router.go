@@ -212,7 +212,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
-		Slurm:          wire.FromSlurmSettings(view.Rules().Spec().Slurm),
+		Slurm:          wire.FromSlurmSettings(view.SlurmSettings()),
 		Components:     componentsOf(view, job),
 	}}})
 	r.tellTimeLimit(s, view, job)

@@ -49,7 +49,7 @@ func clientDefaults(s *core.Submission, job *abi.Submission) abi.Submission {
 	if job.Tasks != d.Tasks || slices.Contains(s.Options, "ntasks") {
 		tasks = job.Tasks
 	}
-	d.Nodes = max(1, uint32(len(s.Spec.On().Where().Listed())))
+	d.Nodes = max(1, uint32(len(s.Spec.Where().Listed())))
 	if job.TasksPerNode > 0 {
 		d.Nodes = max(d.Nodes, (tasks+job.TasksPerNode-1)/job.TasksPerNode)
 	}

@@ -70,6 +70,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 				fillValue(values[part].FieldByIndex(field.Index))
 				want.Spec.Terms.Layout.WholeCores = false       // likewise
 				want.Spec.Terms.Layout.IdleThreadMemory = false // rules see the memory per CPU itself
+				want.Spec.Terms.Layout.SiblingThreads = false   // and --ntasks-per-core among the options
 			case "Partition":
 				want.Spec.Partition = "other"
 			default:

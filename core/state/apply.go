@@ -16,7 +16,9 @@ func newEntry(tx *db.Tx) *entry { return &entry{machine.New(tx)} }
 func (e *entry) apply(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.SubmitJobs:
-		return result(e.Queue.Submit(c))
+		return result(e.submit(c))
+	case core.PutJobTable:
+		return e.JobTables.Put(c)
 	case core.MoveJobs:
 		return e.Queue.Move(c)
 	case core.ApplyPlan:
@@ -38,7 +40,9 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.ClaimNodes:
 		return e.Nodes.Claim(c)
 	case core.Forget:
-		return e.Queue.Forget(c)
+		forgotten := e.Queue.Forget(c)
+		e.JobTables.ReplaceForgotten()
+		return forgotten
 	case core.RestoreState:
 		return result(e.restore(c))
 	case core.AnnounceMember:
@@ -158,6 +162,14 @@ func result[R any](answer R, err error) core.Result {
 		return err
 	}
 	return answer
+}
+
+func (e *entry) submit(c core.SubmitJobs) (core.Submitted, error) {
+	submitted, err := e.Queue.Submit(c)
+	if err == nil {
+		e.JobTables.AdoptScrontab(submitted)
+	}
+	return submitted, err
 }
 
 func (e *entry) restore(c core.RestoreState) (core.Restored, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // budgeted returns a cluster in which ann's jobs go to the account lab and the QOS normal.
@@ -145,5 +146,37 @@ func TestWallBudgetOfAnyHolderBoundsTheTimeLimit(t *testing.T) {
 		want(t, "the default", spec.TimeLimit, 50*time.Minute)
 		spec.TimeLimit = time.Hour
 		want(t, "a longer job", core.KindOf(r.View().Rules().Class(cluster.KeyOf(&spec)).Admit(&spec)), core.Denied)
+	}
+}
+
+func TestChangedTimeLimitChangesWhatAJobHasReserved(t *testing.T) {
+	for limit, reason := range map[time.Duration]core.Reason{time.Hour: "", time.Hour + time.Minute: "QOSGrpCPUMinutesLimit"} {
+		r := budgeted(t, func(qos *core.QOS, _, _ *core.Limits) { qos.Limits.Budget = "cpu=120" })
+		r.fund()
+		id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = 30 * time.Minute }))[0]
+		r.mustStart(id, "n1")
+		for _, next := range []time.Duration{100 * time.Minute, limit} {
+			must(one[core.Controlled](r, core.UpdateJobs{
+				JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}},
+				Changes:      core.JobChanges{TimeLimit: &next}, Running: true, By: "root",
+			}).Errors[0])
+		}
+		want(t, "the second job", r.startReason(), reason)
+	}
+}
+
+func TestRequestHasItsWeightedSize(t *testing.T) {
+	for level, sizes := range map[uint32][2]uint64{feature.RequestedBilling - 1: {0, 0}, feature.RequestedBilling: {10, 4}} {
+		r := atLevel(level, newReplica(t))
+		r.specify(func(s *core.ClusterSpec) {
+			s.Partitions = []core.Partition{
+				{Name: "main", Default: true, Billing: core.Billing{CPU: 1000, GiB: 2000}},
+				{Name: "cheap", Billing: core.Billing{GiB: 1000}},
+			}
+		})
+		id := r.submit(job(func(s *core.JobSpec) { s.CPUsPerTask, s.MemoryMiB, s.MemPerCPU = 2, 4096, 0 }))[0]
+		want(t, "as submitted", r.View().Job(id).Spec.From().Billing, sizes[0])
+		want(t, "the update", r.updateAs(nil, id, core.JobChanges{Partition: new("cheap")}), "")
+		want(t, "in another partition", r.View().Job(id).Spec.From().Billing, sizes[1])
 	}
 }

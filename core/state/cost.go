@@ -41,6 +41,8 @@ func (v *View) CheckCost(command core.Command) error {
 				return tooCostly(spec.On())
 			}
 		}
+	case core.PutJobTable:
+		return v.CheckCost(core.SubmitJobs{Jobs: c.Table.Submissions()})
 	case core.UpdateJobs:
 		var terms core.Terms
 		queue.Set(&terms.NodeList, c.Changes.NodeList)

@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t), busyAtLevel8(t)} // by version, from 1
 	if len(written) != snapshots.CurrentVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshots.CurrentVersion)
 	}
@@ -118,5 +118,18 @@ func busyAtLevel7(t *testing.T) *replica {
 		ID: "portal", Hash: "ab", Role: core.TokenUser, Name: "root", ActsFor: core.ActsForUsers, ExpiresAt: r.now.AddDate(0, 1, 0),
 	}})
 	r.restoreState(snapshot(t, r.Store), false)
+	return r
+}
+
+func busyAtLevel8(t *testing.T) *replica {
+	r := atLevel(8, busyAtLevel7(t))
+	r.install(plugin(core.PluginAutomation, cron, "1.0.0"), cron)
+	r.activate(cronActivation())
+	next := table("enabled disabled")
+	for i := range next.Table.Entries {
+		next.Table.Entries[i].Submission.Spec.Account = "again"
+	}
+	r.accepted(next)
+	want(t, "error", r.cancel(whole(r.View().NextJob()-1)), nil)
 	return r
 }

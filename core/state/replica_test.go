@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -271,4 +272,10 @@ func must(err error) {
 	if err != nil {
 		panic(err)
 	}
+}
+
+// skipUpgrade raises the level without what an upgrade writes, for an example of an old format that later entries add to.
+func (r *replica) skipUpgrade() {
+	r.Reach(wire.FeatureLevel)
+	r.editHead(func(*db.Head) {})
 }

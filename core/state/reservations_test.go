@@ -96,3 +96,24 @@ func TestRunningJobKeepsAReservationThatIsRequired(t *testing.T) {
 		want(t, "none", r.updateAs(nil, id, core.JobChanges{Reservation: new("")}), code)
 	}
 }
+
+func TestReleaseTakesAJobOutOfEndedReservations(t *testing.T) {
+	for level, left := range map[uint32][3]string{
+		feature.EndedReservations - 1: {"a,b", "a,b", "a,b"},
+		feature.EndedReservations:     {"a,b", "b", ""},
+	} {
+		r := newReservingReplica(t, level)
+		id := r.submit(job(inReservations("a,b")))[0]
+		released := func() string {
+			must(one[core.Controlled](r, core.ReleaseJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}}, By: "ann"}).Errors[0])
+			return r.View().Job(id).Spec.On().Reservation
+		}
+		want(t, "while both last", released(), left[0])
+		r.specify(func(s *core.ClusterSpec) { s.Reservations = s.Reservations[1:] })
+		want(t, "after one was deleted", released(), left[1])
+		r.now = r.now.Add(2 * time.Hour)
+		want(t, "after the other has ended", released(), left[2])
+		started := r.plan(core.Start{Job: id, Nodes: []string{"n3"}}).Started
+		want(t, "it starts elsewhere", len(started) == 1, left[2] == "")
+	}
+}

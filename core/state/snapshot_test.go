@@ -16,7 +16,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/snapshots"
-	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -46,7 +45,7 @@ func restored(t testing.TB) *replica {
 func busyWithHeldJobs(t testing.TB) *replica {
 	r := busy(t)
 	r.Reach(feature.Codes - 1)
-	defer r.Reach(wire.FeatureLevel)
+	defer r.skipUpgrade()
 	r.submit(job(func(s *core.JobSpec) { s.Hold, s.Requeue = true, true }), job(func(s *core.JobSpec) { s.NoRequeue = true }))
 	id := r.run("n1")
 	one[core.Controlled](r, core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}}, Hold: core.HeldByOperator, By: "root"})
@@ -58,7 +57,7 @@ func busyWithHeldJobs(t testing.TB) *replica {
 func busyWithTerms(t testing.TB) *replica {
 	r := busyWithHeldJobs(t)
 	r.Reach(feature.SpecLevels - 1)
-	defer r.Reach(wire.FeatureLevel)
+	defer r.skipUpgrade()
 	r.specify(func(s *core.ClusterSpec) {
 		s.Licenses = "matlab:2"
 		s.QOS = []core.QOS{{Name: "long", Limits: core.Limits{Group: core.Bounds{CPUs: most(10)}}}}
@@ -105,7 +104,7 @@ func busyWithAttempts(t testing.TB) *replica {
 func busyWithJobs(t testing.TB) *replica {
 	r := newReplica(t)
 	r.Reach(feature.RetiredPayloads - 1) // as the versions that wrote the older snapshots
-	defer r.Reach(wire.FeatureLevel)
+	defer r.skipUpgrade()
 	r.accepted(core.AnnounceMember{Member: core.Member{ServerID: "a#1", Name: "a", APIAddress: "a:6817"}})
 	r.accepted(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8}, Labels: map[string]string{"b": "2", "a": "1", "c": "3"}})
 	r.addNode("n2", 8, 1000)

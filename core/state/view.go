@@ -97,11 +97,29 @@ func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
 // Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
 func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.state.Rules.Denies() }
 
+// UpgradedFrom returns the level for core.SlurmSettings.PreserveDefaultsOf, which every specification of the cluster gets.
+func (v *View) UpgradedFrom() uint32 { return v.state.UpgradedFrom }
+
+// SlurmSettings returns the slurm block as it is in effect. Until an upgrade is complete, it has the older defaults.
+func (v *View) SlurmSettings() core.SlurmSettings {
+	settings := v.state.Rules.Spec().Slurm
+	settings.PreserveDefaultsOf(v.Level())
+	return settings
+}
+
 // SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
 // below level 6, or if there was none.
 func (v *View) SpecLevel() uint32 {
 	if stored := db.Specs.Get(v.state.Read(), []byte(db.SpecKey)); stored != nil {
 		return stored.Level
+	}
+	return 0
+}
+
+// SpecAppliedAt returns the index of the last replacement of the specification, or 0.
+func (v *View) SpecAppliedAt() uint64 {
+	if stored := db.Specs.Get(v.state.Read(), []byte(db.SpecKey)); stored != nil {
+		return stored.Index
 	}
 	return 0
 }

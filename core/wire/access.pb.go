@@ -463,7 +463,8 @@ func (*ListTokensRequest) Descriptor() ([]byte, []int) {
 
 type ListTokensResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tokens        []*Token               `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"` // the caller's own, all for admins
+	Tokens        []*Token               `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`                                                                         // the caller's own, all for admins
+	Roles         map[string]string      `protobuf:"bytes,2,rep,name=roles,proto3" json:"roles,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by the ID of an API token: the role that it gives now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -501,6 +502,13 @@ func (*ListTokensResponse) Descriptor() ([]byte, []int) {
 func (x *ListTokensResponse) GetTokens() []*Token {
 	if x != nil {
 		return x.Tokens
+	}
+	return nil
+}
+
+func (x *ListTokensResponse) GetRoles() map[string]string {
+	if x != nil {
+		return x.Roles
 	}
 	return nil
 }
@@ -976,9 +984,14 @@ const file_core_wire_access_proto_rawDesc = "" +
 	"\x13CreateTokenResponse\x12%\n" +
 	"\x05token\x18\x01 \x01(\v2\x0f.rowel.v1.TokenR\x05token\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\tR\x06secret\"\x13\n" +
-	"\x11ListTokensRequest\"=\n" +
+	"\x11ListTokensRequest\"\xb6\x01\n" +
 	"\x12ListTokensResponse\x12'\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x0f.rowel.v1.TokenR\x06tokens\"$\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x0f.rowel.v1.TokenR\x06tokens\x12=\n" +
+	"\x05roles\x18\x02 \x03(\v2'.rowel.v1.ListTokensResponse.RolesEntryR\x05roles\x1a8\n" +
+	"\n" +
+	"RolesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"$\n" +
 	"\x12RevokeTokenRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\x15\n" +
 	"\x13RevokeTokenResponse\"\x8b\x01\n" +
@@ -1027,7 +1040,7 @@ func file_core_wire_access_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+	file_core_wire_access_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 	file_core_wire_access_proto_goTypes  = []any{
 		(*Token)(nil),                 // 0: rowel.v1.Token
 		(*AuditEvent)(nil),            // 1: rowel.v1.AuditEvent
@@ -1043,38 +1056,40 @@ var (
 		(*ListEventsResponse)(nil),    // 11: rowel.v1.ListEventsResponse
 		(*RecordEventsRequest)(nil),   // 12: rowel.v1.RecordEventsRequest
 		(*RecordEventsResponse)(nil),  // 13: rowel.v1.RecordEventsResponse
-		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 15: rowel.v1.CodedMessage
+		nil,                           // 14: rowel.v1.ListTokensResponse.RolesEntry
+		(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 16: rowel.v1.CodedMessage
 	}
 )
 
 var file_core_wire_access_proto_depIdxs = []int32{
-	14, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
-	14, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp
-	14, // 2: rowel.v1.AuditEvent.at:type_name -> google.protobuf.Timestamp
-	15, // 3: rowel.v1.AuditEvent.coded:type_name -> rowel.v1.CodedMessage
+	15, // 0: rowel.v1.Token.created_at:type_name -> google.protobuf.Timestamp
+	15, // 1: rowel.v1.Token.expires_at:type_name -> google.protobuf.Timestamp
+	15, // 2: rowel.v1.AuditEvent.at:type_name -> google.protobuf.Timestamp
+	16, // 3: rowel.v1.AuditEvent.coded:type_name -> rowel.v1.CodedMessage
 	0,  // 4: rowel.v1.CreateTokenResponse.token:type_name -> rowel.v1.Token
 	0,  // 5: rowel.v1.ListTokensResponse.tokens:type_name -> rowel.v1.Token
-	14, // 6: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
-	1,  // 7: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
-	1,  // 8: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
-	2,  // 9: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
-	4,  // 10: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
-	6,  // 11: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
-	8,  // 12: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
-	10, // 13: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
-	12, // 14: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
-	3,  // 15: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
-	5,  // 16: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
-	7,  // 17: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
-	9,  // 18: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
-	11, // 19: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
-	13, // 20: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	14, // 6: rowel.v1.ListTokensResponse.roles:type_name -> rowel.v1.ListTokensResponse.RolesEntry
+	15, // 7: rowel.v1.ListEventsRequest.since:type_name -> google.protobuf.Timestamp
+	1,  // 8: rowel.v1.ListEventsResponse.events:type_name -> rowel.v1.AuditEvent
+	1,  // 9: rowel.v1.RecordEventsRequest.events:type_name -> rowel.v1.AuditEvent
+	2,  // 10: rowel.v1.AccessService.CreateToken:input_type -> rowel.v1.CreateTokenRequest
+	4,  // 11: rowel.v1.AccessService.ListTokens:input_type -> rowel.v1.ListTokensRequest
+	6,  // 12: rowel.v1.AccessService.RevokeToken:input_type -> rowel.v1.RevokeTokenRequest
+	8,  // 13: rowel.v1.AccessService.Enrol:input_type -> rowel.v1.EnrolRequest
+	10, // 14: rowel.v1.AccessService.ListEvents:input_type -> rowel.v1.ListEventsRequest
+	12, // 15: rowel.v1.AccessService.RecordEvents:input_type -> rowel.v1.RecordEventsRequest
+	3,  // 16: rowel.v1.AccessService.CreateToken:output_type -> rowel.v1.CreateTokenResponse
+	5,  // 17: rowel.v1.AccessService.ListTokens:output_type -> rowel.v1.ListTokensResponse
+	7,  // 18: rowel.v1.AccessService.RevokeToken:output_type -> rowel.v1.RevokeTokenResponse
+	9,  // 19: rowel.v1.AccessService.Enrol:output_type -> rowel.v1.EnrolResponse
+	11, // 20: rowel.v1.AccessService.ListEvents:output_type -> rowel.v1.ListEventsResponse
+	13, // 21: rowel.v1.AccessService.RecordEvents:output_type -> rowel.v1.RecordEventsResponse
+	16, // [16:22] is the sub-list for method output_type
+	10, // [10:16] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_access_proto_init() }
@@ -1089,7 +1104,7 @@ func file_core_wire_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_access_proto_rawDesc), len(file_core_wire_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

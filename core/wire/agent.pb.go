@@ -1786,6 +1786,9 @@ type SlurmSettings struct {
 	MpiDefault      string                 `protobuf:"bytes,2,opt,name=mpi_default,json=mpiDefault,proto3" json:"mpi_default,omitempty"` // empty: "auto"
 	ClusterName     string                 `protobuf:"bytes,3,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
 	PropagateLimits string                 `protobuf:"bytes,4,opt,name=propagate_limits,json=propagateLimits,proto3" json:"propagate_limits,omitempty"`
+	SharedTmpdir    bool                   `protobuf:"varint,5,opt,name=shared_tmpdir,json=sharedTmpdir,proto3" json:"shared_tmpdir,omitempty"`          // a job's default TMPDIR is /tmp, and not its own directory
+	ReportInterrupt bool                   `protobuf:"varint,6,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // at a first SIGINT, srun only prints the states of its tasks
+	KillAfterTerm   bool                   `protobuf:"varint,7,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`     // srun's SIGTERM ends its step, with SIGKILL after the kill wait
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1846,6 +1849,27 @@ func (x *SlurmSettings) GetPropagateLimits() string {
 		return x.PropagateLimits
 	}
 	return ""
+}
+
+func (x *SlurmSettings) GetSharedTmpdir() bool {
+	if x != nil {
+		return x.SharedTmpdir
+	}
+	return false
+}
+
+func (x *SlurmSettings) GetReportInterrupt() bool {
+	if x != nil {
+		return x.ReportInterrupt
+	}
+	return false
+}
+
+func (x *SlurmSettings) GetKillAfterTerm() bool {
+	if x != nil {
+		return x.KillAfterTerm
+	}
+	return false
 }
 
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
@@ -2566,13 +2590,16 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
-	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\x96\x01\n" +
+	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\x8e\x02\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
 	"mpiDefault\x12!\n" +
 	"\fcluster_name\x18\x03 \x01(\tR\vclusterName\x12)\n" +
-	"\x10propagate_limits\x18\x04 \x01(\tR\x0fpropagateLimits\"\xb5\x01\n" +
+	"\x10propagate_limits\x18\x04 \x01(\tR\x0fpropagateLimits\x12#\n" +
+	"\rshared_tmpdir\x18\x05 \x01(\bR\fsharedTmpdir\x12)\n" +
+	"\x10report_interrupt\x18\x06 \x01(\bR\x0freportInterrupt\x12&\n" +
+	"\x0fkill_after_term\x18\a \x01(\bR\rkillAfterTerm\"\xb5\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 
 	"github.com/rowelhq/rowel/core"
@@ -28,7 +29,12 @@ func FromClusterSpec(s *core.ClusterSpec) ([]byte, error) {
 
 // FromSlurmSettings returns the message for agents, with the cluster's name filled in.
 func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
-	return &SlurmSettings{Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name(), PropagateLimits: s.PropagateLimits}
+	return &SlurmSettings{
+		Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name(), PropagateLimits: s.PropagateLimits,
+		SharedTmpdir:    !*cmp.Or(s.PrivateTmpDir, new(false)),
+		ReportInterrupt: !*cmp.Or(s.ForwardInterrupt, new(!s.Strict)),
+		KillAfterTerm:   *cmp.Or(s.KillAfterTerm, new(true)),
+	}
 }
 
 // ToClusterSpec reads what FromClusterSpec wrote. A key that this version does not know is

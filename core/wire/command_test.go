@@ -62,7 +62,12 @@ func examples(t testing.TB) map[string]core.Command {
 		},
 		"power_nodes":  core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
 		"control_runs": core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
-		"want_nodes":   core.WantNodes{Names: []string{"n1"}},
+		"put_job_table": core.PutJobTable{By: "ann", Table: core.JobTable{
+			User: "ann", Automation: "scrontab", Text: []byte("@daily x"), Entries: []core.TableEntry{{
+				Line: 1, Job: 2, Disabled: true, Submission: core.Submission{Spec: core.JobSpec{Name: "x"}, Payload: core.Payload{Script: []byte("#!x")}},
+			}},
+		}},
+		"want_nodes": core.WantNodes{Names: []string{"n1"}},
 		"move_jobs": core.MoveJobs{
 			Report: []core.ExternalJob{{ID: 1, UID: 7, Name: "a", Array: true, Pending: indices("1"), Running: indices("2-3"), StartedAt: time.Unix(9, 0).UTC()}},
 			Adopt: []core.Adoption{{

@@ -183,6 +183,15 @@ func FromJobSelection(v *core.JobSelection) (m *JobSelection, err error) {
 	return m, nil
 }
 
+// FromJobTable returns the protobuf form of v.
+func FromJobTable(v *core.JobTable) (m *JobTable) {
+	if v != nil {
+		m = new(JobTable)
+		encodeJobTable(m, v)
+	}
+	return m
+}
+
 // FromMember returns the protobuf form of v.
 func FromMember(v core.Member) (m *Member) {
 	m = new(Member)
@@ -608,6 +617,14 @@ func ToJobRefs(m []*JobRef) (v []core.JobRef) {
 func ToJobSelection(m *JobSelection) (v core.JobSelection, err error) {
 	if err = decodeJobSelection(&v, m); err != nil {
 		return *new(core.JobSelection), err
+	}
+	return v, nil
+}
+
+// ToJobTable is the inverse of [FromJobTable].
+func ToJobTable(m *JobTable) (v core.JobTable, err error) {
+	if err = decodeJobTable(&v, m); err != nil {
+		return *new(core.JobTable), err
 	}
 	return v, nil
 }
@@ -1188,6 +1205,7 @@ func decodeCPULayout(v *core.CPULayout, m *CPULayout) {
 	v.IgnoreGPUs = m.IgnoreGpus
 	v.WholeCores = m.WholeCores
 	v.IdleThreadMemory = m.IdleThreadMemory
+	v.SiblingThreads = m.SiblingThreads
 }
 
 func decodeCancelJobs(v *core.CancelJobs, m *CancelJobs) (err error) {
@@ -2019,8 +2037,28 @@ func decodeJobSpec(v *core.JobSpec, m *JobSpec) (err error) {
 	vOrigin.Omitted = toOmitted(m.Omitted)
 	vOrigin.Line = m.CommandLine
 	vOrigin.GPUBinding = m.GpuBinding
+	vOrigin.Billing = m.Billing
+	vOrigin.Weighted = m.Weighted
 	if vOrigin != (core.Origin{}) {
 		v.Origin = new(vOrigin)
+	}
+	return nil
+}
+
+func decodeJobTable(v *core.JobTable, m *JobTable) (err error) {
+	if m == nil {
+		m = new(JobTable)
+	}
+	v.User = m.User
+	v.Automation = m.Automation
+	v.Text = m.Text
+	if len(m.Entries) > 0 {
+		v.Entries = make([]core.TableEntry, len(m.Entries))
+	}
+	for i := range m.Entries {
+		if err = decodeTableEntry(&v.Entries[i], m.Entries[i]); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -2433,6 +2471,23 @@ func decodePutFeed(v *core.PutFeed, m *PutFeed) {
 	v.Upload = m.Upload
 	v.Content = m.Content
 	v.By = m.By
+}
+
+func decodePutJobTable(v *core.PutJobTable, m *PutJobTable) (err error) {
+	if m == nil {
+		m = new(PutJobTable)
+	}
+	if err = decodeJobTable(&v.Table, m.Table); err != nil {
+		return err
+	}
+	v.By = m.By
+	if len(m.State) > 0 {
+		v.State = make([]core.StateChange, len(m.State))
+	}
+	for i := range m.State {
+		decodeStateChange(&v.State[i], m.State[i])
+	}
+	return nil
 }
 
 func decodeReboot(v *core.Reboot, m *Reboot) {
@@ -3074,6 +3129,19 @@ func decodeSuspendJobs(v *core.SuspendJobs, m *SuspendJobs) (err error) {
 	return nil
 }
 
+func decodeTableEntry(v *core.TableEntry, m *TableEntry) (err error) {
+	if m == nil {
+		m = new(TableEntry)
+	}
+	v.Line = m.Line
+	v.Job = core.JobID(m.Job)
+	v.Disabled = m.Disabled
+	if err = decodeSubmission(&v.Submission, m.Submission); err != nil {
+		return err
+	}
+	return nil
+}
+
 func decodeTaskCount(v *core.TaskCount, m *TaskCount) {
 	if m == nil {
 		m = new(TaskCount)
@@ -3512,6 +3580,7 @@ func encodeCPULayout(m *CPULayout, v *core.CPULayout) {
 	m.IgnoreGpus = v.IgnoreGPUs
 	m.WholeCores = v.WholeCores
 	m.IdleThreadMemory = v.IdleThreadMemory
+	m.SiblingThreads = v.SiblingThreads
 }
 
 func encodeCancelJobs(m *CancelJobs, v *core.CancelJobs) (err error) {
@@ -4125,6 +4194,21 @@ func encodeJobSpec(m *JobSpec, v *core.JobSpec) {
 	m.Omitted = uint32(vOrigin.Omitted)
 	m.CommandLine = vOrigin.Line
 	m.GpuBinding = vOrigin.GPUBinding
+	m.Billing = vOrigin.Billing
+	m.Weighted = vOrigin.Weighted
+}
+
+func encodeJobTable(m *JobTable, v *core.JobTable) {
+	m.User = v.User
+	m.Automation = v.Automation
+	m.Text = v.Text
+	if len(v.Entries) > 0 {
+		m.Entries = make([]*TableEntry, len(v.Entries))
+	}
+	for i := range v.Entries {
+		m.Entries[i] = new(TableEntry)
+		encodeTableEntry(m.Entries[i], &v.Entries[i])
+	}
 }
 
 func encodeJobValues(m *JobValues, v *core.JobValues) {
@@ -4425,6 +4509,19 @@ func encodePutFeed(m *PutFeed, v *core.PutFeed) {
 	m.Upload = v.Upload
 	m.Content = v.Content
 	m.By = v.By
+}
+
+func encodePutJobTable(m *PutJobTable, v *core.PutJobTable) {
+	m.Table = new(JobTable)
+	encodeJobTable(m.Table, &v.Table)
+	m.By = v.By
+	if len(v.State) > 0 {
+		m.State = make([]*StateChange, len(v.State))
+	}
+	for i := range v.State {
+		m.State[i] = new(StateChange)
+		encodeStateChange(m.State[i], &v.State[i])
+	}
 }
 
 func encodeReboot(m *Reboot, v *core.Reboot) {
@@ -4935,6 +5032,14 @@ func encodeSuspendJobs(m *SuspendJobs, v *core.SuspendJobs) (err error) {
 	return nil
 }
 
+func encodeTableEntry(m *TableEntry, v *core.TableEntry) {
+	m.Line = v.Line
+	m.Job = uint64(v.Job)
+	m.Disabled = v.Disabled
+	m.Submission = new(Submission)
+	encodeSubmission(m.Submission, &v.Submission)
+}
+
 func encodeTaskCount(m *TaskCount, v *core.TaskCount) {
 	m.Max = v.Max
 	m.MaxTask = v.MaxTask
@@ -5214,6 +5319,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.PutFeed = new(PutFeed)
 		encodePutFeed(m.PutFeed, &v)
 		kind = m
+	case core.PutJobTable:
+		m := new(Command_PutJobTable)
+		m.PutJobTable = new(PutJobTable)
+		encodePutJobTable(m.PutJobTable, &v)
+		kind = m
 	case core.RebootNodes:
 		m := new(Command_RebootNodes)
 		m.RebootNodes = new(RebootNodes)
@@ -5484,6 +5594,12 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 	case *Command_PutFeed:
 		var v core.PutFeed
 		decodePutFeed(&v, m.PutFeed)
+		command = v
+	case *Command_PutJobTable:
+		var v core.PutJobTable
+		if err = decodePutJobTable(&v, m.PutJobTable); err != nil {
+			return nil, err
+		}
 		command = v
 	case *Command_RebootNodes:
 		var v core.RebootNodes

@@ -15,7 +15,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 7
+const FeatureLevel = 8
 
 //go:embed levels/1.txt
 var level1 string
@@ -35,11 +35,16 @@ var level5 string
 //go:embed levels/6.txt
 var level6 string
 
+//go:embed levels/7.txt
+var level7 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
-	schemas := []*schema{parseSchema(level1), parseSchema(level2), parseSchema(level3), parseSchema(level4), parseSchema(level5), parseSchema(level6)}
-	for i, s := range schemas {
+	var schemas []*schema
+	for i, text := range []string{level1, level2, level3, level4, level5, level6, level7} {
+		s := parseSchema(text)
 		s.level = i + 1
+		schemas = append(schemas, s)
 	}
 	return schemas
 })

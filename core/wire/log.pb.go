@@ -151,6 +151,7 @@ type Command struct {
 	//	*Command_ControlRuns
 	//	*Command_MoveJobs
 	//	*Command_ImportUsage
+	//	*Command_PutJobTable
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -655,6 +656,15 @@ func (x *Command) GetImportUsage() *ImportUsage {
 	return nil
 }
 
+func (x *Command) GetPutJobTable() *PutJobTable {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PutJobTable); ok {
+			return x.PutJobTable
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -884,6 +894,10 @@ type Command_ImportUsage struct {
 	ImportUsage *ImportUsage `protobuf:"bytes,150,opt,name=import_usage,json=importUsage,proto3,oneof"`
 }
 
+type Command_PutJobTable struct {
+	PutJobTable *PutJobTable `protobuf:"bytes,160,opt,name=put_job_table,json=putJobTable,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -985,6 +999,8 @@ func (*Command_ControlRuns) isCommand_Kind() {}
 func (*Command_MoveJobs) isCommand_Kind() {}
 
 func (*Command_ImportUsage) isCommand_Kind() {}
+
+func (*Command_PutJobTable) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -1515,6 +1531,203 @@ func (x *Submission) GetPayload() *Payload {
 	return nil
 }
 
+// JobTable is a user's text with the recurring jobs that it defines.
+type JobTable struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Automation    string                 `protobuf:"bytes,2,opt,name=automation,proto3" json:"automation,omitempty"` // that gives the jobs their times, and requeues them
+	Text          []byte                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Entries       []*TableEntry          `protobuf:"bytes,4,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobTable) Reset() {
+	*x = JobTable{}
+	mi := &file_core_wire_log_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobTable) ProtoMessage() {}
+
+func (x *JobTable) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobTable.ProtoReflect.Descriptor instead.
+func (*JobTable) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *JobTable) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *JobTable) GetAutomation() string {
+	if x != nil {
+		return x.Automation
+	}
+	return ""
+}
+
+func (x *JobTable) GetText() []byte {
+	if x != nil {
+		return x.Text
+	}
+	return nil
+}
+
+func (x *JobTable) GetEntries() []*TableEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+type TableEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Line          uint32                 `protobuf:"varint,1,opt,name=line,proto3" json:"line,omitempty"`         // of the text, from 1
+	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`           // its latest job; 0: none
+	Disabled      bool                   `protobuf:"varint,3,opt,name=disabled,proto3" json:"disabled,omitempty"` // its job was cancelled
+	Submission    *Submission            `protobuf:"bytes,4,opt,name=submission,proto3" json:"submission,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableEntry) Reset() {
+	*x = TableEntry{}
+	mi := &file_core_wire_log_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableEntry) ProtoMessage() {}
+
+func (x *TableEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableEntry.ProtoReflect.Descriptor instead.
+func (*TableEntry) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *TableEntry) GetLine() uint32 {
+	if x != nil {
+		return x.Line
+	}
+	return 0
+}
+
+func (x *TableEntry) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *TableEntry) GetDisabled() bool {
+	if x != nil {
+		return x.Disabled
+	}
+	return false
+}
+
+func (x *TableEntry) GetSubmission() *Submission {
+	if x != nil {
+		return x.Submission
+	}
+	return nil
+}
+
+type PutJobTable struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         *JobTable              `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	State         []*StateChange         `protobuf:"bytes,3,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutJobTable) Reset() {
+	*x = PutJobTable{}
+	mi := &file_core_wire_log_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutJobTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutJobTable) ProtoMessage() {}
+
+func (x *PutJobTable) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutJobTable.ProtoReflect.Descriptor instead.
+func (*PutJobTable) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *PutJobTable) GetTable() *JobTable {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *PutJobTable) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *PutJobTable) GetState() []*StateChange {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
 type SubmitJobs struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	RequestKey        string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"`
@@ -1527,7 +1740,7 @@ type SubmitJobs struct {
 
 func (x *SubmitJobs) Reset() {
 	*x = SubmitJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1752,7 @@ func (x *SubmitJobs) String() string {
 func (*SubmitJobs) ProtoMessage() {}
 
 func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[12]
+	mi := &file_core_wire_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1765,7 @@ func (x *SubmitJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitJobs.ProtoReflect.Descriptor instead.
 func (*SubmitJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SubmitJobs) GetRequestKey() string {
@@ -1593,7 +1806,7 @@ type IDRange struct {
 
 func (x *IDRange) Reset() {
 	*x = IDRange{}
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1818,7 @@ func (x *IDRange) String() string {
 func (*IDRange) ProtoMessage() {}
 
 func (x *IDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[13]
+	mi := &file_core_wire_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1831,7 @@ func (x *IDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
 func (*IDRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *IDRange) GetFirst() uint64 {
@@ -1656,7 +1869,7 @@ type ExternalJob struct {
 
 func (x *ExternalJob) Reset() {
 	*x = ExternalJob{}
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1881,7 @@ func (x *ExternalJob) String() string {
 func (*ExternalJob) ProtoMessage() {}
 
 func (x *ExternalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[14]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1894,7 @@ func (x *ExternalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalJob.ProtoReflect.Descriptor instead.
 func (*ExternalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExternalJob) GetId() uint64 {
@@ -1788,7 +2001,7 @@ type ExternalUsage struct {
 
 func (x *ExternalUsage) Reset() {
 	*x = ExternalUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1800,7 +2013,7 @@ func (x *ExternalUsage) String() string {
 func (*ExternalUsage) ProtoMessage() {}
 
 func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[15]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1813,7 +2026,7 @@ func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalUsage.ProtoReflect.Descriptor instead.
 func (*ExternalUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExternalUsage) GetPartition() string {
@@ -1906,7 +2119,7 @@ type Adoption struct {
 
 func (x *Adoption) Reset() {
 	*x = Adoption{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +2131,7 @@ func (x *Adoption) String() string {
 func (*Adoption) ProtoMessage() {}
 
 func (x *Adoption) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2144,7 @@ func (x *Adoption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adoption.ProtoReflect.Descriptor instead.
 func (*Adoption) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Adoption) GetJob() *ExternalJob {
@@ -1979,7 +2192,7 @@ type ElementHold struct {
 
 func (x *ElementHold) Reset() {
 	*x = ElementHold{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1991,7 +2204,7 @@ func (x *ElementHold) String() string {
 func (*ElementHold) ProtoMessage() {}
 
 func (x *ElementHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2004,7 +2217,7 @@ func (x *ElementHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElementHold.ProtoReflect.Descriptor instead.
 func (*ElementHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ElementHold) GetIndex() uint32 {
@@ -2032,7 +2245,7 @@ type MoveJobs struct {
 
 func (x *MoveJobs) Reset() {
 	*x = MoveJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2257,7 @@ func (x *MoveJobs) String() string {
 func (*MoveJobs) ProtoMessage() {}
 
 func (x *MoveJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2270,7 @@ func (x *MoveJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveJobs.ProtoReflect.Descriptor instead.
 func (*MoveJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MoveJobs) GetReport() []*ExternalJob {
@@ -2093,7 +2306,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2318,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2331,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -2154,7 +2367,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2379,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2392,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -2221,7 +2434,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2446,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2459,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -2280,7 +2493,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2505,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2518,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -2334,7 +2547,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2559,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2572,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -2400,7 +2613,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2625,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2638,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -2452,7 +2665,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2677,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2477,7 +2690,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -2508,7 +2721,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2733,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2746,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -2602,7 +2815,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2827,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2840,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2752,7 +2965,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2977,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2990,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -2854,7 +3067,7 @@ type Accrual struct {
 
 func (x *Accrual) Reset() {
 	*x = Accrual{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +3079,7 @@ func (x *Accrual) String() string {
 func (*Accrual) ProtoMessage() {}
 
 func (x *Accrual) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +3092,7 @@ func (x *Accrual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
 func (*Accrual) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Accrual) GetJob() uint64 {
@@ -2910,7 +3123,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3135,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3148,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -2984,7 +3197,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3209,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3222,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -3040,7 +3253,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3265,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3278,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -3121,7 +3334,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3133,7 +3346,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3146,7 +3359,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -3174,7 +3387,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3399,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3412,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -3228,7 +3441,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3453,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3466,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -3293,7 +3506,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3518,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3531,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -3352,7 +3565,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3364,7 +3577,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3377,7 +3590,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -3502,7 +3715,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3514,7 +3727,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3527,7 +3740,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -3554,7 +3767,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3779,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3792,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -3610,7 +3823,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3835,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3848,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -3690,7 +3903,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3702,7 +3915,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3715,7 +3928,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -3791,7 +4004,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +4016,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +4029,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -3847,7 +4060,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +4072,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +4085,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DrainNode) GetName() string {
@@ -3926,7 +4139,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4151,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4164,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -3973,7 +4186,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3985,7 +4198,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3998,7 +4211,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *NodeMark) GetName() string {
@@ -4038,7 +4251,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4050,7 +4263,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4063,7 +4276,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -4086,7 +4299,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4098,7 +4311,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4111,7 +4324,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Judgement) GetNode() string {
@@ -4159,7 +4372,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4171,7 +4384,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4184,7 +4397,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -4211,7 +4424,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4223,7 +4436,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4236,7 +4449,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -4262,7 +4475,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4487,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4500,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -4310,7 +4523,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4322,7 +4535,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4335,7 +4548,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -4385,7 +4598,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4397,7 +4610,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4410,7 +4623,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -4457,7 +4670,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4469,7 +4682,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4482,7 +4695,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -4574,6 +4787,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_EndedCall
 	//	*SnapshotRecord_ExternalJob
 	//	*SnapshotRecord_PendingDrain
+	//	*SnapshotRecord_JobTable
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -4582,7 +4796,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4594,7 +4808,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4607,7 +4821,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -4923,6 +5137,15 @@ func (x *SnapshotRecord) GetPendingDrain() *Outage {
 	return nil
 }
 
+func (x *SnapshotRecord) GetJobTable() *JobTable {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_JobTable); ok {
+			return x.JobTable
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -5072,6 +5295,10 @@ type SnapshotRecord_PendingDrain struct {
 	PendingDrain *Outage `protobuf:"bytes,150,opt,name=pending_drain,json=pendingDrain,proto3,oneof"` // of a node that has not registered
 }
 
+type SnapshotRecord_JobTable struct {
+	JobTable *JobTable `protobuf:"bytes,160,opt,name=job_table,json=jobTable,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -5144,6 +5371,8 @@ func (*SnapshotRecord_ExternalJob) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_PendingDrain) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_JobTable) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -5157,13 +5386,14 @@ type SnapshotHeader struct {
 	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
 	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
 	SavedUnixNano int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
+	UpgradedFrom  uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5175,7 +5405,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5188,7 +5418,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -5254,6 +5484,13 @@ func (x *SnapshotHeader) GetSavedUnixNano() int64 {
 	return 0
 }
 
+func (x *SnapshotHeader) GetUpgradedFrom() uint32 {
+	if x != nil {
+		return x.UpgradedFrom
+	}
+	return 0
+}
+
 // The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5270,7 +5507,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5282,7 +5519,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5295,7 +5532,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -5361,7 +5598,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5373,7 +5610,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5386,7 +5623,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -5435,7 +5672,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5447,7 +5684,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5460,7 +5697,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -5489,7 +5726,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5501,7 +5738,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5514,7 +5751,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -5553,7 +5790,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5565,7 +5802,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5578,7 +5815,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -5637,7 +5874,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5649,7 +5886,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5662,7 +5899,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -5712,7 +5949,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5961,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5974,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -5772,7 +6009,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5784,7 +6021,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5797,7 +6034,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -5832,7 +6069,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5844,7 +6081,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5857,7 +6094,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -5878,7 +6115,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5890,7 +6127,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5903,7 +6140,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -5940,7 +6177,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5952,7 +6189,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5965,7 +6202,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -6009,7 +6246,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6258,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6271,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -6081,7 +6318,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x96\x19\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd4\x19\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -6150,7 +6387,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"powerNodes\x12:\n" +
 	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x122\n" +
 	"\tmove_jobs\x18\x8c\x01 \x01(\v2\x12.rowel.v1.MoveJobsH\x00R\bmoveJobs\x12;\n" +
-	"\fimport_usage\x18\x96\x01 \x01(\v2\x15.rowel.v1.ImportUsageH\x00R\vimportUsage\x12*\n" +
+	"\fimport_usage\x18\x96\x01 \x01(\v2\x15.rowel.v1.ImportUsageH\x00R\vimportUsage\x12<\n" +
+	"\rput_job_table\x18\xa0\x01 \x01(\v2\x15.rowel.v1.PutJobTableH\x00R\vputJobTable\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -6187,7 +6425,26 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"Submission\x12%\n" +
 	"\x04spec\x18\x01 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12+\n" +
-	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"\xd0\x01\n" +
+	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"\x82\x01\n" +
+	"\bJobTable\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1e\n" +
+	"\n" +
+	"automation\x18\x02 \x01(\tR\n" +
+	"automation\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\fR\x04text\x12.\n" +
+	"\aentries\x18\x04 \x03(\v2\x14.rowel.v1.TableEntryR\aentries\"\x84\x01\n" +
+	"\n" +
+	"TableEntry\x12\x12\n" +
+	"\x04line\x18\x01 \x01(\rR\x04line\x12\x10\n" +
+	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x1a\n" +
+	"\bdisabled\x18\x03 \x01(\bR\bdisabled\x124\n" +
+	"\n" +
+	"submission\x18\x04 \x01(\v2\x14.rowel.v1.SubmissionR\n" +
+	"submission\"t\n" +
+	"\vPutJobTable\x12(\n" +
+	"\x05table\x18\x01 \x01(\v2\x12.rowel.v1.JobTableR\x05table\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
+	"\x05state\x18\x03 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\xd0\x01\n" +
 	"\n" +
 	"SubmitJobs\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
@@ -6445,7 +6702,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xf0\r\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xa4\x0e\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -6485,9 +6742,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12;\n" +
 	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x128\n" +
-	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x12)\n" +
+	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
+	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xc0\x02\n" +
+	"\x04kind\"\xe5\x02\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -6497,7 +6755,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0erestored_index\x18\x15 \x01(\x04R\rrestoredIndex\x12\x1a\n" +
 	"\brestores\x18\x16 \x01(\rR\brestores\x12+\n" +
 	"\askipped\x18\x17 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\x12&\n" +
-	"\x0fsaved_unix_nano\x18\x18 \x01(\x03R\rsavedUnixNano\"\xcb\x01\n" +
+	"\x0fsaved_unix_nano\x18\x18 \x01(\x03R\rsavedUnixNano\x12#\n" +
+	"\rupgraded_from\x18\x19 \x01(\rR\fupgradedFrom\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -6578,7 +6837,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -6592,298 +6851,307 @@ var (
 		(*RemoveNodes)(nil),           // 9: rowel.v1.RemoveNodes
 		(*RecordEvents)(nil),          // 10: rowel.v1.RecordEvents
 		(*Submission)(nil),            // 11: rowel.v1.Submission
-		(*SubmitJobs)(nil),            // 12: rowel.v1.SubmitJobs
-		(*IDRange)(nil),               // 13: rowel.v1.IDRange
-		(*ExternalJob)(nil),           // 14: rowel.v1.ExternalJob
-		(*ExternalUsage)(nil),         // 15: rowel.v1.ExternalUsage
-		(*Adoption)(nil),              // 16: rowel.v1.Adoption
-		(*ElementHold)(nil),           // 17: rowel.v1.ElementHold
-		(*MoveJobs)(nil),              // 18: rowel.v1.MoveJobs
-		(*RepeatedVariables)(nil),     // 19: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 20: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 21: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 22: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 23: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 24: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 25: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 26: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 27: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 28: rowel.v1.ApplyPlan
-		(*Accrual)(nil),               // 29: rowel.v1.Accrual
-		(*Promise)(nil),               // 30: rowel.v1.Promise
-		(*Preempt)(nil),               // 31: rowel.v1.Preempt
-		(*Start)(nil),                 // 32: rowel.v1.Start
-		(*SharedGPU)(nil),             // 33: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 34: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 35: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 36: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 37: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 38: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 39: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 40: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 41: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 42: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 43: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 44: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 45: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 46: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 47: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 48: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 49: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 50: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 51: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 52: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 53: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 54: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 55: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 56: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 57: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 58: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 59: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 60: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 61: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 62: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 63: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 64: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 65: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 66: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 67: rowel.v1.ResetUsage
-		nil,                           // 68: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 69: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 70: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 71: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 72: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 73: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 74: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 75: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 76: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 77: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 78: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 79: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 80: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 81: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 82: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 83: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 84: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 85: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 86: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 87: rowel.v1.ImportUsage
-		(*AuditEvent)(nil),            // 88: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 89: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 90: rowel.v1.Token
-		(*Certificate)(nil),           // 91: rowel.v1.Certificate
-		(*Revocation)(nil),            // 92: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 93: rowel.v1.JobSpec
-		(*Payload)(nil),               // 94: rowel.v1.Payload
-		(*StateChange)(nil),           // 95: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 96: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 97: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 98: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 99: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 100: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 101: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 102: rowel.v1.CodedMessage
-		JobState(0),                   // 103: rowel.v1.JobState
-		(*Usage)(nil),                 // 104: rowel.v1.Usage
-		(*Counters)(nil),              // 105: rowel.v1.Counters
-		(*StepRecord)(nil),            // 106: rowel.v1.StepRecord
-		(*Resources)(nil),             // 107: rowel.v1.Resources
-		(*Member)(nil),                // 108: rowel.v1.Member
-		(*Node)(nil),                  // 109: rowel.v1.Node
-		(*Job)(nil),                   // 110: rowel.v1.Job
-		(*Plugin)(nil),                // 111: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 112: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 113: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 114: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 115: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 116: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 117: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 118: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 119: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 120: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 121: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 122: rowel.v1.Allowance
-		(*Outage)(nil),                // 123: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 124: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 125: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 126: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 127: rowel.v1.EditedBlock
+		(*JobTable)(nil),              // 12: rowel.v1.JobTable
+		(*TableEntry)(nil),            // 13: rowel.v1.TableEntry
+		(*PutJobTable)(nil),           // 14: rowel.v1.PutJobTable
+		(*SubmitJobs)(nil),            // 15: rowel.v1.SubmitJobs
+		(*IDRange)(nil),               // 16: rowel.v1.IDRange
+		(*ExternalJob)(nil),           // 17: rowel.v1.ExternalJob
+		(*ExternalUsage)(nil),         // 18: rowel.v1.ExternalUsage
+		(*Adoption)(nil),              // 19: rowel.v1.Adoption
+		(*ElementHold)(nil),           // 20: rowel.v1.ElementHold
+		(*MoveJobs)(nil),              // 21: rowel.v1.MoveJobs
+		(*RepeatedVariables)(nil),     // 22: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 23: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 24: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 25: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 26: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 27: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 28: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 29: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 30: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 31: rowel.v1.ApplyPlan
+		(*Accrual)(nil),               // 32: rowel.v1.Accrual
+		(*Promise)(nil),               // 33: rowel.v1.Promise
+		(*Preempt)(nil),               // 34: rowel.v1.Preempt
+		(*Start)(nil),                 // 35: rowel.v1.Start
+		(*SharedGPU)(nil),             // 36: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 37: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 38: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 39: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 40: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 41: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 42: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 43: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 44: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 45: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 46: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 47: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 48: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 49: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 50: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 51: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 52: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 53: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 54: rowel.v1.RestoreState
+		(*ReplaceSpec)(nil),           // 55: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 56: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 57: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 58: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 59: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 60: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 61: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 62: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 63: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 64: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 65: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 66: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 67: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 68: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 69: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 70: rowel.v1.ResetUsage
+		nil,                           // 71: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 72: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 73: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 74: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 75: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 76: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 77: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 78: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 79: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 80: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 81: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 82: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 83: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 84: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 85: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 86: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 87: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 88: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 89: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 90: rowel.v1.ImportUsage
+		(*AuditEvent)(nil),            // 91: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 92: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 93: rowel.v1.Token
+		(*Certificate)(nil),           // 94: rowel.v1.Certificate
+		(*Revocation)(nil),            // 95: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 96: rowel.v1.JobSpec
+		(*Payload)(nil),               // 97: rowel.v1.Payload
+		(*StateChange)(nil),           // 98: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 99: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 100: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 101: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 102: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 103: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 104: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 105: rowel.v1.CodedMessage
+		JobState(0),                   // 106: rowel.v1.JobState
+		(*Usage)(nil),                 // 107: rowel.v1.Usage
+		(*Counters)(nil),              // 108: rowel.v1.Counters
+		(*StepRecord)(nil),            // 109: rowel.v1.StepRecord
+		(*Resources)(nil),             // 110: rowel.v1.Resources
+		(*Member)(nil),                // 111: rowel.v1.Member
+		(*Node)(nil),                  // 112: rowel.v1.Node
+		(*Job)(nil),                   // 113: rowel.v1.Job
+		(*Plugin)(nil),                // 114: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 115: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 116: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 117: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 118: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 119: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 120: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 121: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 122: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 123: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 124: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 125: rowel.v1.Allowance
+		(*Outage)(nil),                // 126: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 127: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 128: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 129: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 130: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
-	12,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	20,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	28,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	36,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	41,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	43,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	44,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	49,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	50,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	21,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	22,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	23,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	26,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	69,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	70,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	71,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	72,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	73,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	74,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	75,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	76,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	77,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	78,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	79,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	80,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	51,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	52,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	24,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	25,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	46,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	48,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	15,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
+	23,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	31,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	39,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	44,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	46,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	47,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	52,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	53,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	24,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	25,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	26,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	29,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	72,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	73,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	74,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	75,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	76,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	77,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	78,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	79,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	80,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	81,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	82,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	83,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	54,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	55,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	27,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	28,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	49,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	51,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	39,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	38,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	42,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	41,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	81,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	82,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	83,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	84,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	65,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	67,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	85,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	86,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	18,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	87,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
-	88,  // 51: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	89,  // 52: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 53: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	26,  // 54: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 55: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	90,  // 56: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	91,  // 57: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	91,  // 58: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	91,  // 59: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	92,  // 60: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	88,  // 61: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	93,  // 62: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	94,  // 63: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	11,  // 64: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	19,  // 65: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	95,  // 66: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	96,  // 67: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	96,  // 68: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	96,  // 69: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	96,  // 70: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	97,  // 71: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	96,  // 72: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	97,  // 73: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	15,  // 74: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	97,  // 75: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	97,  // 76: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	14,  // 77: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 78: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	17,  // 79: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	97,  // 80: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	14,  // 81: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	16,  // 82: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	14,  // 83: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	98,  // 84: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	99,  // 85: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	100, // 86: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	100, // 87: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	100, // 88: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	100, // 89: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	100, // 90: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	95,  // 91: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	100, // 92: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	101, // 93: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	27,  // 94: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	32,  // 95: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	35,  // 96: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	31,  // 97: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	30,  // 98: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	95,  // 99: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	29,  // 100: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	97,  // 101: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	34,  // 102: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	32,  // 103: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	34,  // 104: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	33,  // 105: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	102, // 106: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	37,  // 107: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	103, // 108: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	97,  // 109: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	104, // 110: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	105, // 111: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	106, // 112: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	40,  // 113: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	40,  // 114: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	104, // 115: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	105, // 116: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	68,  // 117: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	107, // 118: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	42,  // 119: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	45,  // 120: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	97,  // 121: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	47,  // 122: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	97,  // 123: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	108, // 124: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	55,  // 125: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	108, // 126: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	56,  // 127: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	60,  // 128: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	109, // 129: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	110, // 130: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	110, // 131: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	61,  // 132: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	63,  // 133: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	111, // 134: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	112, // 135: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	113, // 136: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	114, // 137: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	115, // 138: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	90,  // 139: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	88,  // 140: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	30,  // 141: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	116, // 142: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	117, // 143: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	118, // 144: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	59,  // 145: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	57,  // 146: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	92,  // 147: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	58,  // 148: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	119, // 149: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	120, // 150: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	121, // 151: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	122, // 152: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	66,  // 153: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	123, // 154: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	124, // 155: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	121, // 156: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	14,  // 157: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	123, // 158: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	64,  // 159: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	13,  // 160: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	91,  // 161: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	125, // 162: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	94,  // 163: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	62,  // 164: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	126, // 165: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	127, // 166: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	167, // [167:167] is the sub-list for method output_type
-	167, // [167:167] is the sub-list for method input_type
-	167, // [167:167] is the sub-list for extension type_name
-	167, // [167:167] is the sub-list for extension extendee
-	0,   // [0:167] is the sub-list for field type_name
+	84,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	85,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	86,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	87,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	68,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	70,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	88,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	89,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	21,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
+	90,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
+	91,  // 52: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	92,  // 53: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 54: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	29,  // 55: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 56: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	93,  // 57: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	94,  // 58: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	94,  // 59: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	94,  // 60: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	95,  // 61: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	91,  // 62: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	96,  // 63: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	97,  // 64: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 65: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 66: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 67: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	98,  // 68: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 69: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	22,  // 70: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	98,  // 71: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	99,  // 72: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	99,  // 73: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	99,  // 74: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	99,  // 75: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	100, // 76: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	99,  // 77: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	100, // 78: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	18,  // 79: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	100, // 80: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	100, // 81: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 82: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 83: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	20,  // 84: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	100, // 85: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 86: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	19,  // 87: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 88: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	101, // 89: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	102, // 90: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	103, // 91: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	103, // 92: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	103, // 93: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	103, // 94: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	103, // 95: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 96: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	103, // 97: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	104, // 98: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	30,  // 99: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	35,  // 100: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	38,  // 101: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	34,  // 102: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	33,  // 103: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	98,  // 104: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	32,  // 105: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	100, // 106: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	37,  // 107: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	35,  // 108: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	37,  // 109: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	36,  // 110: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	105, // 111: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	40,  // 112: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	106, // 113: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	100, // 114: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	107, // 115: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	108, // 116: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	109, // 117: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	43,  // 118: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	43,  // 119: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	107, // 120: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	108, // 121: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	71,  // 122: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	110, // 123: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	45,  // 124: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	48,  // 125: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	100, // 126: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	50,  // 127: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	100, // 128: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	111, // 129: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	58,  // 130: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	111, // 131: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	59,  // 132: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	63,  // 133: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	112, // 134: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	113, // 135: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	113, // 136: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	64,  // 137: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	66,  // 138: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	114, // 139: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	115, // 140: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	116, // 141: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	117, // 142: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	118, // 143: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	93,  // 144: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	91,  // 145: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	33,  // 146: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	119, // 147: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	120, // 148: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	121, // 149: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	62,  // 150: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	60,  // 151: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	95,  // 152: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	61,  // 153: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	122, // 154: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	123, // 155: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	124, // 156: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	125, // 157: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	69,  // 158: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	126, // 159: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	127, // 160: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	124, // 161: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 162: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	126, // 163: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 164: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	67,  // 165: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 166: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	94,  // 167: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	128, // 168: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	97,  // 169: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	65,  // 170: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	129, // 171: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	130, // 172: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	173, // [173:173] is the sub-list for method output_type
+	173, // [173:173] is the sub-list for method input_type
+	173, // [173:173] is the sub-list for extension type_name
+	173, // [173:173] is the sub-list for extension extendee
+	0,   // [0:173] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -6953,9 +7221,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_ControlRuns)(nil),
 		(*Command_MoveJobs)(nil),
 		(*Command_ImportUsage)(nil),
+		(*Command_PutJobTable)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[20].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[54].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[23].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[57].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -6990,6 +7259,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_EndedCall)(nil),
 		(*SnapshotRecord_ExternalJob)(nil),
 		(*SnapshotRecord_PendingDrain)(nil),
+		(*SnapshotRecord_JobTable)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -6998,7 +7268,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   69,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

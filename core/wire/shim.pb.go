@@ -242,7 +242,8 @@ type RunJob struct {
 	Node              string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	KillWait          *durationpb.Duration   `protobuf:"bytes,3,opt,name=kill_wait,json=killWait,proto3" json:"kill_wait,omitempty"` // from SIGTERM to SIGKILL
 	Share             *Share                 `protobuf:"bytes,4,opt,name=share,proto3" json:"share,omitempty"`
-	TmpDir            string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"` // parent of the job's private temporary directory
+	TmpDir            string                 `protobuf:"bytes,5,opt,name=tmp_dir,json=tmpDir,proto3" json:"tmp_dir,omitempty"`             // parent of the job's private temporary directory
+	HetLeader         uint64                 `protobuf:"varint,200,opt,name=het_leader,json=hetLeader,proto3" json:"het_leader,omitempty"` // for a host, whose job lacks it
 	ControlGroups     bool                   `protobuf:"varint,6,opt,name=control_groups,json=controlGroups,proto3" json:"control_groups,omitempty"`
 	MaxProcesses      uint64                 `protobuf:"varint,7,opt,name=max_processes,json=maxProcesses,proto3" json:"max_processes,omitempty"` // 0: unlimited
 	Hooks             *Hooks                 `protobuf:"bytes,8,opt,name=hooks,proto3" json:"hooks,omitempty"`
@@ -320,6 +321,13 @@ func (x *RunJob) GetTmpDir() string {
 		return x.TmpDir
 	}
 	return ""
+}
+
+func (x *RunJob) GetHetLeader() uint64 {
+	if x != nil {
+		return x.HetLeader
+	}
+	return 0
 }
 
 func (x *RunJob) GetControlGroups() bool {
@@ -1153,13 +1161,15 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04move\x122\n" +
 	"\n" +
 	"lost_nodes\x18\x14 \x01(\v2\x11.rowel.v1.StepJobH\x00R\tlostNodesB\x06\n" +
-	"\x04kind\"\xca\x04\n" +
+	"\x04kind\"\xea\x04\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x126\n" +
 	"\tkill_wait\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\bkillWait\x12%\n" +
 	"\x05share\x18\x04 \x01(\v2\x0f.rowel.v1.ShareR\x05share\x12\x17\n" +
-	"\atmp_dir\x18\x05 \x01(\tR\x06tmpDir\x12%\n" +
+	"\atmp_dir\x18\x05 \x01(\tR\x06tmpDir\x12\x1e\n" +
+	"\n" +
+	"het_leader\x18\xc8\x01 \x01(\x04R\thetLeader\x12%\n" +
 	"\x0econtrol_groups\x18\x06 \x01(\bR\rcontrolGroups\x12#\n" +
 	"\rmax_processes\x18\a \x01(\x04R\fmaxProcesses\x12%\n" +
 	"\x05hooks\x18\b \x01(\v2\x0f.rowel.v1.HooksR\x05hooks\x12\x1d\n" +

@@ -781,6 +781,8 @@ type GetSpecResponse struct {
 	Edited         []*EditedBlock         `protobuf:"bytes,3,rep,name=edited,proto3" json:"edited,omitempty"`                                          // only with with_edited
 	ChangedAtLevel uint32                 `protobuf:"varint,4,opt,name=changed_at_level,json=changedAtLevel,proto3" json:"changed_at_level,omitempty"` // the cluster's feature level at the last replacement or edit; 0: below 6, or there was none
 	Preserves      bool                   `protobuf:"varint,5,opt,name=preserves,proto3" json:"preserves,omitempty"`                                   // a replacement keeps the keys that the upgrade of a strict cluster has written, unless it sets them
+	UpgradedFrom   uint32                 `protobuf:"varint,6,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`         // the feature level whose defaults a replacement keeps in the slurm block; 0: none
+	AppliedAt      uint64                 `protobuf:"varint,7,opt,name=applied_at,json=appliedAt,proto3" json:"applied_at,omitempty"`                  // log index of the last replacement; a later activation was made by a command
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -848,6 +850,20 @@ func (x *GetSpecResponse) GetPreserves() bool {
 		return x.Preserves
 	}
 	return false
+}
+
+func (x *GetSpecResponse) GetUpgradedFrom() uint32 {
+	if x != nil {
+		return x.UpgradedFrom
+	}
+	return 0
+}
+
+func (x *GetSpecResponse) GetAppliedAt() uint64 {
+	if x != nil {
+		return x.AppliedAt
+	}
+	return 0
 }
 
 type ReplaceSpecRequest struct {
@@ -1495,13 +1511,16 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\ronly_accounts\x18\x06 \x01(\bR\fonlyAccounts\x12\x1a\n" +
 	"\baccounts\x18\a \x03(\tR\baccounts\x12\x1f\n" +
 	"\vwith_edited\x18\b \x01(\bR\n" +
-	"withEdited\"\xb2\x01\n" +
+	"withEdited\"\xf6\x01\n" +
 	"\x0fGetSpecResponse\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12-\n" +
 	"\x06edited\x18\x03 \x03(\v2\x15.rowel.v1.EditedBlockR\x06edited\x12(\n" +
 	"\x10changed_at_level\x18\x04 \x01(\rR\x0echangedAtLevel\x12\x1c\n" +
-	"\tpreserves\x18\x05 \x01(\bR\tpreserves\"z\n" +
+	"\tpreserves\x18\x05 \x01(\bR\tpreserves\x12#\n" +
+	"\rupgraded_from\x18\x06 \x01(\rR\fupgradedFrom\x12\x1d\n" +
+	"\n" +
+	"applied_at\x18\a \x01(\x04R\tappliedAt\"z\n" +
 	"\x12ReplaceSpecRequest\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x17\n" +

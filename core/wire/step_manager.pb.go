@@ -500,6 +500,8 @@ type StepContext struct {
 	ArrayIndex           uint32                 `protobuf:"varint,8,opt,name=array_index,json=arrayIndex,proto3" json:"array_index,omitempty"`
 	Job                  uint64                 `protobuf:"varint,9,opt,name=job,proto3" json:"job,omitempty"`
 	Attempt              uint32                 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	ReportInterrupt      bool                   `protobuf:"varint,11,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // as in SlurmSettings, like the next
+	KillAfterTerm        bool                   `protobuf:"varint,12,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -602,6 +604,20 @@ func (x *StepContext) GetAttempt() uint32 {
 		return x.Attempt
 	}
 	return 0
+}
+
+func (x *StepContext) GetReportInterrupt() bool {
+	if x != nil {
+		return x.ReportInterrupt
+	}
+	return false
+}
+
+func (x *StepContext) GetKillAfterTerm() bool {
+	if x != nil {
+		return x.KillAfterTerm
+	}
+	return false
 }
 
 type StepNode struct {
@@ -827,13 +843,14 @@ func (x *StepAttach) GetStep() uint32 {
 }
 
 type StepProgress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Usage         *StepUsage             `protobuf:"bytes,1,opt,name=usage,proto3" json:"usage,omitempty"`
-	Sessions      []int32                `protobuf:"varint,2,rep,packed,name=sessions,proto3" json:"sessions,omitempty"`                    // of the tasks that the caller runs itself, on the manager's node
-	OutOfMemory   string                 `protobuf:"bytes,3,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"` // from a host: why it has killed its tasks
-	Job           uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`                                     // of a step across components: the one that the usage is of
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Usage          *StepUsage             `protobuf:"bytes,1,opt,name=usage,proto3" json:"usage,omitempty"`
+	Sessions       []int32                `protobuf:"varint,2,rep,packed,name=sessions,proto3" json:"sessions,omitempty"`                             // of the tasks that the caller runs itself, on the manager's node
+	OutOfMemory    string                 `protobuf:"bytes,3,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`          // from a host: why it has killed its tasks
+	Job            uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`                                              // of a step across components: the one that the usage is of
+	OutOfProcesses string                 `protobuf:"bytes,5,opt,name=out_of_processes,json=outOfProcesses,proto3" json:"out_of_processes,omitempty"` // like out_of_memory
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StepProgress) Reset() {
@@ -892,6 +909,13 @@ func (x *StepProgress) GetJob() uint64 {
 		return x.Job
 	}
 	return 0
+}
+
+func (x *StepProgress) GetOutOfProcesses() string {
+	if x != nil {
+		return x.OutOfProcesses
+	}
+	return ""
 }
 
 // How a step ended, or that its caller no longer waits for resources.
@@ -1041,7 +1065,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\awaiting\x18\x02 \x01(\bR\awaiting\x12/\n" +
 	"\acontext\x18\x03 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12(\n" +
 	"\x05nodes\x18\x04 \x03(\v2\x12.rowel.v1.StepNodeR\x05nodes\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\xb7\x02\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\x8a\x03\n" +
 	"\vStepContext\x12\x17\n" +
 	"\x04step\x18\x01 \x01(\rH\x00R\x04step\x88\x01\x01\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12\x1f\n" +
@@ -1055,7 +1079,9 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"arrayIndex\x12\x10\n" +
 	"\x03job\x18\t \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\n" +
-	" \x01(\rR\aattemptB\a\n" +
+	" \x01(\rR\aattempt\x12)\n" +
+	"\x10report_interrupt\x18\v \x01(\bR\x0freportInterrupt\x12&\n" +
+	"\x0fkill_after_term\x18\f \x01(\bR\rkillAfterTermB\a\n" +
 	"\x05_step\"\xa9\x01\n" +
 	"\bStepNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -1074,12 +1100,13 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x03job\x18\a \x01(\x04R\x03job\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
-	"\x04step\x18\x01 \x01(\rR\x04step\"\x8b\x01\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\"\xb5\x01\n" +
 	"\fStepProgress\x12)\n" +
 	"\x05usage\x18\x01 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\x05R\bsessions\x12\"\n" +
 	"\rout_of_memory\x18\x03 \x01(\tR\voutOfMemory\x12\x10\n" +
-	"\x03job\x18\x04 \x01(\x04R\x03job\"\xf8\x01\n" +
+	"\x03job\x18\x04 \x01(\x04R\x03job\x12(\n" +
+	"\x10out_of_processes\x18\x05 \x01(\tR\x0eoutOfProcesses\"\xf8\x01\n" +
 	"\n" +
 	"StepResult\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.rowel.v1.JobStateR\x05state\x12\x1b\n" +

@@ -335,6 +335,8 @@ type JobSpec struct {
 	Omitted          uint32                 `protobuf:"varint,30,opt,name=omitted,proto3" json:"omitted,omitempty"`                           // set by the cluster: the options left to the partition, as the bits of core.Omitted
 	CommandLine      string                 `protobuf:"bytes,31,opt,name=command_line,json=commandLine,proto3" json:"command_line,omitempty"` // as the client reports it; only for those who may read the output; from feature level 6
 	GpuBinding       string                 `protobuf:"bytes,32,opt,name=gpu_binding,json=gpuBinding,proto3" json:"gpu_binding,omitempty"`    // the value of --gpu-bind; for display only; from feature level 7
+	Billing          uint64                 `protobuf:"varint,33,opt,name=billing,proto3" json:"billing,omitempty"`                           // set by the cluster: the weighted size of the request, if weighted; from feature level 8
+	Weighted         bool                   `protobuf:"varint,34,opt,name=weighted,proto3" json:"weighted,omitempty"`                         // billing weights applied when the request was submitted or updated
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -591,6 +593,20 @@ func (x *JobSpec) GetGpuBinding() string {
 		return x.GpuBinding
 	}
 	return ""
+}
+
+func (x *JobSpec) GetBilling() uint64 {
+	if x != nil {
+		return x.Billing
+	}
+	return 0
+}
+
+func (x *JobSpec) GetWeighted() bool {
+	if x != nil {
+		return x.Weighted
+	}
+	return false
 }
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
@@ -1093,6 +1109,7 @@ type CPULayout struct {
 	IgnoreGpus       bool                   `protobuf:"varint,5,opt,name=ignore_gpus,json=ignoreGpus,proto3" json:"ignore_gpus,omitempty"`                     // CPUs are chosen without regard to the job's GPUs
 	WholeCores       bool                   `protobuf:"varint,6,opt,name=whole_cores,json=wholeCores,proto3" json:"whole_cores,omitempty"`                     // set by the cluster: the CPUs are rounded up to whole cores
 	IdleThreadMemory bool                   `protobuf:"varint,7,opt,name=idle_thread_memory,json=idleThreadMemory,proto3" json:"idle_thread_memory,omitempty"` // with whole_cores, memory per CPU also counts for the threads that the job leaves idle
+	SiblingThreads   bool                   `protobuf:"varint,8,opt,name=sibling_threads,json=siblingThreads,proto3" json:"sibling_threads,omitempty"`         // whole cores, of which the tasks use all threads; in a request, it replaces threads_per_core where the cluster allows that
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1172,6 +1189,13 @@ func (x *CPULayout) GetWholeCores() bool {
 func (x *CPULayout) GetIdleThreadMemory() bool {
 	if x != nil {
 		return x.IdleThreadMemory
+	}
+	return false
+}
+
+func (x *CPULayout) GetSiblingThreads() bool {
+	if x != nil {
+		return x.SiblingThreads
 	}
 	return false
 }
@@ -3917,7 +3941,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xfd\x06\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xb3\a\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -3955,7 +3979,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\aomitted\x18\x1e \x01(\rR\aomitted\x12!\n" +
 	"\fcommand_line\x18\x1f \x01(\tR\vcommandLine\x12\x1f\n" +
 	"\vgpu_binding\x18  \x01(\tR\n" +
-	"gpuBinding\"\xb0\f\n" +
+	"gpuBinding\x12\x18\n" +
+	"\abilling\x18! \x01(\x04R\abilling\x12\x1a\n" +
+	"\bweighted\x18\" \x01(\bR\bweighted\"\xb0\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -4025,7 +4051,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
 	"\fcpus_per_gpu\x18\x03 \x01(\rR\n" +
 	"cpusPerGpu\x12%\n" +
-	"\x0fmem_per_cpu_mib\x18\x04 \x01(\x04R\fmemPerCpuMib\"\x93\x02\n" +
+	"\x0fmem_per_cpu_mib\x18\x04 \x01(\x04R\fmemPerCpuMib\"\xbc\x02\n" +
 	"\tCPULayout\x12(\n" +
 	"\x10threads_per_core\x18\x01 \x01(\rR\x0ethreadsPerCore\x12\x18\n" +
 	"\asockets\x18\x02 \x01(\rR\asockets\x12(\n" +
@@ -4035,7 +4061,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"ignoreGpus\x12\x1f\n" +
 	"\vwhole_cores\x18\x06 \x01(\bR\n" +
 	"wholeCores\x12,\n" +
-	"\x12idle_thread_memory\x18\a \x01(\bR\x10idleThreadMemory\"g\n" +
+	"\x12idle_thread_memory\x18\a \x01(\bR\x10idleThreadMemory\x12'\n" +
+	"\x0fsibling_threads\x18\b \x01(\bR\x0esiblingThreads\"g\n" +
 	"\n" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +

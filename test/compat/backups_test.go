@@ -76,6 +76,7 @@ func (c *cluster) has(f backupFixture) {
 	c.await("exit 3", "sacct", "--batch-script", "--jobs", f.Failed)
 	c.prints(f.Live)
 	c.await("^nightly PENDING\n$", "squeue", "--noheader", "--name=nightly", "--format=%j %T")
+	c.await("^nightly\n$", "squeue", "--noheader", "--format=%j") // no job is left to store a table
 	if len(f.Tables) == 0 {
 		c.t.Error("the fixture has no table to compare")
 	}

@@ -169,3 +169,19 @@ func releasedPlugin(t *testing.T, release testenv.Version, name string) string {
 	run(t, tree, "env", "MAKEFLAGS=", "GOFLAGS=", "make", "-s", target)
 	return filepath.Join(tree, target)
 }
+
+// awaitUpgradedSpec requires a release's specification, and beside it only the keys that keep that release's defaults.
+func (c *cluster) awaitUpgradedSpec(release testenv.Version, released string) {
+	c.t.Helper()
+	keys := "private_tmpdir = true forward_interrupt = true kill_after_term = false core_for_each_cpu = true "
+	if release.Name == "0.4.0" {
+		keys += "root_tokens_act_for_others = true "
+	}
+	c.await("private_tmpdir", "export")
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") + " " }
+	export := c.rowel("export")
+	before, after, found := strings.Cut(words(export), keys)
+	if others := strings.Replace(before+after, "slurm { } ", "", 1); !found || others != words(released) {
+		c.t.Fatalf("the specification was:\n%s\nand is:\n%s", released, export)
+	}
+}

@@ -5,7 +5,6 @@ package compat
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -67,7 +66,7 @@ func testUpgrade(t *testing.T, release testenv.Version, c *cluster) {
 	c.rowel("raft", "verify", "controller")
 	compareJSON(t, "", releasedStore, c.readJSON(offline))
 	c.start("controller")
-	c.await("^"+regexp.QuoteMeta(releasedSpec)+"$", "export")
+	c.awaitUpgradedSpec(release, releasedSpec)
 	compareJSON(t, "", released, c.readJSON(reads))
 
 	check(t, os.Remove(lock)) // only the spool can tell the new agent how the job ends

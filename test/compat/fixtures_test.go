@@ -100,7 +100,7 @@ func testFixture(t *testing.T, release testenv.Version, logStore, archive string
 		writeFile(t, c.dir, "exported", "")
 	}
 	c.start("controller")
-	c.await("^"+regexp.QuoteMeta(f.Spec)+"$", "export")
+	c.awaitUpgradedSpec(release, f.Spec)
 	c.prints(f.Live)
 	c.start("agent")
 	c.await("^"+f.Spooled+"\n$", "logs", f.Spooled)

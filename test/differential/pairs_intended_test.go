@@ -155,7 +155,8 @@ var intendedInPairs = []pairException{
 		},
 	},
 	{
-		"`--ntasks` overrides `--ntasks-per-gpu`, and a step's `--gres=none` the job's amounts per GPU. In Slurm, it is the other way round.",
+		"`--ntasks` overrides `--ntasks-per-gpu` unless a GPU of the job would stay idle, and a step's `--gres=none` the job's " +
+			"amounts per GPU. In Slurm, it is the other way round.",
 		stepTasks + `|NumTasks$|^step\.refused$`, func(p *pair, key string) bool {
 			contradicts := p.has("--ntasks") && p.slurm["squeue.NumTasks"] != p.rowel["squeue.NumTasks"]
 			return p.has("--ntasks-per-gpu") && (p.stepAsks(key, "--ntasks=") || contradicts) ||
@@ -225,10 +226,9 @@ var intendedInPairs = []pairException{
 		},
 	},
 	{
-		"A job is refused if its nodes cannot have the GPUs that its options name, or if `--nodelist` has more nodes than `--nodes`. " +
-			"Slurm adds nodes, or chooses among the listed ones.",
+		"A job is refused if its nodes cannot have the GPUs that its options name. Slurm adds nodes.",
 		`^refused$`, func(p *pair, _ string) bool {
-			return strings.Contains(p.rowel["messages"], "conflicting GPU counts") || strings.Contains(p.rowel["messages"], "the node list has")
+			return strings.Contains(p.rowel["messages"], "conflicting GPU counts")
 		},
 	},
 	{

@@ -29,7 +29,7 @@ var subpackages = []struct {
 		4: "reservations snapshots",
 		5: "lifecycle",
 		6: "queue plans nodes",
-		7: "automations specs",
+		7: "automations jobtables specs",
 		8: "machine",
 		9: "restore",
 	}},

@@ -3,6 +3,7 @@ package batch
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -15,7 +16,20 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 	if err != nil {
 		return nil, err
 	}
+	if all := r.tasksOfGPUs(); r.tasks > 0 && r.tasksPerGPU > 0 && r.tasks+r.tasksPerGPU <= all {
+		notes = append(notes, fmt.Sprintf("%d tasks would leave a GPU idle: --ntasks-per-gpu raises them to %d", r.tasks, all))
+		r.tasks = all
+	}
 	nodes, most, tasks := r.nodes, r.mostNodes, r.tasks
+	if len(r.nodeCounts) > 0 {
+		nodes = r.smallestNodeCount(uint32(len(listed)))
+		most = nodes
+		notes = append(notes, fmt.Sprintf("of the listed node counts, the job gets %d: give a range to leave the choice to the scheduler", nodes))
+	}
+	offersChoice := nodes > 0 && len(listed) > int(most)
+	if nodes > 0 && !offersChoice {
+		nodes = max(nodes, uint32(len(listed)))
+	}
 	if tasks == 0 {
 		tasks = r.tasksOfGPUs()
 	}
@@ -34,7 +48,7 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 	case tasks < nodes:
 		notes = append(notes, fmt.Sprintf("%d nodes are too many for %d tasks: the node count is reduced to %[2]d", nodes, tasks))
 		nodes, most = tasks, tasks
-		if len(listed) > int(nodes) {
+		if len(listed) > int(nodes) && !offersChoice {
 			terms.NodeList = strings.Join(listed[:nodes], ",")
 		}
 	default:
@@ -45,6 +59,16 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 		spec.MaxNodes = min(most, core.MaxNodesPerJob)
 	}
 	return notes, r.countGPUs(spec, terms)
+}
+
+// smallestNodeCount returns the first of --nodes's counts that has room for the tasks, and for the required nodes if any has.
+func (r *Request) smallestNodeCount(listed uint32) uint32 {
+	needed := over(r.tasks, r.tasksPerNode)
+	if listed <= r.mostNodes {
+		needed = max(needed, listed)
+	}
+	at, _ := slices.BinarySearch(r.nodeCounts, min(needed, r.mostNodes))
+	return r.nodeCounts[at]
 }
 
 func (r *Request) listedNodes() ([]string, error) {

@@ -120,6 +120,12 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 		}
 	}
 	found := Complete(name, names)
+	if len(found) == 0 && name != "" {
+		for i := range options {
+			names[i] = options[i].Alias
+		}
+		found = Complete(name, names)
+	}
 	if len(found) > 1 { // what cannot stand in a script is not meant
 		found = slices.DeleteFunc(found, func(i int) bool { return !options[i].At(InScript) })
 	}

@@ -59,6 +59,8 @@ type Request struct {
 
 	contained map[string]string // variables that ask for a container
 
+	nodeCounts []uint32 // of --nodes with a list, ascending
+
 	step bool // of the job that submits it: what describes that is passed on
 }
 
@@ -169,7 +171,9 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 		}
 	}
 	terms.Layout.ThreadsPerCore = r.binding.threadsPerCore()
-	terms.Layout.IdleThreadMemory = terms.Layout.ThreadsPerCore > r.binding.inheritedThreads() && spec.CPUsPerTask == 1
+	onlyTasksPerCore := terms.Layout.ThreadsPerCore > r.binding.inheritedThreads()
+	terms.Layout.IdleThreadMemory = onlyTasksPerCore && spec.CPUsPerTask == 1
+	terms.Layout.SiblingThreads = onlyTasksPerCore && spec.CPUsPerTask > 1
 	if !reflect.ValueOf(terms).IsZero() {
 		spec.Terms = &terms
 	}

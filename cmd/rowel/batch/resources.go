@@ -3,6 +3,7 @@ package batch
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -126,10 +127,24 @@ func setCount(to *uint32, text string, most uint64) error {
 	return nil
 }
 
-// setNodes reads "4" or "2-4".
+// setNodeCounts reads a list such as "2,4" or "2-8:2".
+func (r *Request) setNodeCounts(text string) error {
+	counts, err := core.ParseArray(text)
+	if err != nil || counts.MaxAtOnce != 0 || counts.Indices.Len() > core.MaxNodesPerJob {
+		return fmt.Errorf("invalid list of node counts %.80q: write it as 2,4 or 2-8:2", text)
+	}
+	r.nodeCounts = slices.Collect(counts.Indices.All())
+	r.nodes, r.mostNodes = r.nodeCounts[0], r.nodeCounts[len(r.nodeCounts)-1]
+	if r.nodes == 0 || r.mostNodes > core.MaxNodesPerJob {
+		return fmt.Errorf("invalid list of node counts %.80q: use whole numbers from 1 to %d", text, core.MaxNodesPerJob)
+	}
+	return nil
+}
+
+// setNodes reads "4", "2-4" or a list.
 func (r *Request) setNodes(text string) error {
-	if strings.ContainsAny(text, ",:") {
-		return fmt.Errorf("a list of node counts, such as %.80q, is not supported: give one count, or a range such as 2-4", text)
+	if r.nodeCounts = nil; strings.ContainsAny(text, ",:") {
+		return r.setNodeCounts(text)
 	}
 	least, most, isRange := strings.Cut(text, "-")
 	if err := setCount(&r.nodes, least, core.MaxNodesPerJob); err != nil {

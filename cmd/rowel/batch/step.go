@@ -182,6 +182,11 @@ func (r *Request) shape() *wire.StepShape {
 	if given("nodes") {
 		shape.MinNodes, shape.MaxNodes = r.nodes, r.mostNodes
 	}
+	if len(r.nodeCounts) > 0 {
+		listed, _ := r.listedNodes() // checked when it was set
+		shape.MinNodes = r.smallestNodeCount(uint32(len(listed)))
+		shape.MaxNodes = shape.MinNodes
+	}
 	if given("ntasks") {
 		shape.Tasks = r.tasks
 	}

@@ -100,7 +100,11 @@ func (p *planner) usableCPUs() (usable []cpu) {
 			usable = append(usable, c)
 		}
 	}
-	if len(usable) < len(p.ranks)*p.cpusPerTask(usable) {
+	perTask := p.cpusPerTask(usable)
+	if p.options.GetTasksPerCore() == 1 && p.options.GetHint() == "" { // such a task may use all threads of its cores
+		perTask = p.cpusPerTask(p.cpus)
+	}
+	if len(usable) < len(p.ranks)*perTask {
 		return p.cpus
 	}
 	return usable

@@ -201,7 +201,7 @@ func (k *keeper) specOf(p *plan, bundle string) (spec *specs.Spec, err error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.Mounts = slices.Concat(etc, rdmaProviders("/", p.Path), p.gpus.Mounts, p.Mounts, devices)
+	spec.Mounts = slices.Concat(p.runMounts(), etc, rdmaProviders("/", p.Path), p.gpus.Mounts, p.Mounts, devices)
 	for n := range spec.Mounts {
 		m := &spec.Mounts[n]
 		if m.Destination, err = resolve(p.Path, m.Destination); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
 	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/localsock"
@@ -40,6 +41,14 @@ type place struct {
 	components []Description // of a heterogeneous job
 }
 
+// defaultTmpDir returns TMPDIR for a job that was submitted without one.
+func (at place) defaultTmpDir() string {
+	if at.slurm.GetSharedTmpdir() {
+		return tmpdir.Shared
+	}
+	return at.tmp
+}
+
 // jobEnvironment returns what the job's first process sees: defaults for what a login
 // would have set, then what was submitted, then what describes the job, which wins.
 func jobEnvironment(job *core.Job, submitted []string, at place) []string {
@@ -70,7 +79,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		{"LOGNAME", at.account.name},
 		{"SHELL", "/bin/sh"},
 		{"PATH", defaultPath},
-		{"TMPDIR", at.tmp},
+		{"TMPDIR", at.defaultTmpDir()},
 	} {
 		if _, given := environ.Lookup(environment, fallback[0]); !given {
 			environment = append(environment, fallback[0]+"="+fallback[1])

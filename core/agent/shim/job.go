@@ -134,7 +134,7 @@ func (j *job) live() core.JobReport {
 func (j *job) work(acc account) core.JobReport {
 	var tmp string
 	create := func() (err error) {
-		tmp, err = makeTmpDir(j.order.GetTmpDir(), j.attempt, acc.credential)
+		tmp, err = makeTmpDir(j.order.GetTmpDir(), j.tmpDirName(), acc.credential)
 		return err
 	}
 	err := create()
@@ -144,7 +144,9 @@ func (j *job) work(acc account) core.JobReport {
 	if err != nil {
 		return NodeFault(j.node, err)
 	}
-	defer j.clear("temporary directory", func() error { return removeTree(tmp) })
+	note := tmpDirNote(j.spool, j.attempt)
+	_ = os.Symlink(tmp, note) // without it, the directory is left only if this process is killed
+	defer j.clear("temporary directory", func() error { return removeTmpDir(tmp, note) })
 	var group *cgroup.Group
 	if j.order.GetControlGroups() {
 		if group, err = j.makeGroup(); err != nil {

@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -44,18 +45,28 @@ func applyProcessLimits(environment []string) (restore func(), err error) {
 	return restore, nil
 }
 
-// withMemoryLimits starts a command through "rowel task" if its limits on memory differ from the shim's. The shim could
-// not survive under them.
-func withMemoryLimits(c command) command {
-	wrapper := []string{"/proc/self/exe", "task"}
-	for resource, soft := range ulimit.Of(c.environment) {
+// memoryLimitOptions returns the options of "rowel task" for a job's limits on memory that differ from the shim's. The
+// shim could not survive under them.
+func memoryLimitOptions(environment []string) (options []string) {
+	for resource, soft := range ulimit.Of(environment) {
 		var own unix.Rlimit
 		if ulimit.OfMemory(resource) && unix.Getrlimit(resource, &own) == nil && own.Cur != min(soft, own.Max) {
-			wrapper = append(wrapper, fmt.Sprintf("--limit=%d=%d", resource, min(soft, own.Max)))
+			options = append(options, fmt.Sprintf("--limit=%d=%d", resource, min(soft, own.Max)))
 		}
 	}
-	if len(wrapper) > 2 {
-		c.path, c.argv = wrapper[0], slices.Concat(wrapper, []string{"--", c.path}, c.argv)
+	return options
+}
+
+// wrapped starts the first process through "rowel task" if it needs what only the new process itself can set: limits on
+// memory, or its PID in a variable. That costs a second exec, so the variable is set only for a script that names it.
+func wrapped(c command, script []byte) command {
+	options := memoryLimitOptions(c.environment)
+	if bytes.Contains(script, []byte("_TASK_PID")) {
+		options = append(options, "--pid")
+	}
+	if len(options) > 0 {
+		const self = "/proc/self/exe"
+		c.path, c.argv = self, slices.Concat([]string{self, "task"}, options, []string{"--", c.path}, c.argv)
 	}
 	return c
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
 	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
@@ -60,7 +61,26 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	if err := j.runTaskProlog(&c); err != nil {
 		return c, err
 	}
+	if err := j.prepareTmpDir(&c, acc); err != nil {
+		return c, err
+	}
 	return c, j.setProgram(&c, acc)
+}
+
+// prepareTmpDir makes sure that the first process can use its TMPDIR, which the task prolog may have set or created.
+func (j *job) prepareTmpDir(c *command, acc account) error {
+	if j.order.GetHost() || j.contained() || !tmpdir.IsInherited(c.environment) {
+		return nil
+	}
+	var unusable error
+	err := acc.do(func() error {
+		c.environment, unusable = tmpdir.Prepare(c.environment, c.directory)
+		return nil
+	})
+	if unusable != nil {
+		_, _ = fmt.Fprintf(c.stderr, "rowel: error: %s: %v\n", j.node, unusable) // the job runs with /tmp
+	}
+	return err
 }
 
 // start forks the job's first process. It returns nil and no error if the job was told to
@@ -80,7 +100,7 @@ func (j *job) start(c command) (*process, error) {
 		c = asHost(c)
 	}
 	j.family.takeUsage() // that of hooks is not the job's
-	p, err := startProcess(j.family, withMemoryLimits(c))
+	p, err := startProcess(j.family, wrapped(c, j.payload.Script))
 	if err != nil {
 		return nil, explainExec(err, c.path, j.payload.Script)
 	}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
-	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
 	"github.com/rowelhq/rowel/core/agent/internal/x11"
@@ -34,9 +33,9 @@ type crew struct {
 
 	lostOutput atomic.Pointer[error]
 
-	directory   string  // of the tasks
-	oomKills    uint64  // in the job's cgroup before the tasks started
-	joules      float64 // of the job, likewise
+	directory   string // of the tasks
+	limits      jobLimits
+	joules      float64 // of the job before the tasks started
 	synchronous bool    // tell is done with the data when it returns
 
 	mu         sync.Mutex // guards all below; launch holds it throughout
@@ -95,6 +94,10 @@ func (c *crew) strict() bool { return c.order.GetStep().GetContext().GetStrict()
 
 func (c *crew) interactive() bool { return c.order.GetStep().GetOptions().GetInteractive() }
 
+func (c *crew) hasProlog() bool {
+	return c.hooks.Prolog != "" || c.order.GetStep().GetOptions().GetProlog() != ""
+}
+
 // launch starts all tasks or, with an error, none. Each task's end is told once.
 func (c *crew) launch() error {
 	c.mu.Lock()
@@ -121,6 +124,7 @@ func (c *crew) launchLocked() (sessions []int32, err error) {
 	}
 	if c.order.GetStep().GetShare() != nil {
 		go c.watchUsage()
+		go c.watchJobLimits()
 	}
 	return sessions, nil
 }
@@ -130,19 +134,24 @@ func (c *crew) startTasks() (err error) {
 	failed := func(rank uint32, err error) error {
 		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
 	}
-	c.oomKills, c.joules = cgroup.OwnOOMKills(), jobJoules()
-	var notice string
+	c.limits, c.joules = readJobLimits(), jobJoules()
+	var notices []string
 	if c.directory = c.order.GetDirectory(); c.directory != "" {
 		if err := unix.Access(c.directory, unix.X_OK); err != nil && !c.strict() {
 			return failed(ranks[0], fmt.Errorf("working directory %s: %w", c.directory, err))
 		} else if err != nil {
-			notice = fmt.Sprintf("srun: error: %s: working directory %s: %v: using /tmp instead", c.node(), c.directory, err)
+			notices = append(notices, fmt.Sprintf("srun: error: %s: working directory %s: %v: using /tmp instead", c.node(), c.directory, err))
 			c.directory = "/tmp"
 		}
 	}
 	environment, err := c.openDisplay(c.environment())
 	if err != nil {
 		return failed(ranks[0], err)
+	}
+	if !c.hasProlog() { // otherwise "rowel task" does it, after the prolog
+		if environment, err = PrepareTmpDir(environment, c.directory); err != nil {
+			notices = append(notices, fmt.Sprintf("srun: error: %s: %v", c.node(), err))
+		}
 	}
 	bindings := make([]bind.Task, len(ranks))
 	if launch.GetShare() != nil && !c.interactive() {
@@ -160,7 +169,7 @@ func (c *crew) startTasks() (err error) {
 			return failed(rank, err)
 		}
 	}
-	if notice != "" {
+	for _, notice := range notices {
 		c.tasks[0].notify(notice)
 	}
 	return nil
@@ -229,7 +238,7 @@ func (c *crew) take(body *wire.StepBody) {
 func (c *crew) await(t *task) {
 	end := t.wait()
 	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !chans.Closed(c.killed) {
-		end.OutOfMemory = cgroup.OwnOOMKills() > c.oomKills
+		end.OutOfMemory = c.limits.OOMKills() > c.limits.oomKills
 	}
 	end.Terminated = c.order.GetStep().GetJob() != 0 && chans.Closed(c.terminated)
 	if c.mpi != nil {

@@ -19,6 +19,11 @@ func (c *crew) end() {
 	c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Terminate: true}}})
 }
 
+// kill sends SIGKILL to the tasks.
+func (c *crew) kill() {
+	c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Signal: int32(unix.SIGKILL)}}})
+}
+
 // terminate sends SIGTERM once, and SIGKILL after the kill wait; the caller holds mu.
 func (c *crew) terminate() {
 	if chans.Closed(c.terminated) {

@@ -8,10 +8,13 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
+	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -132,8 +135,7 @@ func amended(environment, unset, set []string) []string {
 // FileLimit returns the soft limit on open files of the shell that started this process. Go has raised the process's own.
 func FileLimit() uint64 { return spawn.FileLimit().Cur }
 
-// personal variables are the caller's wherever its tasks run. TMPDIR is, unless it is the temporary
-// directory that the job has on the caller's node.
+// personal variables are the caller's wherever its tasks run.
 var personal = []string{"HOME", "USER", "LOGNAME", "SHELL", "PATH", "TMPDIR", "SLURM_SUBMIT_DIR", "ROWEL_SUBMIT_DIR"}
 
 // placedHere returns a caller's environment with what is different on this node: its name, the
@@ -149,7 +151,7 @@ func placedHere(callers, ours []string) []string {
 	for _, variable := range ours {
 		name, _, _ := strings.Cut(variable, "=")
 		_, given := theirs[name]
-		if given && slices.Contains(personal, name) && (name != "TMPDIR" || theirs[name] != theirs["SLURM_TMPDIR"]) {
+		if given && slices.Contains(personal, name) {
 			continue
 		}
 		here, known[name] = append(here, variable), true
@@ -159,7 +161,20 @@ func placedHere(callers, ours []string) []string {
 			here = append(here, variable)
 		}
 	}
+	// The job's directory on the caller's node has the same path here, unless the nodes differ in their tmp_dir.
+	if dir := theirs["TMPDIR"]; dir != "" && dir == theirs["SLURM_TMPDIR"] && !tmpdir.IsPrivate(dir) {
+		here = amended(here, nil, []string{"TMPDIR=" + cmp.Or(environ.Get(ours, "SLURM_TMPDIR"), tmpdir.Shared)})
+	}
 	return here
+}
+
+// PrepareTmpDir returns a task's environment with a TMPDIR that it can use, and why that is not the one that it had. A
+// container has its own file system, and is left alone.
+func PrepareTmpDir(environment []string, directory string) ([]string, error) {
+	if !tmpdir.IsInherited(environment) || containerenv.Read(environment).Asked() {
+		return environment, nil
+	}
+	return tmpdir.Prepare(environment, directory)
 }
 
 // ofShare reports whether a variable describes the job's GPUs on one node. Another node may have none.

@@ -20,7 +20,9 @@ type ending struct {
 	left      uint32      // tasks that run
 	failures  []failure   // not printed yet
 	sampled   bool        // there is usage that the manager has not seen
+	exited    []uint32    // ranks
 	firstExit *time.Timer // of --wait
+	afterTerm *time.Timer // of the SIGKILL that follows a forwarded SIGTERM
 
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
@@ -47,6 +49,7 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 		return
 	}
 	from.left, r.left = from.left-1, r.left-1
+	r.exited = append(r.exited, end.GetRank())
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
 	from.worst = worse(from.worst, end)
 	r.noteFailure(from, end)
@@ -219,9 +222,15 @@ func (r *run) progress(from *member, p *wire.StepProgress) {
 	if p.GetOutOfMemory() != "" {
 		r.state = wire.JobState_JOB_STATE_OUT_OF_MEMORY
 	}
+	if p.GetOutOfProcesses() != "" {
+		r.state = wire.JobState_JOB_STATE_FAILED
+	}
 	r.mu.Unlock()
 	if p.GetOutOfMemory() != "" {
 		r.stop(syscall.SIGKILL, "Out Of Memory: "+p.GetOutOfMemory(), nil)
+	}
+	if p.GetOutOfProcesses() != "" {
+		r.stop(syscall.SIGKILL, "Too Many Processes: "+p.GetOutOfProcesses(), nil)
 	}
 }
 
@@ -267,8 +276,10 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 		r.part(ctx)
 	}
 	r.mu.Lock()
-	if r.firstExit != nil {
-		r.firstExit.Stop()
+	for _, timer := range []*time.Timer{r.firstExit, r.afterTerm} {
+		if timer != nil {
+			timer.Stop()
+		}
 	}
 	if err == nil {
 		r.reportFailures()

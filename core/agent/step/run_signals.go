@@ -30,6 +30,9 @@ func (r *run) forward(signal os.Signal, now time.Time) {
 	case !ok || r.call.ignores(signal):
 	case number == syscall.SIGINT && r.call.Options != nil:
 		r.interrupt(now)
+	case number == syscall.SIGTERM && r.grant.GetContext().GetKillAfterTerm():
+		r.signal(number, 0)
+		r.killAfterWait()
 	default:
 		r.signal(number, 0)
 	}
@@ -47,9 +50,43 @@ func (r *run) interrupt(now time.Time) {
 	case options.QuitOnInterrupt:
 		r.stop(0, "interrupted (--quit-on-interrupt)", nil)
 	default:
+		// As in Slurm, --disable-status passes the signal on.
+		onlyReports := r.grant.GetContext().GetReportInterrupt() && !options.QuietInterrupt
 		if !options.Quiet && !options.QuietInterrupt {
 			r.print("srun: interrupt (one more within 1 sec to abort)")
 		}
-		r.signal(syscall.SIGINT, 0)
+		if !onlyReports {
+			r.signal(syscall.SIGINT, 0)
+		} else if !options.Quiet {
+			r.printTaskStates()
+		}
+	}
+}
+
+// killAfterWait kills the tasks that outlive the kill wait, so that timeout(1) and kill(1) end a step.
+func (r *run) killAfterWait() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.afterTerm == nil {
+		why := fmt.Sprintf("its tasks still run %v after SIGTERM", r.killWait())
+		r.afterTerm = time.AfterFunc(r.killWait(), func() { r.stop(syscall.SIGKILL, why, nil) })
+	}
+}
+
+// printTaskStates lists the tasks that run, and those that have exited.
+func (r *run) printTaskStates() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	exited := slices.Sorted(slices.Values(r.exited))
+	total := r.left + uint32(len(exited))
+	running := slices.DeleteFunc(sequence(0, total), func(rank uint32) bool {
+		_, found := slices.BinarySearch(exited, rank)
+		return found
+	})
+	if len(running) > 0 {
+		r.print("srun: StepId=%s %s: running", r.name(), taskList(running))
+	}
+	if len(exited) > 0 {
+		r.print("srun: StepId=%s %s: exited", r.name(), taskList(exited))
 	}
 }

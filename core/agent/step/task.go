@@ -79,7 +79,7 @@ func (t *task) start(environment []string, binding bind.Task) error {
 	command := &spawn.Command{
 		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil && t.rank == 0,
 		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
-		Umask: c.files.umask, Limits: ulimit.Of(t.environment),
+		Umask: c.files.umask, Limits: ulimit.Of(t.environment), OOMScore: c.limits.oomScore,
 	}
 	var err error
 	if command.Path, command.Args, err = t.program(); err != nil {
@@ -118,7 +118,7 @@ func (t *task) program() (path string, argv []string, err error) {
 	if path, err = findProgram(argv[0], t.environment, t.crew.directory); err != nil {
 		return "", nil, err
 	}
-	if t.crew.hooks.Prolog == "" && options.GetProlog() == "" {
+	if !t.crew.hasProlog() {
 		return path, argv, nil
 	}
 	wrapper := []string{self, "task"}

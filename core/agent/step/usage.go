@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
@@ -48,7 +46,7 @@ func (c *crew) watchUsage() {
 			c.tell(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: progress}})
 		}
 		if exceeded {
-			c.take(&wire.StepBody{Kind: &wire.StepBody_Input{Input: &wire.TaskInput{Signal: int32(unix.SIGKILL)}}})
+			c.kill()
 			return
 		}
 	}

@@ -46,6 +46,13 @@ func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 	return appendParsed(nil, response.GetTokens(), wire.ToToken)
 }
 
+// TokenRoles returns by ID the role that each API token of [Client.Tokens] gives now: its user's, up to the token's own. It
+// lacks tokens that only act for others, and all if the controller is too old to say.
+func (c *Client) TokenRoles(ctx context.Context) (map[string]string, error) {
+	response, err := callAccessListTokens(ctx, c, &wire.ListTokensRequest{})
+	return response.GetRoles(), err
+}
+
 // RevokeToken revokes the token with the given ID.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
 	_, err := callAccessRevokeToken(ctx, c, &wire.RevokeTokenRequest{Id: id})

@@ -80,6 +80,8 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.StatisticsServiceResetProcedure:
 		return policy{write: true, keyed: true, repeatable: true}
+	case wireconnect.JobTableServicePutProcedure:
+		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.PluginServiceInstallProcedure:
 		return policy{write: true, keyed: true, repeatable: true}
 	case wireconnect.PluginServiceActivateProcedure:
@@ -573,6 +575,22 @@ func callHistoryPlanImport(ctx context.Context, c *Client, request *wire.PlanImp
 func callHistoryImport(ctx context.Context, c *Client, request *wire.ImportBatch) (response *wire.ImportResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.HistoryServiceImportProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.HistoryService().Import(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callJobTableGet(ctx context.Context, c *Client, request *wire.GetJobTableRequest) (response *wire.GetJobTableResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.JobTableServiceGetProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.JobTableService().Get(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callJobTablePut(ctx context.Context, c *Client, request *wire.PutJobTableRequest) (response *wire.PutJobTableResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.JobTableServicePutProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.JobTableService().Put(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

@@ -45,7 +45,7 @@ func findSocket(controller, job string, agents ...string) (string, error) {
 		}
 		if len(agents) == 0 {
 			return "", core.Errorf(core.Unavailable, `not authenticated: no agent or controller runs on this machine; `+
-				`use a login node, run "rowel login", or set ROWEL_ADDR`)
+				`use a login node, run "rowel login", set ROWEL_ADDR, or start a cluster with "rowel dev"`)
 		}
 		if time.Since(start) > agentRestart {
 			return "", core.Errorf(core.Unavailable,

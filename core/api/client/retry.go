@@ -116,6 +116,8 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 		switch {
 		case maybeApplied && time.Since(started) > maxWriteRetry:
 			return c.finalError(err, unreachable, true)
+		case core.MessageOf(rpc.FromStatus(err)).Code() == "identity_provider_failed" && !maybeApplied:
+			return rpc.FromStatus(err) // the other controllers would ask it too
 		case unreachable, kind == core.Unavailable, kind == core.NotLeader:
 		case kind == core.Unknown && (p.repeatable || p.key != ""):
 		case undecided && kind == core.Exhausted:

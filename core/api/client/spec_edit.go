@@ -47,6 +47,24 @@ func (c *Client) Preserves(ctx context.Context) (preserves bool, err error) {
 	return response.GetPreserves(), err
 }
 
+// SpecAppliedAt returns the log index of the last replacement of the specification. A command has made any later
+// activation of a plugin. It is 0 if there was none, or if the controller is too old to say.
+func (c *Client) SpecAppliedAt(ctx context.Context) (index uint64, err error) {
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
+	return response.GetAppliedAt(), err
+}
+
+// PreserveDefaults sets the keys that the cluster's upgrades have written, as the cluster does with a specification that
+// omits them.
+func (c *Client) PreserveDefaults(ctx context.Context, spec *core.ClusterSpec) error {
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
+	if response.GetPreserves() {
+		spec.PreserveStrictDefaults()
+	}
+	spec.Slurm.PreserveDefaultsOf(response.GetUpgradedFrom())
+	return err
+}
+
 // maxEditAttempts bounds how often an edit starts again because another came first.
 const maxEditAttempts = 100
 

@@ -123,7 +123,7 @@ func textBytes(job *abi.JobInfo) int {
 func (r *Runner) eventOf(
 	view *state.View, batch *core.EventBatch, e *core.AutomationEvent, now time.Time,
 ) (event *abi.Event, intact bool) {
-	job, ends := view.Job(e.Job), inputOf(e.Kind) == abi.InputJobEnds
+	job, ends := view.Job(e.Job), inputOf(e.Kind) == abi.InputJobEnds && e.Tag != core.TagTableEntry
 	if ends {
 		job = view.RecordOf(batch.Index, e)
 	}

@@ -85,3 +85,14 @@ const (
 	RestoredResults  = 7 // a restore keeps results and usage, and a backup has the history
 	ShardAllowances  = 7 // shards draw on an allowance of GPUs, by their fraction of a GPU
 )
+
+// The next release.
+const (
+	ChangedDraws      = 8 // a started job's new time limit changes what it has reserved of allowances
+	EndedReservations = 8 // a release takes a pending job out of the reservations that have ended
+	RequestedBilling  = 8 // core.Origin.Billing
+	JobTables         = 8 // users' tables of recurring jobs are records of their own
+	NodeChoice        = 8 // a node list with more nodes than its job may have offers a choice
+	SiblingThreads    = 8 // core.CPULayout.SiblingThreads
+	UpgradedFrom      = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
+)

@@ -26,7 +26,7 @@ var (
 		"spec.User", "spec.UID", "spec.GID", "spec.Array", "spec.Terms", "spec.Origin",
 		"terms.Dependencies", "terms.AnyOf", "terms.Layout", "terms.Signal", "terms.TasksPerGPU", "terms.EvenShares",
 		"terms.NodeMemory", "terms.ExactMemory", "terms.UncountedMemory", "terms.Layout.WholeCores", "terms.Unscaled",
-		"terms.Groups", "terms.Layout.IdleThreadMemory",
+		"terms.Groups", "terms.Layout.IdleThreadMemory", "terms.Layout.SiblingThreads",
 	}
 
 	// computed are the fields of abi.Submission that core/plugin fills without generated code.

@@ -28,6 +28,7 @@ var exported = []export{
 	{"IDRanges", "IDRange", "[]core.IDRange", "[]core.IDRange"},
 	{"ImportUsage", "ImportUsage", "core.ImportUsage", "core.ImportUsage"},
 	{"JobChanges", "JobChanges", "*core.JobChanges", "core.JobChanges"},
+	{"JobTable", "JobTable", "*core.JobTable", "core.JobTable"},
 	{"JobRefs", "JobRef", "[]core.JobRef", "[]core.JobRef"},
 	{"JobSelection", "JobSelection", "*core.JobSelection", "core.JobSelection"},
 	{"Member", "Member", "core.Member", "core.Member"},

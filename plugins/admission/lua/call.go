@@ -154,8 +154,6 @@ func unsetValue(field string) lua.LValue {
 	case "immediate", "power_flags", "spank_job_env_size", "x11", "het_job_id", "pack_job_id", "end_time", "boards_per_node",
 		"ntasks_per_board", "sockets_per_board":
 		return lua.LNumber(0)
-	case "cron_job":
-		return lua.LFalse
 	}
 	return lua.LNil
 }

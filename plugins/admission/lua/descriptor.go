@@ -88,11 +88,17 @@ func (d *descriptor) read(name string) lua.LValue {
 	if f, known := fields[name]; known {
 		return f.get(d)
 	}
+	if name == "cron_job" {
+		return d.isCronJob()
+	}
 	if optionTexts[name] != "" || optionNumbers[name] != "" || name == "tres_per_socket" || name == "tres_freq" {
 		return unsetValue(name)
 	}
 	return nil
 }
+
+// isCronJob reads the hint that only the controller gives, to the entries of scrontab.
+func (d *descriptor) isCronJob() lua.LBool { return d.Hint("scrontab.line") != "" }
 
 // write assigns the third Lua argument to a field, and reports whether the field is supported.
 func (d *descriptor) write(l *lua.LState, name string) bool {
@@ -102,6 +108,9 @@ func (d *descriptor) write(l *lua.LState, name string) bool {
 	}
 	f, known := fields[name]
 	if !known {
+		if name == "cron_job" {
+			return value == d.isCronJob()
+		}
 		return d.sent[name] == nil && value == unsetValue(name)
 	}
 	if delete(d.sent, name); name == "gres" || name == "tres_per_node" {

@@ -16,7 +16,7 @@ import (
 var schema string
 
 var automation = sdk.Automation{
-	Info:      sdk.Info{Name: "scrontab", Version: "0.1.0", ConfigSchema: schema, Description: "Repeats the entries of scrontab."},
+	Info:      sdk.Info{Name: "scrontab", Version: "0.2.0", ConfigSchema: schema, Description: "Repeats the entries of scrontab."},
 	Inputs:    []string{abi.InputJobEnds, abi.InputRequests, abi.InputState},
 	Grants:    []string{"action:hold", "action:requeue_finished", "action:update"},
 	React:     react,
@@ -34,10 +34,10 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 		if job == nil || job.Request == nil || job.Request.Hint("scrontab") == "" || job.Request.NoRequeue || job.ArrayID+job.HetLeader != 0 {
 			continue
 		}
-		schedule := job.Request.Hint("scrontab")
 		if job.State == "CANCELLED" || job.State == "DEADLINE" {
-			schedule = "never"
+			continue
 		}
+		schedule := job.Request.Hint("scrontab")
 		switch next, err := cron.Next(schedule, time.UnixMilli(r.Now)); {
 		case e.Kind == abi.EventRequeued && err == nil:
 			answer.Do(abi.Action{Kind: abi.ActionUpdate, Job: job.ID, Set: &abi.Amendment{Begin: new(next.UnixMilli())}, Reason: "next run"})
@@ -47,12 +47,6 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 			requeue(answer, job.ID, "never", r.Now)
 		case e.Tag == "disable" && job.End != 0 && r.Data.Free() > 1024:
 			r.Data.Set(strconv.FormatUint(job.ID, 10), []byte(schedule))
-		}
-		if schedule == "never" && e.Kind == abi.EventEnded && (job.Request.Deadline != 0 || job.Request.Dependency != "") {
-			answer.Do(abi.Action{
-				Kind: abi.ActionUpdate, Job: job.ID, Set: &abi.Amendment{Deadline: new(int64), Dependency: new("")},
-				Reason: "a disabled entry must not end again", WithPrevious: true,
-			})
 		}
 	}
 	for i, key := range r.Data.Keys("") {
@@ -64,9 +58,9 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	}
 }
 
-// requeue makes a job wait for its next time. Without one it is held, because it may be the last that stores its table.
+// requeue makes a job wait for its next time. Without one it is held, so that its user sees it.
 func requeue(answer *abi.AutomationAnswer, id uint64, schedule string, now int64) {
-	then := abi.Action{Kind: abi.ActionHold, Tag: "disable", Reason: "disabled entry: enable or remove it with scrontab -e"}
+	then := abi.Action{Kind: abi.ActionHold, Tag: "disable", Reason: "its next run was refused: correct the entry with scrontab -e"}
 	if next, err := cron.Next(schedule, time.UnixMilli(now)); err == nil {
 		then = abi.Action{Kind: abi.ActionUpdate, Tag: "next", Reason: "next run", Set: &abi.Amendment{Begin: new(next.UnixMilli())}}
 	}

@@ -35,8 +35,8 @@ func TestEvents(t *testing.T) {
 		want  string
 	}{
 		"failed":    {event(abi.EventEnded, "", "FAILED", abi.Submission{}), "requeue_finished update"},
-		"cancelled": {event(abi.EventEnded, "", "CANCELLED", abi.Submission{}), "requeue_finished hold"},
-		"expired":   {event(abi.EventEnded, "", "DEADLINE", abi.Submission{Deadline: 1}), "requeue_finished hold update"},
+		"cancelled": {event(abi.EventEnded, "", "CANCELLED", abi.Submission{}), ""},
+		"expired":   {event(abi.EventEnded, "", "DEADLINE", abi.Submission{Deadline: 1}), ""},
 		"removed":   {event(abi.EventEnded, "", "COMPLETED", abi.Submission{NoRequeue: true}), ""},
 		"other job": {event(abi.EventEnded, "", "COMPLETED", abi.Submission{Hints: []string{"scrontab="}}), ""},
 		"requeued":  {event(abi.EventRequeued, "", "NODE_FAIL", abi.Submission{}), "update"},

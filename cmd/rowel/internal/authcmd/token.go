@@ -1,6 +1,7 @@
 package authcmd
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -38,6 +39,8 @@ type tokenOutput struct {
 	Hosts     *string    `json:"hosts"`      // host list of a join token; null if it is for one name and one use
 	Reusable  bool       `json:"reusable"`   // each host can enrol repeatedly
 	ActsFor   *string    `json:"acts_for"`   // self, users or root: for whom an API token can act; null for a join token
+
+	InEffect string `json:"role_in_effect,omitempty"` // only in token list: the role that an API token gives now
 }
 
 func toTokenOutput(t core.Token) tokenOutput {
@@ -135,7 +138,7 @@ func createToken(c *cli.Context, wanted api.NewToken) error {
 		if err != nil {
 			return err
 		}
-		remote.WarnOfTokenRight(c.App.ErrWriter, wanted.ActsFor, token)
+		remote.WarnOfToken(c.Context, c.App.ErrWriter, client, wanted.ActsFor, token)
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
 		}
@@ -159,6 +162,10 @@ func tokenListCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			roles, err := client.TokenRoles(c.Context)
+			if err != nil {
+				return err
+			}
 			output := tokensOutput{Tokens: []tokenOutput{}}
 			t := view.NewTable(
 				view.Left("TOKEN"), view.Left("SUBJECT"), view.Left("ROLE"), view.Left("EXPIRES"), view.Left("CREATED-BY"),
@@ -166,7 +173,12 @@ func tokenListCommand() *cli.Command {
 			)
 			for _, token := range tokens {
 				out := toTokenOutput(token)
+				out.InEffect = roles[token.ID]
 				output.Tokens = append(output.Tokens, out)
+				role := view.OrDash(out.Most)
+				if out.Most != nil { // the user's own role may be lower
+					role = cmp.Or(out.InEffect, role)
+				}
 				holder := token.Role + " " + token.Name
 				if token.Reusable {
 					holder += " (reusable)"
@@ -174,7 +186,7 @@ func tokenListCommand() *cli.Command {
 				if token.ActsFor != "" && token.ActsFor != core.ActsForSelf {
 					holder += " (acts for " + token.ActsFor + ")"
 				}
-				t.Add(token.ID, holder, view.OrDash(out.Most), notation.Time(token.ExpiresAt),
+				t.Add(token.ID, holder, role, notation.Time(token.ExpiresAt),
 					token.CreatedBy, token.Comment)
 			}
 			return command.PrintTable(c, output, t)

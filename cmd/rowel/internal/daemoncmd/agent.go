@@ -1,8 +1,10 @@
 package daemoncmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -19,6 +21,8 @@ import (
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+
+	"golang.org/x/sys/unix"
 )
 
 // Agent returns the command "rowel agent".
@@ -133,7 +137,7 @@ func newAgent(
 		SpoolDir:    c.Spool(),
 		Capacity:    capacity,
 		NoGres:      c.Agent.Gres == "none",
-		TmpDir:      c.Agent.TmpDir,
+		TmpDir:      cmp.Or(c.Agent.TmpDir, defaultTmpDir()),
 		Groups:      agent.GroupUse(c.Agent.Groups),
 		MaxProcs:    uint64(c.Agent.MaxProcs),
 		MaxOutput:   uint64(c.Agent.MaxOutput),
@@ -214,4 +218,14 @@ func agentError(err error) error {
 		return badConfig(err)
 	}
 	return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+}
+
+// defaultTmpDir returns the parent of the jobs' temporary directories. Container tools such as Apptainer bind /var/tmp by
+// default, and unlike /tmp it is rarely in memory. Where it is read-only or closed to users, "" selects the spool.
+func defaultTmpDir() string {
+	const dir = "/var/tmp"
+	if info, err := os.Stat(dir); err != nil || info.Mode()&0o001 == 0 || unix.Access(dir, unix.W_OK|unix.X_OK) != nil {
+		return ""
+	}
+	return dir
 }

@@ -1,8 +1,10 @@
 package runcmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"strconv"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
@@ -23,10 +25,17 @@ func Task() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "prolog", Usage: "the user's `PROGRAM` to run after the node's"},
 			&cli.StringSliceFlag{Name: "limit", Usage: "set the soft limit `RESOURCE=VALUE`, and run no prolog"},
+			&cli.BoolFlag{Name: "pid", Usage: "set SLURM_TASK_PID, and run no prolog"},
 		},
 		Before: command.Args(2, -1),
 		Action: func(c *cli.Context) error {
-			if limits := c.StringSlice("limit"); len(limits) > 0 {
+			if c.Bool("pid") {
+				pid := strconv.Itoa(os.Getpid())
+				if err := errors.Join(os.Setenv("SLURM_TASK_PID", pid), os.Setenv("ROWEL_TASK_PID", pid)); err != nil {
+					return err
+				}
+			}
+			if limits := c.StringSlice("limit"); len(limits) > 0 || c.Bool("pid") {
 				return execWithLimits(limits, c.Args().Slice())
 			}
 			environment, err := hook.Here().Before(os.Environ(), "", c.App.Writer)
@@ -35,6 +44,9 @@ func Task() *cli.Command {
 			}
 			if err != nil {
 				return core.Errorf(core.Invalid, "%w", err)
+			}
+			if environment, err = step.PrepareTmpDir(environment, "."); err != nil {
+				fmt.Fprintf(c.App.ErrWriter, "srun: error: %s: %v\n", os.Getenv("SLURMD_NODENAME"), err)
 			}
 			argv := c.Args().Slice()
 			return core.Errorf(core.Invalid, "start %s: %w", argv[0], unix.Exec(argv[0], argv[1:], environment))

@@ -57,7 +57,7 @@ func strictText(words []string, f *command.Failure) string {
 // outageText returns Slurm's line for a controller that does not answer, by which tools decide to try again.
 func outageText(words []string, err error) string {
 	name, cause := words[0], slurmerr.Unreachable.Name
-	if errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) || core.KindOf(err) == core.Unknown { // the request may have been applied
 		cause = "Socket timed out on send/recv operation"
 	}
 	_, submits := errors.AsType[slurmcli.SubmissionError](err)

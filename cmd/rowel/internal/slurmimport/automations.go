@@ -12,7 +12,7 @@ const (
 	budgetVersion   = "0.3.0"
 	exportVersion   = "0.1.2"
 	powerVersion    = "0.2.1"
-	scrontabVersion = "0.1.0"
+	scrontabVersion = "0.2.0"
 )
 
 // command is a command block.

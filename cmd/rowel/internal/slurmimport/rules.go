@@ -26,7 +26,7 @@ func globalRules() []rule {
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
 		{Restriction, "clifilter*", "", admissionReason},
-		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; each has its own TMPDIR"},
+		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; with slurm.private_tmpdir, each has its own TMPDIR"},
 		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
 		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
@@ -48,7 +48,7 @@ func globalRules() []rule {
 		{Unsupported, "metrics*", "", "Rowel has its own metrics; see docs/metrics.md"},
 		{Unsupported, "healthchecktimeout", "60", "set timeout in the agents' command health"},
 		{Unneeded, "maxjobid", "", "Rowel never reuses a job ID"},
-		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of jobs' temporary directories"},
+		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of SLURM_TMPDIR"},
 		{Unsupported, "maildomain", "", "mail goes to the bare user name; let the mail server add the domain"},
 		{Unsupported, "inactivelimit waittime killonbadexit jobfileappend resvoverrun requeueexit* trackwckey " +
 			"propagateprioprocess allowspecresourcesusage completewait", unset, "Rowel has no such cluster-wide setting"},
@@ -110,7 +110,8 @@ func gresRules() []rule {
 		{Unneeded, "cores cpus", "", "an agent reads the CPUs near a GPU from sysfs"},
 		{Unsupported, "links", "", "Rowel chooses GPUs by NUMA node, not by their links"},
 		{Unsupported, "multiplefiles", "", "an agent finds the device files of a GPU itself"},
-		{Unsupported, "flags", "countonly", "an agent sets the variables of the GPUs' vendor; see docs/gpus.md"},
+		{Unsupported, "flags", "countonly", "Rowel has no such flags: an agent finds the vendor of its GPUs itself, and an " +
+			"exclusive job gets all generic resources of its nodes; see docs/gpus.md"},
 	}
 }
 

@@ -13,6 +13,7 @@ func (im *importer) convertSite() {
 	im.spec.Rights.LoginNodes = im.LoginNodes
 	im.convertPriority()
 	im.convertLaunch()
+	im.spec.Slurm.RootTokensActForOthers = new(true) // portals renew theirs with root's "scontrol token"
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))
 	stored := split(lower(im.take(im.global, "accountingstoreflags")))
@@ -91,8 +92,13 @@ func (im *importer) convertPrivacy(s *setting) {
 	}
 }
 
-// convertLaunch converts where salloc opens its shell.
+// convertLaunch converts where salloc opens its shell, and where jobs keep temporary files.
 func (im *importer) convertLaunch() {
+	for _, key := range []string{"jobcontainertype", "namespacetype"} { // a rule reports them
+		if s := im.global[key]; s != nil && s.Value != "" && !strings.HasSuffix(lower(s), "none") && s.Value != "(null)" {
+			im.spec.Slurm.PrivateTmpDir = new(true)
+		}
+	}
 	s := im.take(im.global, "launchparameters")
 	for _, flag := range split(lower(s)) {
 		if flag == "use_interactive_step" {

@@ -89,10 +89,8 @@ func apply(c *cli.Context) error {
 		if err := keepMode(c, client, src, before, spec); err != nil {
 			return err
 		}
-		if preserves, err := client.Preserves(c.Context); err != nil {
+		if err := client.PreserveDefaults(c.Context, spec); err != nil {
 			return err
-		} else if preserves {
-			spec.PreserveStrictDefaults()
 		}
 		plugins, err := planPlugins(c, client, before, spec)
 		if err != nil {
@@ -109,6 +107,11 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		deactivated, err := warnOfUndoneActivations(c, client, before, spec)
+		if err != nil {
+			return err
+		}
+		undone = append(undone, deactivated...)
 		plugins.warnOfNames(c, client, spec, func(string) bool { return true })
 		warnOfUncountedBudgets(c, spec)
 		replaced := core.SpecReplaced{Index: seen, Unchanged: true}

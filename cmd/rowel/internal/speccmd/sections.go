@@ -44,3 +44,30 @@ func warnOfUndoneEdits(c *cli.Context, client *api.Client, before, after *core.C
 	}
 	return undone, err
 }
+
+// warnOfUndoneActivations names and returns the plugins that a file would deactivate. Its author may not know of one that
+// a command has activated.
+func warnOfUndoneActivations(c *cli.Context, client *api.Client, before, after *core.ClusterSpec) ([]string, error) {
+	isKept := func(name string) bool {
+		return slices.ContainsFunc(after.Plugins, func(use core.PluginUse) bool { return use.Name == name })
+	}
+	if !slices.ContainsFunc(before.Plugins, func(use core.PluginUse) bool { return !isKept(use.Name) }) {
+		return nil, nil
+	}
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return nil, err
+	}
+	applied, err := client.SpecAppliedAt(c.Context)
+	var undone []string
+	for _, slot := range list.Slots {
+		active, clusterWide := slot.Active, slot.Kind != core.PluginPolicy || slot.Name == ""
+		if active == nil || !clusterWide || slot.Name == core.ShadowSlot || isKept(active.Name) || active.Index <= applied {
+			continue
+		}
+		undone = append(undone, "plugin "+active.Name)
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("warning: the file deactivates plugin %s, which %s activated by command at %s; --except=plugin keeps it",
+			active.Name, view.Printable(active.By), notation.Time(active.At)))
+	}
+	return undone, err
+}

@@ -41,7 +41,13 @@ type gres struct {
 // Admit turns a request, which it takes over, into a demand. An error says why the job can never run it.
 func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
 	var refusal error
+	threads := request.GetThreadsPerCore()
 	for _, shape := range p.shapes(request) {
+		// srun takes one task per core for one thread per core, which in such a job holds only for tasks of one CPU.
+		request.ThreadsPerCore = threads
+		if p.nodes[0].Layout.SiblingThreads && request.GetTasksPerCore() == 1 && shape.GetCpusPerTask() > 1 {
+			request.ThreadsPerCore = 0
+		}
 		// Where the job has too few CPUs for whole cores, tasks use sibling threads.
 		for _, wholeCores := range []bool{true, false} {
 			if wholeCores && request.GetThreadsPerCore() == 0 && request.GetTasksPerCore() == 0 {

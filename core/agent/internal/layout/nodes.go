@@ -55,8 +55,12 @@ func (p *Pool) selectNodes(d *Demand) error {
 		return fmt.Errorf("%s: --relative=%d, but the job's nodes are numbered 0 to %d",
 			noCount, request.GetRelative(), len(p.nodes)-1)
 	}
+	isCandidate := func(i int) bool { return !skip[i] }
+	if most := max(d.shape.GetMinNodes(), d.shape.GetMaxNodes()); d.shape.GetMinNodes() > 0 && len(d.required) > int(most) {
+		d.required, isCandidate = nil, func(i int) bool { return slices.Contains(listed, i) } // the list offers a choice
+	}
 	for i := first; i < len(p.nodes); i++ {
-		if !skip[i] && p.nodes[i].lost == "" {
+		if isCandidate(i) && p.nodes[i].lost == "" {
 			d.optional = append(d.optional, i)
 		}
 	}
@@ -108,8 +112,6 @@ func (p *Pool) countNodes(d *Demand) error {
 	case d.minNodes > available:
 		return fmt.Errorf("%s: the step needs %d nodes, and can use %d of the job's (%s)",
 			noCount, d.minNodes, available, p.names())
-	case len(d.required) > d.maxNodes:
-		return fmt.Errorf("%s: --nodelist has %d nodes, and --nodes allows %d", noCount, len(d.required), d.maxNodes)
 	case d.minNodes > limit && asked:
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%d nodes are more than the step has tasks or GPUs for: using %d",
 			d.minNodes, limit))

@@ -19,6 +19,7 @@ type Stat struct {
 	Parent  int
 	Group   int
 	Session int
+	Threads int
 	Start   uint64 // clock ticks since boot; with pid and boot it names one process
 }
 
@@ -50,6 +51,7 @@ func parseStat(data []byte) (Stat, error) {
 	return Stat{
 		PID: int(number(bytes.TrimSpace(data[:open]))), State: fields[0][0], Parent: int(number(fields[4-first])),
 		Group: int(number(fields[5-first])), Session: int(number(fields[6-first])), Start: number(fields[last-first]),
+		Threads: int(number(fields[20-first])),
 	}, nil
 }
 

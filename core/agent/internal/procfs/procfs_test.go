@@ -11,7 +11,7 @@ func TestParseStatCountsFromTheLastBracket(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (Stat{PID: 42, State: 'S', Parent: 1, Group: 40, Session: 30, Start: 12345}); got != want {
+	if want := (Stat{PID: 42, State: 'S', Parent: 1, Group: 40, Session: 30, Threads: 1, Start: 12345}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

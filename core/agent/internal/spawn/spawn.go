@@ -11,6 +11,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"unsafe"
@@ -40,6 +41,7 @@ type Command struct {
 	MemoryNodes []int
 	Umask       *int           // nil: the caller's
 	Limits      map[int]uint64 // soft limits by RLIMIT_ number, capped at the hard ones
+	OOMScore    int            // its oom_score_adj, if that is above the caller's; 0: the caller's. Requires Files
 }
 
 // OneThread is the first variable of a step host. It is not for the tasks.
@@ -173,6 +175,12 @@ func (c *child) addFiles(command *Command) {
 	c.calls[len(c.calls)-1].newFailure = true
 	for i, file := range command.Files {
 		c.add(purpose, unix.SYS_DUP3, file.Fd(), spare+1+uintptr(i), unix.O_CLOEXEC)
+	}
+	if command.OOMScore != 0 { // descriptor 0 is free until the next calls, so open returns it
+		score, here := strconv.Itoa(command.OOMScore), unix.AT_FDCWD
+		c.add("", unix.SYS_CLOSE, 0)
+		c.add("", unix.SYS_OPENAT, uintptr(here), address(c, cString("/proc/self/oom_score_adj")), unix.O_WRONLY)
+		c.add("", unix.SYS_WRITE, 0, address(c, cString(score)), uintptr(len(score)))
 	}
 	for i := range uintptr(len(command.Files)) {
 		c.add(purpose, unix.SYS_DUP3, spare+1+i, i)

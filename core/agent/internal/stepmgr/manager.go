@@ -241,6 +241,7 @@ func (m *Manager) start(s *step) bool {
 			Step: new(s.id), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
 			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
+			ReportInterrupt: m.config.Slurm.GetReportInterrupt(), KillAfterTerm: m.config.Slurm.GetKillAfterTerm(),
 		},
 	})
 	s.demand = nil

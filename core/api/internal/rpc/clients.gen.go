@@ -25,6 +25,7 @@ type Clients struct {
 	StatisticsService  func() wireconnect.StatisticsServiceClient
 	CycleService       func() wireconnect.CycleServiceClient
 	HistoryService     func() wireconnect.HistoryServiceClient
+	JobTableService    func() wireconnect.JobTableServiceClient
 	PluginService      func() wireconnect.PluginServiceClient
 	QueueImportService func() wireconnect.QueueImportServiceClient
 	SetupService       func() wireconnect.SetupServiceClient
@@ -55,6 +56,7 @@ func newClients(e *endpoint) Clients {
 		StatisticsService:  lazily(wireconnect.NewStatisticsServiceClient, e, wireconnect.StatisticsServiceName),
 		CycleService:       lazily(wireconnect.NewCycleServiceClient, e, wireconnect.CycleServiceName),
 		HistoryService:     lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
+		JobTableService:    lazily(wireconnect.NewJobTableServiceClient, e, wireconnect.JobTableServiceName),
 		PluginService:      lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),
 		QueueImportService: lazily(wireconnect.NewQueueImportServiceClient, e, wireconnect.QueueImportServiceName),
 		SetupService:       lazily(wireconnect.NewSetupServiceClient, e, wireconnect.SetupServiceName),

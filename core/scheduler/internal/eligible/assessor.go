@@ -90,7 +90,7 @@ func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {
 		a.grounds[spec.TimeLimit] = ground
 	}
 	a.Timed = a.Timed || ground != (cluster.Ground{}) || reason.Reason == core.ReasonReservation
-	return a.Match.Region(class.Partition, ground, spec.On()), reason
+	return a.Match.Region(class.Partition, ground, spec), reason
 }
 
 // shape decides a job's node count: the fewest that can hold it, or with --spread-job as many as have room now.

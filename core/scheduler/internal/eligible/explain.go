@@ -36,7 +36,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 	}
 	if partition := a.Limits.class(spec).Partition; partition != nil {
 		ground, _ := a.Limits.Rules.Ground(spec, scope.Now)
-		region := a.Match.Region(partition, ground, job.Spec.On())
+		region := a.Match.Region(partition, ground, job.Spec)
 		if r.Count == 0 {
 			r.Shape = a.shape(spec, region)
 		}

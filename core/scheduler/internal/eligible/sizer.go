@@ -26,7 +26,7 @@ func (s *Sizer) Size(job *core.Job, partition string) Candidate {
 	c.Spec, c.Count, c.Nodes = s.InPartition(job.Spec, partition), job.Startable(), job.Spec.Nodes
 	c.TimeLimit = Seconds(c.Spec.LimitAt(s.Now))
 	if in := s.Limits.class(c.Spec).Partition; in != nil {
-		c.Shape = s.Match.Requested(c.Spec, s.Match.Region(in, cluster.Ground{}, c.Spec.On()), true)
+		c.Shape = s.Match.Requested(c.Spec, s.Match.Region(in, cluster.Ground{}, c.Spec), true)
 		if c.Spec.Exclusive {
 			c.Need.CPUs = max(c.Need.CPUs, s.Match.SmallestNode(c.Shape))
 		}

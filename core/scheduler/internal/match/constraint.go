@@ -15,11 +15,16 @@ type constraintKey struct {
 
 	tmpMiB     uint64
 	contiguous bool
+	choice     bool           // see core.JobSpec.ListOffersChoice
 	layout     core.CPULayout // only if it rules out nodes
 }
 
-func constraintKeyOf(t *core.Terms) constraintKey {
-	key := constraintKey{t.Constraint, t.NodeList, t.Exclude, t.TmpMiB, t.Contiguous, core.CPULayout{}}
+func constraintKeyOf(job *core.JobSpec) constraintKey {
+	t := job.On()
+	key := constraintKey{
+		features: t.Constraint, nodeList: t.NodeList, exclude: t.Exclude, tmpMiB: t.TmpMiB, contiguous: t.Contiguous,
+		choice: job.ListOffersChoice(),
+	}
 	if t.Layout.Selective() {
 		key.layout = t.Layout
 	}
@@ -77,6 +82,9 @@ func (cs *constraints) parse(key constraintKey) *constraint {
 		Contiguous: key.contiguous, Layout: key.layout,
 	}
 	c = &constraint{terms.Where(), cs.nodes.NewSet()}
+	if key.choice {
+		c.Where = terms.WhereAmongListed()
+	}
 	for _, name := range c.Listed() {
 		if row, known := cs.nodes.Rows[name]; known {
 			c.listed.Insert(int(row))

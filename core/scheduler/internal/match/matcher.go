@@ -59,9 +59,9 @@ func (m *Matcher) CacheSize() int {
 	return m.Sets.Len() + len(m.regions.all) + len(m.reasons.known) + len(m.splits)
 }
 
-// Region returns the number of the region in which a job with these terms may run.
-func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, terms *core.Terms) uint32 {
-	return m.regions.find(region{partition, ground, constraintKeyOf(terms)})
+// Region returns the number of the region in which a job may run.
+func (m *Matcher) Region(partition *cluster.Partition, ground cluster.Ground, job *core.JobSpec) uint32 {
+	return m.regions.find(region{partition, ground, constraintKeyOf(job)})
 }
 
 // Ground returns the reservations that bear on a region.

@@ -37,7 +37,7 @@ func newSite(edits ...func(nodes []*core.Node)) *site {
 }
 
 func (s *site) region(spec *core.JobSpec) uint32 {
-	return s.Region(s.rules.Default(), cluster.Ground{}, spec.On())
+	return s.Region(s.rules.Default(), cluster.Ground{}, spec)
 }
 
 func (s *site) narrowest(spec *core.JobSpec) Shape { return s.Narrowest(spec, s.region(spec)) }

@@ -29,6 +29,8 @@ type Executor struct {
 	Queue    *queue.Queue
 	Receipts *receipts.Log
 	Usage    *usage.Ledger
+
+	Activated []string // the slots that this entry has filled
 }
 
 // FollowAutomation gives a slot a position in the events when it is filled, and skips all that it has left pending
@@ -38,6 +40,7 @@ func (e *Executor) FollowAutomation(slot *core.PluginSlot) {
 	switch {
 	case slot.Active != nil && cursor == nil:
 		db.Cursors.Put(e.Txn, &core.EventCursor{Slot: slot.Name, Next: outbox.NextEvent(e.Txn)})
+		e.Activated = append(e.Activated, slot.Name)
 	case slot.Active == nil && cursor != nil:
 		db.Cursors.Remove(e.Txn, cursor)
 		e.dropCalls(e.Outbox.CallsOf(slot.Name), core.PluginUserPrefix+slot.Name)

@@ -84,6 +84,9 @@ func (v *State) Digest() core.Digest {
 	if !v.SavedAt.IsZero() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(UnixNano(v.SavedAt)))
 	}
+	if v.UpgradedFrom > 0 {
+		b = binary.LittleEndian.AppendUint32(b, v.UpgradedFrom)
+	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))
@@ -117,7 +120,7 @@ func (v *State) HashedFor(level uint32, step func()) *State {
 	if v.FastHash == fast {
 		return v
 	}
-	next := &State{DB: v.DB, Tables: v.Tables.copied(), Head: v.Head, Level: v.Level}
+	next := &State{DB: v.DB, Tables: v.Tables.copied(), Head: v.Head, Level: v.Level, SavedLevel: v.SavedLevel}
 	next.FastHash = fast
 	content, whole := payloadHasher{Fast: fast}, Hasher{}
 	var encoded []byte

@@ -52,6 +52,8 @@ func (s *Encoder) Message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_Revocation{Revocation: wire.FromRevocation(r)}
 	case *PendingDrain:
 		m.Kind = &wire.SnapshotRecord_PendingDrain{PendingDrain: wire.FromOutage((*core.Outage)(r))}
+	case *core.JobTable:
+		m.Kind = &wire.SnapshotRecord_JobTable{JobTable: wire.FromJobTable(r)}
 	case *Eviction:
 		m.Kind = &wire.SnapshotRecord_Eviction{Eviction: &wire.StoredEviction{Node: r.Node, Agent: r.Agent}}
 	case *core.Promise:

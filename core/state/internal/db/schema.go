@@ -25,6 +25,8 @@ const (
 	Receipts     table[*core.Receipt]     = "receipts"
 	ExternalJobs table[*core.ExternalJob] = "external" // jobs of another batch system
 
+	JobTables table[*core.JobTable] = "job_tables"
+
 	Promises table[*core.Promise] = "promises" // to jobs that wait
 
 	Feeds        table[*core.Feed]      = "feeds"
@@ -78,6 +80,7 @@ func schema() *memdb.DBSchema {
 			unique(IndexKey, func(r *core.Receipt) []byte { return []byte(r.Key) })),
 		describe(ExternalJobs, func(x *core.ExternalJob) []byte { return NumberKey(uint64(x.ID)) },
 			unique(IndexName, externalNameKey)),
+		describe(JobTables, func(t *core.JobTable) []byte { return EntryKey(t.User, t.Automation) }),
 		describe(Promises, func(p *core.Promise) []byte { return NumberKey(uint64(p.Job)) }),
 		describe(Feeds, func(f *core.Feed) []byte { return OwnerKey(f.Name) }),
 		describe(PluginStates, func(s *core.StateInfo) []byte { return OwnerKey(s.Plugin) }),

@@ -20,6 +20,8 @@ type State struct {
 	DB     *memdb.MemDB
 	Tables Tables
 	Level  uint32 // the cluster's feature level; 0 in a snapshot that no store has
+
+	SavedLevel uint32 // of a state that was read from a snapshot: the level that has its format
 }
 
 // EmptyState returns the state at index 0, at the newest feature level.
@@ -60,6 +62,8 @@ type Head struct {
 	Restores uint32 // how often that was
 
 	SavedAt time.Time // of the snapshot that was restored last; set from feature.RestoredResults
+
+	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
 }
 
 // UnixNano returns t for the log and for keys: the zero time is 0.
@@ -154,7 +158,7 @@ func (v *State) Everything() iter.Seq[any] {
 			yieldAll(yield, Records(v.Tables.Steps)) &&
 			v.stored(yield, Certificates, Revocations, Evictions) &&
 			v.stored(yield, Cursors, EventBatches, Calls, Allowances, Outages, Receipts, EndedCalls) &&
-			v.stored(yield, ExternalJobs, PendingDrains)
+			v.stored(yield, ExternalJobs, PendingDrains, JobTables)
 	}
 }
 

@@ -71,7 +71,11 @@ func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	}
 	if end.Requeue {
 		j.requeue(job, end)
+		j.awaitTableTime(job)
 		return
+	}
+	if end.State == core.JobCancelled || end.State == core.JobDeadline || job.Spec.NoRequeue {
+		j.disableTableEntry(job)
 	}
 	j.makeFinal(job, end.State, end.EndedAt)
 	if pause := job.Paused(); succeeded {

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/credentials"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/dependencies"
+	"github.com/rowelhq/rowel/core/state/internal/jobtables"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/nodes"
 	"github.com/rowelhq/rowel/core/state/internal/outbox"
@@ -36,6 +37,7 @@ type Entry struct {
 	Nodes        nodes.Manager
 	Automations  automations.Executor
 	Specs        specs.Editor
+	JobTables    jobtables.Keeper
 }
 
 // New connects the parts to a transaction and to each other.
@@ -62,12 +64,16 @@ func New(tx *db.Tx) *Entry {
 		Receipts: &e.Receipts, Usage: &e.Usage,
 	}
 	e.Specs = specs.Editor{Tx: tx, Nodes: &e.Nodes, Plugins: &e.Plugins, Reservations: &e.Reservations, Usage: &e.Usage}
+	e.JobTables = jobtables.Keeper{Tx: tx, Jobs: &e.Jobs, Plugins: &e.Plugins, Queue: &e.Queue}
 	tx.EventObserver, tx.NodeObserver = &e.Outbox, &e.Nodes
 	return e
 }
 
 // Commit writes what is staged and returns the state after the entry.
 func (e *Entry) Commit() db.State {
+	for _, name := range e.Automations.Activated {
+		e.JobTables.Resume(name)
+	}
 	e.Jobs.SettleComponents()
 	e.Flush()
 	e.Plans.ResumeSuspended()
@@ -94,5 +100,16 @@ func (e *Entry) Upgrade(from uint32) {
 	}
 	if from < feature.CloudRules && e.Has(feature.CloudRules) {
 		e.Nodes.DeclareCloudNodes()
+	}
+	e.UpgradeSaved(from)
+}
+
+// UpgradeSaved is the part of Upgrade that a restored snapshot of a lower level gets too.
+func (e *Entry) UpgradeSaved(from uint32) {
+	if from < feature.UpgradedFrom && e.Has(feature.UpgradedFrom) {
+		e.Specs.PreserveDefaultsOf(from)
+	}
+	if from < feature.JobTables && e.Has(feature.JobTables) {
+		e.JobTables.MigrateScrontab()
 	}
 }

@@ -78,7 +78,7 @@ func (ap *Applier) usedNodes() cluster.NodesInUse {
 
 // checkConstraints returns why a job's own terms forbid it the nodes, or nil.
 func (ap *Applier) checkConstraints(job *core.Job, nodes []string) error {
-	where := job.Spec.On().Where()
+	where := job.Spec.Where()
 	if where == nil {
 		return nil
 	}

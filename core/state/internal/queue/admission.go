@@ -88,8 +88,26 @@ func (q *Queue) admitAll(submissions []core.Submission) error {
 		}
 		q.Counter.Take(takes)
 		taken = append(taken, takes...)
+		q.setBilling(spec)
 	}
 	return nil
+}
+
+// setBilling records the weighted size of an admitted request, which listings show as Slurm's ReqTRES.
+func (q *Queue) setBilling(spec *core.JobSpec) {
+	origin := spec.From()
+	origin.Billing, origin.Weighted = 0, false
+	asked := cluster.Asked(spec, max(spec.Nodes, 1))
+	if size, weighted := q.Rules.Billing(spec, &asked); weighted && q.Has(feature.RequestedBilling) {
+		origin.Billing, origin.Weighted = size/1000, true
+	}
+	switch origin {
+	case spec.From():
+	case core.Origin{}:
+		spec.Origin = nil
+	default:
+		spec.Origin = &origin
+	}
 }
 
 // admitUpdate gives a changed spec what it leaves to the cluster, or returns why a record may

@@ -34,7 +34,7 @@ func (q *Queue) Hold(c core.HoldJobs) (core.Controlled, error) {
 	})
 }
 
-// Release undoes holds.
+// Release undoes holds. It also lets a job start without a reservation that has ended.
 func (q *Queue) Release(c core.ReleaseJobs) (core.Controlled, error) {
 	var scope holdScope
 	return q.controlJobs(c.JobSelection, c.By, control{
@@ -49,7 +49,8 @@ func (q *Queue) Release(c core.ReleaseJobs) (core.Controlled, error) {
 			if job.State != core.JobPending {
 				return q.releaseNext(job)
 			}
-			if job.Held == core.NotHeld {
+			stranded := q.Reservations.LeaveEnded(job)
+			if job.Held == core.NotHeld && !stranded {
 				return false
 			}
 			job = q.EditJob(job.ID)

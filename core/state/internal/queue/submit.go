@@ -37,24 +37,33 @@ func (q *Queue) Submit(c core.SubmitJobs) (core.Submitted, error) {
 	if known != nil {
 		return core.Submitted{Jobs: known.Jobs(), Duplicate: true}, nil
 	}
-	if err := q.checkSubmissions(c.Jobs); err != nil {
+	ids, err := q.Enqueue(c.Jobs, c.State)
+	if err != nil {
 		return core.Submitted{}, err
-	}
-	if err := q.Plugins.CheckStates(c.State); err != nil {
-		return core.Submitted{}, err
-	}
-	if err := q.admitAll(c.Jobs); err != nil {
-		return core.Submitted{}, err
-	}
-	q.Plugins.WriteStates(c.State)
-	ids := make([]core.JobID, 0, len(c.Jobs))
-	for i := range c.Jobs {
-		ids = append(ids, q.enqueue(&c.Jobs[i]))
 	}
 	request := &db.StoredRequest{Key: c.RequestKey, First: ids[0], Count: uint32(len(ids)), At: db.UnixNano(q.At)}
 	q.Tables.Requests.Put(request)
 	q.Rehash(nil, request)
 	return core.Submitted{Jobs: ids}, nil
+}
+
+// Enqueue is Submit without an idempotency key. It completes the submissions.
+func (q *Queue) Enqueue(jobs []core.Submission, state []core.StateChange) ([]core.JobID, error) {
+	if err := q.checkSubmissions(jobs); err != nil {
+		return nil, err
+	}
+	if err := q.Plugins.CheckStates(state); err != nil {
+		return nil, err
+	}
+	if err := q.admitAll(jobs); err != nil {
+		return nil, err
+	}
+	q.Plugins.WriteStates(state)
+	ids := make([]core.JobID, 0, len(jobs))
+	for i := range jobs {
+		ids = append(ids, q.enqueue(&jobs[i]))
+	}
+	return ids, nil
 }
 
 // checkSubmissions returns why jobs are invalid, and completes components.

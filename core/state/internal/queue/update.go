@@ -38,6 +38,9 @@ func (q *Queue) Update(c core.UpdateJobs) (core.Controlled, error) {
 			if spec == nil {
 				spec = Updated(&c, job.Spec)
 				_ = q.admitUpdate(job, spec, &c) // which was not refused
+				if job.State == core.JobPending {
+					q.setBilling(spec)
+				}
 				changed[key] = spec
 			}
 			if job.State.Terminal() {

@@ -3,6 +3,8 @@
 package reservations
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -44,6 +46,20 @@ func LeaveMagneticReservation(job *core.Job, ranIn string) {
 		}
 		job.Spec = &spec
 	}
+}
+
+// LeaveEnded takes a pending job out of those of its reservations that have ended, and reports whether it had any.
+func (c *Checker) LeaveEnded(job *core.Job) bool {
+	names := job.Spec.Reservations()
+	left := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return c.Rules.ReservationEnded(name, c.At) })
+	if len(left) == len(names) || !c.Has(feature.EndedReservations) {
+		return false
+	}
+	next := *job.Spec
+	next.Terms = new(*next.On())
+	next.Terms.Reservation = strings.Join(left, ",")
+	c.Usage.SetSpec(c.EditJob(job.ID), &next)
+	return true
 }
 
 // CheckChange returns why a running job may not have the reservation of its next spec. It keeps its nodes.

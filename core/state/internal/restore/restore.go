@@ -60,6 +60,9 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	if recorded {
 		next.Level = e.Level
 	}
+	next.UpgradeSaved(saved.SavedLevel)
+	next.Flush()
+	savedTables, presentTables := db.JobTables.List(next.Txn, nil), db.JobTables.List(e.Txn, nil)
 	since := sinceSave{now: e, history: past, savedAt: saved.At, foreign: c.Foreign}
 	since.known = e.Has(feature.RestoredResults) && !c.Foreign && saved.Index < e.Index
 	next.mergePresent(&since)
@@ -75,6 +78,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	if since.known {
 		next.keepUsage(e, killed)
 	}
+	next.JobTables.Merge(savedTables, presentTables, c.Foreign)
 	dropped := uint64(0)
 	for token := range db.Tokens.All(saved.Read(), nil) {
 		if e.Credentials.Token(token.ID) == nil && token.ExpiresAt.After(e.At) {

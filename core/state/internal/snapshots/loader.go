@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/hashicorp/go-memdb"
 
@@ -46,12 +47,13 @@ func (b *loader) read(r *reader) (*db.State, error) {
 	if err := b.applyEdits(); err != nil {
 		return nil, err
 	}
+	b.preserveDefaults()
 	b.InUse = db.CountUsage(b.txn, b.tables.Jobs, b.Rules)
 	if err := b.countRates(); err != nil {
 		return nil, err
 	}
 	b.txn.Commit()
-	return &db.State{DB: b.database, Tables: b.tables, Head: b.Head}, nil
+	return &db.State{DB: b.database, Tables: b.tables, Head: b.Head, SavedLevel: b.level}, nil
 }
 
 // recordKind is a kind of record, by its place in the stream.
@@ -93,6 +95,7 @@ const (
 	endedCallRecord
 	externalRecord
 	drainRecord
+	jobTableRecord
 	endRecord
 )
 
@@ -108,6 +111,7 @@ type loader struct {
 	kind  recordKind // of the last record
 	key   string     // of the last record of that kind
 	ended bool
+	level uint32 // that has the snapshot's version
 	renew uint64 // the index at which all of it counts as changed; 0: as the snapshot says
 
 	// arrays has the first record's spec of each array in the snapshot, for the others
@@ -166,6 +170,9 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.NextJob, b.Skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
+	b.UpgradedFrom = h.GetUpgradedFrom()
+	position, _ := slices.BinarySearch(snapshotVersions[:], h.GetVersion())
+	b.level = uint32(position) + 1
 	return nil
 }
 

@@ -85,6 +85,12 @@ func (b *loader) add(message *wire.SnapshotRecord, before uint64) error {
 			return err
 		}
 		return b.insert(drainRecord, db.PendingDrains, drain.Node, (*db.PendingDrain)(&drain))
+	case *wire.SnapshotRecord_JobTable:
+		table, err := wire.ToJobTable(k.JobTable)
+		if err != nil {
+			return err
+		}
+		return b.insert(jobTableRecord, db.JobTables, string(db.EntryKey(table.User, table.Automation)), &table)
 	case *wire.SnapshotRecord_Eviction:
 		evicted := &db.Eviction{Node: k.Eviction.GetNode(), Agent: k.Eviction.GetAgent()}
 		return b.insert(evictionRecord, db.Evictions, evicted.Node, evicted)

@@ -55,6 +55,15 @@ func (b *loader) applyEdits() error {
 	return nil
 }
 
+// preserveDefaults gives the restored rules the keys that an upgrade has written.
+func (b *loader) preserveDefaults() {
+	if b.UpgradedFrom > 0 {
+		spec := *b.Rules.Spec()
+		spec.Slurm.PreserveDefaultsOf(b.UpgradedFrom)
+		b.Rules = cluster.NewDenying(&spec, b.denies)
+	}
+}
+
 // merged joins edits in pairs, because each application copies a list.
 func merged(edits []core.SpecEdit) *core.SpecEdit {
 	if len(edits) == 1 {

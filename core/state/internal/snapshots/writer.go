@@ -27,15 +27,15 @@ import (
 // and stores payloads as deltas. Version 9 added jobs that end with their client, automations, outages
 // of nodes, and edits of the specification. Version 10 added the receipts of writes, the delays of requeued jobs
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
-// and the time of the restored snapshot.
-const CurrentVersion = 11
+// and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
+const CurrentVersion = 12
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, CurrentVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, 11, CurrentVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.
@@ -59,6 +59,7 @@ func (w *writer) writeRecords(v *db.State, version uint32) {
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
 		Version: version, Index: v.Index, TimeUnixNano: db.UnixNano(v.At), NextJob: uint64(v.NextJob), PluginsSeeded: v.Seeded,
 		RestoredIndex: v.Restored, Restores: v.Restores, Skipped: wire.FromIDRanges(v.SkippedIDs()), SavedUnixNano: db.UnixNano(v.SavedAt),
+		UpgradedFrom: v.UpgradedFrom,
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {

@@ -43,6 +43,13 @@ func (e *Editor) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
 	return cluster.NewDenying(spec, !e.Has(feature.SpecLevels) || e.Rules.Denies())
 }
 
+// PreserveDefaultsOf writes the keys that keep an earlier level's defaults, in this and every later specification.
+func (e *Editor) PreserveDefaultsOf(level uint32) {
+	spec := *e.Rules.Spec()
+	spec.Slurm.PreserveDefaultsOf(level)
+	e.UpgradedFrom, e.Rules = level, e.rulesOf(&spec)
+}
+
 // Current returns the specification with the active plugins, and the index of the last change to either.
 func Current(txn *memdb.Txn, rules *cluster.Rules) (spec core.ClusterSpec, index uint64) {
 	spec = *rules.Spec()
@@ -96,6 +103,7 @@ func (e *Editor) Replace(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		before.PreserveStrictDefaults()
 		spec.PreserveStrictDefaults()
 	}
+	spec.Slurm.PreserveDefaultsOf(e.UpgradedFrom)
 	billing := e.Billing || c.Bills
 	if EqualSpecs(&before, &spec) && billing == e.Billing {
 		return core.SpecReplaced{Index: index, Unchanged: true}, nil

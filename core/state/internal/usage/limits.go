@@ -37,6 +37,7 @@ func (l *Ledger) Release(takes []cluster.Take) {
 // SetSpec gives a staged record another spec, and its place in the limits of that.
 func (l *Ledger) SetSpec(job *core.Job, next *core.JobSpec) {
 	before := l.QueuedOf(job)
+	l.redraw(job, next)
 	job.Spec = next
 	l.Release(before)
 	l.Counter.Take(l.QueuedOf(job))
@@ -82,4 +83,17 @@ func (l *Ledger) DrawOnAllowances(spec *core.JobSpec, held *cluster.Demand, coun
 			db.Allowances.Put(l.Txn, &next)
 		}
 	}
+}
+
+// redraw makes what a started job has reserved of allowances follow a change of its time limit. A job without a limit
+// reserves nothing definite, so that change is left to the allowance's automation.
+func (l *Ledger) redraw(job *core.Job, next *core.JobSpec) {
+	started := job.State == core.JobRunning || job.State == core.JobSuspended
+	bounded := job.Spec.TimeLimit != core.Unlimited && next.TimeLimit != core.Unlimited
+	if !started || !bounded || next.TimeLimit == job.Spec.TimeLimit || !l.Has(feature.ChangedDraws) {
+		return
+	}
+	before, after := cluster.Held(job.Spec, job.Placements), cluster.Held(next, job.Placements)
+	l.DrawOnAllowances(job.Spec, &before, -1)
+	l.DrawOnAllowances(next, &after, 1)
 }

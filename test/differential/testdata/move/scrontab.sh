@@ -59,5 +59,5 @@ prints 'bad rowel' cat work/scrontab-*
 as cy env TMPDIR=. VISUAL=edit EDITOR=false scrontab -e <<<y
 prints '@daily rowel' as cy scrontab -l
 as cy scancel --me
-eventually prints JobHeldAdmin squeue -h -u cy -o%r
+eventually prints "" squeue -h -u cy -o%r
 prints '#DISABLED: @daily rowel' as cy scrontab -l

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -209,8 +210,8 @@ func (r *request) passes(j *core.Job) bool {
 	}
 	elsewhere := func(partition string) bool { return !in(f.Partitions, partition) } // a job that can still run there stays
 	return r.owners.Own(j) && in(f.Names, s.Name) && !slices.ContainsFunc(strings.Split(slurmjob.Of(j).Partitions(), ","), elsewhere) &&
-		in(f.Accounts, s.Account) &&
-		in(f.QOS, s.QOS) && in(f.Reservations, s.On().Reservation) && in(f.Nodes, j.NodeNames()...) &&
+		in(slurmcli.WithLowerCase(f.Accounts), s.Account) && in(slurmcli.WithLowerCase(f.QOS), s.QOS) &&
+		in(f.Reservations, s.On().Reservation) && in(f.Nodes, j.NodeNames()...) &&
 		in(r.wckeys, s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))
 }
 

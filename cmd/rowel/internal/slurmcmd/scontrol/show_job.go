@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
@@ -74,7 +75,7 @@ func writeJobs(
 
 func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 	spec, on := j.Spec, j.Spec.On()
-	minTime := notAvailable
+	minTime, schedule := notAvailable, scrontab.Schedule(j.Job)
 	if on.MinTime > 0 {
 		minTime = notation.Duration(on.MinTime)
 	}
@@ -103,6 +104,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 		{"SubmitTime", fromTable, "EligibleTime", fromTable},
 		{"AccrueTime", fromTable},
 		{"StartTime", fromTable, "EndTime", fromTable, "Deadline", orElse(notAvailable)},
+		{"CronJob", when(schedule != "", "Yes"), "CrontabSpec", when(schedule != "", `"`+schedule+`"`)},
 		{"PreemptTime", orOmitted},
 		{
 			"SuspendTime", timeOr(j.Paused().Since, now, "None"), "SecsPreSuspend", int64(j.BeforeSuspension().Seconds()),

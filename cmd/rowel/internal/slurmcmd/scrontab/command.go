@@ -1,4 +1,5 @@
-// Package scrontab implements Slurm's scrontab. Each entry is a job of its user, which the automation scrontab requeues.
+// Package scrontab implements Slurm's scrontab. The cluster stores a user's table, and each entry is a job that the
+// automation scrontab requeues.
 package scrontab
 
 import (
@@ -62,9 +63,6 @@ func run(c *cli.Context, to *client.Client) error {
 	case lists:
 		text, err := t.Read(c.Context)
 		if err != nil || text == "" {
-			if _, missing := os.Stat(t.copyPath()); missing == nil {
-				command.Warn(c.App.ErrWriter, "your last table is saved in "+t.copyPath())
-			}
 			return cmp.Or[error](err, core.Errorf(core.NotFound, "no crontab for %s", t.User))
 		}
 		_, err = io.WriteString(c.App.Writer, text)
@@ -83,22 +81,9 @@ func run(c *cli.Context, to *client.Client) error {
 	return t.replace(c, text)
 }
 
-// copyPath returns where the caller's own table is saved, because its jobs can all end while the automation is inactive.
-func (t Table) copyPath() string {
-	if t.User != jobflag.UserName() || os.Getenv("HOME") == "" {
-		return ""
-	}
-	return cmp.Or(os.Getenv("XDG_STATE_HOME"), os.Getenv("HOME")+"/.local/state") + "/rowel/scrontab"
-}
-
-// replace installs a table, and saves a copy.
+// replace installs a table, and prints the cluster's notes.
 func (t Table) replace(c *cli.Context, text []byte) error {
 	notes, err := t.Install(c.Context, string(text))
-	if path := t.copyPath(); err == nil && len(text) > 0 && path != "" {
-		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o700), command.ReplaceFile(path, text, 0o600)); err != nil {
-			notes = append(notes, fmt.Sprint("the table is installed, but its copy is not saved: ", err))
-		}
-	}
 	command.WarnAll(c.App.ErrWriter, notes)
 	return err
 }

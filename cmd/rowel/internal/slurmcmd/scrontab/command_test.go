@@ -17,8 +17,6 @@ import (
 // later is a schedule that no test sees.
 var later = fmt.Sprintf("0 0 1 %d * ", time.Now().AddDate(0, 6, 0).Month())
 
-const savedCopy = ".local/state/rowel/scrontab"
-
 type site struct {
 	*devtest.Cluster
 	t *testing.T
@@ -67,9 +65,7 @@ func TestTableIsInstalledReplacedAndRemoved(t *testing.T) {
 	first, second := later+"one\n"+later+"two\n", "# empty\n"
 	s.fails("scrontab is disabled", first)
 	s.fails("scrontab is disabled", "", "-e")
-	if result := s.fails("no crontab for", "", "-l"); result.Stderr != "" {
-		t.Errorf("without a copy, it warns: %s", result.Stderr)
-	}
+	s.fails("no crontab for", "", "-l")
 	s.activate()
 	s.Rowel("submit", "--hold", "--job-name=other", "--wrap=true")
 	s.run(first, "-")
@@ -84,38 +80,74 @@ func TestTableIsInstalledReplacedAndRemoved(t *testing.T) {
 	s.fails("line 2: ", "\n61 * * * * x", "-")
 	s.fails("line 3: ", later+"x\n#SCRON -p unknown\n"+later+"x", "-")
 	s.has(first, "1 other PD\n2 one PD\n3 two PD\n")
-	if info, err := os.Stat(filepath.Join(s.Dir, savedCopy)); err != nil || info.Mode() != 0o600 || s.ReadFile(savedCopy) != first {
-		t.Errorf("the copy is %q: %v, %v", s.ReadFile(savedCopy), info, err)
+	if job := s.Rowel("scontrol", "show", "job", "2"); !strings.Contains(job, `CronJob=Yes CrontabSpec="`+strings.TrimSpace(later)+`"`) {
+		t.Errorf("the job is shown as\n%s", job)
 	}
 
 	s.run("", s.WriteFile("table", second))
-	s.has(second, "1 other PD\n4 scrontab PD\n")
+	s.has(second, "1 other PD\n")
 	s.run("ignored", "-r")
 	s.has("", "1 other PD\n")
-	if result := s.fails("no crontab for", "", "-l"); !strings.Contains(result.Stderr, savedCopy) || s.ReadFile(savedCopy) != second {
-		t.Errorf("the copy is %q, and the warning %q", s.ReadFile(savedCopy), result.Stderr)
-	}
+	s.fails("no crontab for", "", "-l")
 
 	s.run(first, "-u", "nobody", "-")
-	if got := s.run("", "-l", "-u", "nobody"); got != first || s.ReadFile(savedCopy) != second {
-		t.Errorf("another user's table is %q, and the own copy %q", got, s.ReadFile(savedCopy))
+	if got := s.run("", "-l", "-u", "nobody"); got != first {
+		t.Errorf("another user's table is %q", got)
 	}
 }
 
 func TestStoppedEntriesAreCommentedOut(t *testing.T) {
 	s := newSite(t).activate()
-	lines := []string{"#SCRON -t5", "A=b", "# kept", "#SCRON -n1", later + "held", later + "active", "#SCRON -t5", later + "cancelled", ""}
+	lines := []string{"#SCRON -t5", "A=b", "# kept", "#SCRON -n1", later + "first", later + "active", "#SCRON -t5", later + "cancelled", ""}
 	s.run(strings.Join(lines, "\n"), "-")
-	s.Rowel("scontrol", "hold", "1")
+	s.Rowel("cancel", "1")
 	s.Rowel("plugin", "deactivate", "scrontab")
 	s.Rowel("cancel", "3")
 	for _, i := range []int{0, 3, 4, 6, 7} {
 		lines[i] = "#DISABLED: " + lines[i]
 	}
-	s.has(strings.Join(lines, "\n"), "1 held PD\n2 active PD\n")
+	s.has(strings.Join(lines, "\n"), "2 active PD\n")
 	s.fails("scrontab is disabled", later+"x", "-")
-	s.run("", "-r") // also the entry that has ended
+	s.run("", "-r")
 	s.has("", "")
+}
+
+func TestTableOutlivesItsAutomationAndItsJobs(t *testing.T) {
+	s := newSite(t).activate()
+	table := "#SCRON -D " + s.Dir + "\n" + later + "true\n"
+	s.run(table, "-")
+	applied := s.Rowel("apply", "--yes", "--json", s.WriteFile("site.hcl", `partition "main" {}`))
+	if !strings.Contains(applied, `"plugin scrontab"`) {
+		t.Errorf("apply does not name the activation that it undoes: %s", applied)
+	}
+	s.Rowel("scontrol", "update", "JobId=1", "StartTime=now")
+	s.Rowel("wait", "1")
+	s.has(table, "")
+	const warning = "the automation scrontab is not active"
+	if status := s.Rowel("status"); !strings.Contains(status, warning) {
+		t.Errorf("the status is\n%s", status)
+	}
+
+	s.activate()
+	year := fmt.Sprint(time.Now().AddDate(0, 6, 0).Year())
+	s.Await("the next run", func() bool { return strings.HasPrefix(s.Rowel("squeue", "-h", "-o%i %S"), "2 "+year) })
+	if status := s.Rowel("status"); strings.Contains(status, warning) {
+		t.Errorf("with the automation, the status is\n%s", status)
+	}
+}
+
+func TestLuaRuleRecognizesOnlyRealEntries(t *testing.T) {
+	s := newSite(t).activate()
+	s.Rowel("plugin", "install", testguest.File(t, "plugins/admission/lua"))
+	s.Rowel("plugin", "activate", "lua", "--file", s.WriteFile("job_submit.lua", `
+		function slurm_job_submit(job) job.name = tostring(job.cron_job) return slurm.SUCCESS end
+		function slurm_job_modify() return slurm.SUCCESS end`))
+	s.run(later+"x\n", "-")
+	s.Rowel("submit", "--hold", "--policy-hint=scrontab="+later, "--wrap=true")
+	if out, err := s.Command("submit", "--policy-hint=scrontab.line=1", "--wrap=true").CombinedOutput(); err == nil {
+		t.Errorf("a user can give the hint of an entry: %s", out)
+	}
+	s.has(later+"x\n", "1 true PD\n2 false PD\n")
 }
 
 func TestRunningEntryOutlivesItsTable(t *testing.T) {
@@ -159,7 +191,7 @@ func TestEditorRunsUntilTheTableIsAccepted(t *testing.T) {
 	s.fails("run the editor", "", "-e")
 	edit(`cp ` + s.Dir + `/seen "$1"`)
 	s.run("", "-e")
-	s.has(example, "2 scrontab PD\n")
+	s.has(example, "")
 }
 
 func TestSettingsAreThoseOfTheActiveAutomation(t *testing.T) {

@@ -15,7 +15,11 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-const maxBytes, maxEntries = 64 << 10, 100 // each entry stores the whole table
+const (
+	maxBytes        = 64 << 10
+	maxEntries      = 100
+	maxCommandBytes = core.MaxJobTableBytes / 2 // of all entries, after their variables are replaced
+)
 
 type entry struct {
 	first, last       int // lines, from its first #SCRON
@@ -31,6 +35,7 @@ func parse(text string, site batch.Site) (entries []entry, err error) {
 	assignment := regexp.MustCompile(`^(\w+)\s*=\s*(?:"([^"]*)"|'([^']*)'|([^"'\s].*|))$`)
 	timed := regexp.MustCompile(`^(@\S+|\S+(?:\s+\S+){4})\s+(\S.*)$`)
 	variables := map[string]string{}
+	room := maxCommandBytes
 	var e entry
 	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		line = strings.TrimSpace(line)
@@ -46,7 +51,9 @@ func parse(text string, site batch.Site) (entries []entry, err error) {
 		case len(entries) == maxEntries || len(text) > maxBytes:
 			err = fmt.Errorf("table too large: keep it within %d entries and %d bytes", maxEntries, maxBytes)
 		default:
-			entries = append(entries, entry{cmp.Or(e.first, i+1), i + 1, fiveFields(parts[1]), expand(parts[2], variables), e.settings})
+			e.first, e.last, e.schedule = cmp.Or(e.first, i+1), i+1, fiveFields(parts[1])
+			e.command, err = expand(parts[2], variables, room)
+			entries, room = append(entries, e), room-len(e.command)
 			e = entry{}
 		}
 		if err != nil {
@@ -66,13 +73,30 @@ func fiveFields(schedule string) string {
 	}[strings.ToLower(schedule)]
 }
 
-// expand replaces each $NAME, as in Slurm also in quotes and before other letters. The longest name wins.
-func expand(command string, variables map[string]string) string {
+// expand replaces each $NAME, as in Slurm also in quotes and before other letters. The longest name wins. The result has
+// at most room bytes.
+func expand(command string, variables map[string]string, room int) (string, error) {
 	var pairs []string
 	for _, name := range slices.Backward(slices.Sorted(maps.Keys(variables))) {
 		pairs = append(pairs, "$"+name, variables[name])
 	}
-	return strings.NewReplacer(pairs...).Replace(command)
+	expanded := &boundedText{room: room}
+	_, err := strings.NewReplacer(pairs...).WriteString(expanded, command)
+	return string(expanded.text), err
+}
+
+// boundedText is a writer that fails before it grows too large.
+type boundedText struct {
+	text []byte
+	room int
+}
+
+func (b *boundedText) Write(more []byte) (int, error) {
+	if len(b.text)+len(more) > b.room {
+		return 0, fmt.Errorf("table too large: its commands exceed %d bytes with their variables; move them into scripts", maxCommandBytes)
+	}
+	b.text = append(b.text, more...)
+	return len(more), nil
 }
 
 func (e *entry) addOptions(text string, site batch.Site) error {

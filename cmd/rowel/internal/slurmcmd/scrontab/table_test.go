@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"os"
 	"os/user"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -21,7 +22,7 @@ func submit(t *testing.T, owner, text string, old ...*core.Job) *core.Submission
 	if err != nil {
 		t.Fatal(err)
 	}
-	job, _, err := Table{User: owner}.submission(append(entries, entry{last: 1})[0], text, old)
+	job, _, err := Table{User: owner}.submission(entries[0], old)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,11 +47,11 @@ func TestEntryBecomesAJobAtItsNextTime(t *testing.T) {
 	if terms.Begin.Unix()%600 != 0 || !terms.Begin.After(before) || time.Until(terms.Begin) > 10*time.Minute {
 		t.Errorf("it begins at %v", terms.Begin)
 	}
-	hints := []string{fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte("du -s ."))), "scrontab-line=2", "scrontab=*/10 * * * * UTC0"}
+	hints := []string{fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte("du -s ."))), "scrontab=*/10 * * * * UTC0"}
 	if got := slices.Sorted(slices.Values(terms.Hints)); !slices.Equal(got, hints) {
 		t.Errorf("the hints are %q, want %q", got, hints)
 	}
-	if !strings.HasPrefix(string(job.Payload.Script), "#!/bin/sh\ndu -s .\n") || !IsEntry(queued(1, job)) {
+	if string(job.Payload.Script) != "#!/bin/sh\ndu -s .\n" || Schedule(queued(1, job)) != "*/10 * * * *" {
 		t.Errorf("the script is %q, or the job is no entry", job.Payload.Script)
 	}
 	if job.Spec.NoRequeue = true; IsEntry(queued(1, job)) || IsEntry(&core.Job{Spec: &core.JobSpec{}}) {
@@ -62,7 +63,7 @@ func TestAnotherUsersEntryGetsItsIDsFromTheCluster(t *testing.T) {
 	if job := submit(t, "nobody", "@daily x"); job.Spec.User != "nobody" || job.Spec.UID != core.DelegatedUID {
 		t.Errorf("the job is of %s, UID %d", job.Spec.User, job.Spec.UID)
 	}
-	if _, _, err := (Table{User: "no such user"}).submission(entry{}, "", nil); err == nil {
+	if _, _, err := (Table{User: "no such user"}).submission(entry{}, nil); err == nil {
 		t.Error("an unknown user has a table")
 	}
 }
@@ -76,18 +77,21 @@ func TestEntryWaitsForEachEarlierJobWithItsCommand(t *testing.T) {
 	}
 }
 
-func TestTableWithoutEntriesIsAHeldJobLikeTheLastEntry(t *testing.T) {
-	me := jobflag.UserName()
-	last := queued(4, submit(t, me, "#SCRON -p p -A a -q q -t 90\n@daily x"))
-	for _, old := range [][]*core.Job{{last}, {{ID: 3, Spec: &core.JobSpec{Partition: "other"}}, last}} {
-		job := submit(t, me, "# empty", old...)
-		spec := job.Spec
-		if got := fmt.Sprintln(spec.Name, spec.Hold, spec.Partition, spec.Account, spec.QOS, spec.TimeLimit); got != "scrontab true p a q 1m0s\n" {
-			t.Errorf("got %s", got)
-		}
-		if !slices.Contains(spec.On().Hints, "scrontab=never") || !slices.Contains(job.Options, "qos") {
-			t.Errorf("the hints are %q, and the options %q", spec.On().Hints, job.Options)
-		}
+func TestVariablesCannotInflateATable(t *testing.T) {
+	variable := "A=" + strings.Repeat("x", 1024) + "\n"
+	half := "@daily " + strings.Repeat("$A", maxCommandBytes/1024/2) + "\n"
+	if _, err := parse(variable+half+half, nil); err != nil {
+		t.Error(err)
+	}
+	if _, err := parse(variable+half+half+"@daily x", nil); core.KindOf(err) != core.Invalid {
+		t.Errorf("one byte more gives %v", err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := parse("A="+strings.Repeat("x", 30_000)+"\n@daily "+strings.Repeat("$A", 10_000), nil)
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || allocated > 30<<20 {
+		t.Errorf("300 MB of commands take %d bytes, and give %v", allocated, err)
 	}
 }
 

@@ -71,7 +71,7 @@ var refusals = map[Code][]core.Code{
 	AccessDenied: {
 		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
 		"call_not_for_agents", "edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
-		"job_history_private", "job_of_other_user", "join_token_needs_admin", "join_token_scope", "login_token_too_long",
+		"job_history_private", "job_of_other_user", "job_table_denied", "join_token_needs_admin", "join_token_scope", "login_token_too_long",
 		"node_not_for_admins", "output_denied", "owner_unverifiable", "permission_denied", "hint_reserved", "priority_needs_operator",
 		"partition_needs_reservation", "priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",
 		"submit_for_other_needs_admin", "submit_for_superuser", "submit_group_denied", "submit_uid_denied",

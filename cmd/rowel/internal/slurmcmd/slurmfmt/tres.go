@@ -18,8 +18,8 @@ type TRES struct {
 	Licenses  core.Gres
 }
 
-// Requested returns the total that a job requests on its minimum number of nodes. Billing is the CPU count, as
-// in Slurm without billing weights.
+// Requested returns the total that a job requests on its minimum number of nodes. Without billing weights,
+// Billing is the CPU count, as in Slurm.
 func Requested(j *core.Job) TRES {
 	s, on := j.Spec, j.Spec.On()
 	nodes := max(s.Nodes, 1)
@@ -34,7 +34,9 @@ func Requested(j *core.Job) TRES {
 	if s.MemPerCPU > 0 && on.MemPerGPU == 0 {
 		t.MemoryMiB = s.MemPerCPU * t.CPUs
 	}
-	t.Billing = t.CPUs
+	if t.Billing = t.CPUs; s.From().Weighted {
+		t.Billing = s.From().Billing
+	}
 	return t
 }
 

@@ -130,6 +130,9 @@ func (f *filter) addLists(c *cli.Context) {
 		},
 	} {
 		if wanted := values(c, flag); len(wanted) > 0 {
+			if flag == "account" || flag == "qos" {
+				wanted = slurmcli.WithLowerCase(wanted)
+			}
 			f.tests = append(f.tests, func(j *core.Job) bool { return overlap(own(j), wanted) })
 		}
 	}

@@ -57,7 +57,7 @@ func (p *pass) moveTable(ctx context.Context, table scrontab.Table, jobs []core.
 	if ours != "" && ours != text {
 		err = errors.New(`its user has another table in Rowel: merge them there, and run Slurm's "scrontab -r"`)
 	} else if err == nil && p.Planned == nil {
-		_, _, err = table.Prepare(ctx, text)
+		err = table.Check(ctx, text)
 	}
 	if err := cmp.Or(err, unread); err != nil || p.DryRun {
 		return err

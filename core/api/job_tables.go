@@ -1,0 +1,112 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// get returns a user's table.
+func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*wire.GetJobTableResponse, error) {
+	id := callerOf(ctx)
+	user := cmp.Or(q.GetUser(), id.User)
+	if user != id.User && id.Role < core.RoleOperator {
+		return nil, core.Refuse(core.Denied, "job_table_denied", user)
+	}
+	view := s.server.config.View()
+	if !view.Has(feature.JobTables) {
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
+	}
+	table := view.JobTable(user, q.GetAutomation())
+	if table == nil {
+		return &wire.GetJobTableResponse{}, nil
+	}
+	answer := &wire.GetJobTableResponse{Table: wire.FromJobTable(table)}
+	for _, entry := range answer.GetTable().GetEntries() {
+		entry.Submission = nil
+	}
+	return answer, nil
+}
+
+// put replaces a user's table.
+func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTableRequest) (*wire.PutJobTableResponse, error) {
+	d, sent := drafter{s.server, s.server.config.View(), id}, q.GetTable()
+	user := cmp.Or(sent.GetUser(), id.User)
+	switch {
+	case user != id.User && id.Role < core.RoleAdmin:
+		return nil, core.Refuse(core.Denied, "job_table_denied", user)
+	case !d.view.Has(feature.JobTables):
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
+	case len(sent.GetEntries()) > core.MaxSubmissions:
+		return nil, core.Refuse(core.Invalid, "submission_count_invalid", core.MaxSubmissions, len(sent.GetEntries()))
+	}
+	ctx, transaction := activation.Begin(ctx)
+	defer transaction.End()
+	table := core.JobTable{User: user, Automation: sent.GetAutomation(), Text: sent.GetText()}
+	answer := &wire.PutJobTableResponse{}
+	for i, entry := range sent.GetEntries() {
+		one := &wire.SubmitRequest{Jobs: []*wire.Submission{entry.GetSubmission()}}
+		if i < len(q.GetOptions()) {
+			one.Options = q.GetOptions()[i : i+1]
+		}
+		notes, err := d.addTableEntry(ctx, &table, entry.GetLine(), one)
+		if err != nil {
+			return nil, core.Refuse(core.KindOf(err), "in_table_line", entry.GetLine(), err)
+		}
+		answer.Notes = append(answer.Notes, notes...)
+	}
+	slices.Sort(answer.Notes)
+	answer.Notes = slices.Compact(answer.Notes)
+	if q.GetTestOnly() {
+		return answer, nil
+	}
+	writeOf(ctx).setReply(answer)
+	_, err := s.server.config.Replica.Propose(ctx, core.PutJobTable{Table: table, By: id.User, State: transaction.Changes()})
+	return answer, err
+}
+
+// addTableEntry takes one job through all that a submission passes, and appends it to a table.
+func (d drafter) addTableEntry(ctx context.Context, table *core.JobTable, line uint32, q *wire.SubmitRequest) ([]string, error) {
+	if err := d.server.config.Admit(); err != nil {
+		return nil, err
+	}
+	command, err := d.normalize(q)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.validate(command); err != nil {
+		return nil, err
+	}
+	job := &command.Jobs[0]
+	table.MarkEntry(&job.Spec, line)
+	notes, err := d.admit(ctx, command.Jobs)
+	if err != nil {
+		return nil, err
+	}
+	if check := d.server.config.CheckQueue; check != nil {
+		if err := check(d.view, job); err != nil {
+			return nil, err
+		}
+	}
+	if _, err := d.view.TrySubmit(*job, time.Now()); err != nil { // Apply would not name the line
+		return nil, err
+	}
+	table.Entries = append(table.Entries, core.TableEntry{Line: line, Submission: *job})
+	return notes, nil
+}
+
+// jobTableWarnings names the inactive automations for which users have recurring jobs.
+func (s *Server) jobTableWarnings() (warnings []string) {
+	for _, waiting := range s.config.View().InactiveJobTables() {
+		warnings = append(warnings, fmt.Sprintf("the automation %s is not active, so the tables of %d users do not recur: "+
+			"activate it again, also in the file that you apply", waiting.Automation, waiting.Users))
+	}
+	return warnings
+}
