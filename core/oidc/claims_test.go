@@ -66,3 +66,20 @@ func TestOutageOfUserInfoRefusesNoTokenForGood(t *testing.T) {
 		t.Errorf("after the outage: %q, %v", user, err)
 	}
 }
+
+func TestRequiredClaimMayHaveAnyTypeAndPlace(t *testing.T) {
+	given := claims{
+		"hpc": true, "level": 3.0, "ids": []any{7.0, false}, "https://example.org/group": "hpc",
+		"realm_access": claims{"roles": []any{"hpc"}}, "resource_access": claims{"rowel.web": claims{"roles": []any{"admin"}}},
+	}
+	for required, want := range map[string]bool{
+		"hpc=true": true, "hpc=false": false, "level=3": true, "level=30": false, "ids=7": true, "ids=false": true, "ids=8": false,
+		"https://example.org/group=hpc": true, "realm_access.roles=hpc": true, "realm_access.roles=admin": false,
+		"resource_access.rowel.web.roles=admin": true, "realm_access=hpc": false, "hpc.more=true": false, "missing=": false,
+	} {
+		config := Config{RequiredClaim: required, UserClaim: "hpc"}
+		if err := config.checkRequiredClaim(given); (err == nil) != want || want && config.NeedsUserInfo(given) {
+			t.Errorf("%s: got %v, and it needs UserInfo: %v", required, err, config.NeedsUserInfo(given))
+		}
+	}
+}

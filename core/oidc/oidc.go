@@ -39,8 +39,11 @@ type Config struct {
 type Provider struct {
 	config    Config
 	client    *http.Client
+	requests  *limited // the client's transport
 	users     userMap
-	userInfos *lru.Cache // claims by the hash of their tokens, which every request carries
+	userInfos *lru.Cache // userInfo by the hash of the tokens, which every request carries
+	outages   *lru.Cache // outage by subject
+	now       func() time.Time
 
 	asking singleflight.Group
 	issuer atomic.Pointer[oidc.Provider] // nil until the provider has answered once
@@ -50,12 +53,18 @@ type Provider struct {
 // controller starts without it.
 func New(c Config) *Provider {
 	userInfos, _ := lru.New(10_000) // fails only for a size below 1
-	return &Provider{config: c, userInfos: userInfos, users: userMap{path: c.UserMapFile}, client: &http.Client{
-		Timeout: fetchTimeout,
-		// Any token with a wrong signature makes go-oidc look for new keys: strangers must not
-		// have the provider flooded.
-		Transport: limited{http.DefaultTransport, rate.NewLimiter(rate.Every(5*time.Second), 10)},
-	}}
+	outages, _ := lru.New(10_000)
+	// Any token with a wrong signature makes go-oidc look for new keys: strangers must not have the provider flooded.
+	requests := &limited{pace: rate.NewLimiter(rate.Every(5*time.Second), 10)}
+	return &Provider{
+		config: c, client: &http.Client{Timeout: fetchTimeout, Transport: requests}, requests: requests,
+		users: userMap{path: c.UserMapFile}, userInfos: userInfos, outages: outages, now: time.Now,
+	}
+}
+
+// failure returns the error for a provider that does not answer properly. Clients do not retry it.
+func (p *Provider) failure(attempt string, err error) error {
+	return core.Refuse(core.Unavailable, "identity_provider_failed", p.config.Issuer, attempt, err.Error())
 }
 
 // User returns whom an ID token names. TokenSeparator and an access token may follow it. The error is Denied for a
@@ -63,11 +72,14 @@ func New(c Config) *Provider {
 func (p *Provider) User(ctx context.Context, token string) (string, error) {
 	issuer, err := p.discover(ctx)
 	if err != nil {
-		return "", core.Errorf(core.Unavailable, "fetch the signing keys of %s: %w", p.config.Issuer, err)
+		return "", p.failure("fetch its signing keys", err)
 	}
 	idToken, accessToken, _ := strings.Cut(token, TokenSeparator)
+	fetches := p.requests.count.Load()
 	verified, err := issuer.Verifier(&oidc.Config{ClientID: p.config.Audience}).Verify(ctx, idToken)
-	if err != nil {
+	if err != nil && p.requests.failing.Load() && p.requests.count.Load() != fetches { // the token's key may be a new one
+		return "", p.failure("fetch its signing keys", err)
+	} else if err != nil {
 		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
 	}
 	claims := map[string]any{}
@@ -121,14 +133,18 @@ func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
 
 // limited refuses requests beyond a rate.
 type limited struct {
-	http.RoundTripper
-	pace *rate.Limiter
+	pace    *rate.Limiter
+	count   atomic.Uint64 // of the requests that have ended, the refused ones too
+	failing atomic.Bool   // the last one that was sent got no proper answer
 }
 
 // RoundTrip implements http.RoundTripper.
-func (l limited) RoundTrip(r *http.Request) (*http.Response, error) {
+func (l *limited) RoundTrip(r *http.Request) (*http.Response, error) {
+	defer l.count.Add(1)
 	if !l.pace.Allow() {
 		return nil, core.Errorf(core.Exhausted, "rate limit exceeded for requests to the provider: try again in a few seconds")
 	}
-	return l.RoundTripper.RoundTrip(r)
+	response, err := http.DefaultTransport.RoundTrip(r)
+	l.failing.Store(err != nil || response.StatusCode >= http.StatusBadRequest)
+	return response, err
 }
