@@ -119,7 +119,7 @@ func TestJobsPullFromARegistry(t *testing.T) {
 	}
 
 	// The outer step gives the inner srun a terminal.
-	stdout, stderr, code = cli(t, c, "", "run", "--pty", rowel, "run", "--overlap", export, "--container-image=app:2", "/bin/true")
+	stdout, stderr, code = inTerminal(t, c, "run --pty "+rowel+" run --overlap '"+export+"' --container-image=app:2 /bin/true")
 	if code != 0 || strings.Count(stdout, "pulling image docker.io/library/app:2") != 1 || !strings.Contains(stdout, "\rdone") {
 		t.Errorf("on a terminal: exit code %d, output %q\n%s", code, stdout, stderr)
 	}

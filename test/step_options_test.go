@@ -153,7 +153,7 @@ var stepCases = []stepCase{
 		srun -n2 --bcast=b --send-libs --bcast-exclude=NONE cat /proc/self/maps | grep -o b_libs/libc.so | uniq`,
 		"copied a b_libs/libc.so",
 	},
-	{"pty", `srun --pty -wn2 sh -c 'test -t 0 && echo terminal'`, "terminal"},
+	{"pty", `script -qec "srun --pty -wn2 sh -c 'test -t 0 && echo terminal'" /dev/null | grep -ao terminal`, "terminal"},
 	{"jobid", `env -i PATH=$PATH ROWEL_ADDR=$ROWEL_ADDR srun --jobid=$SLURM_JOB_ID --overlap -n3 printenv SLURMD_NODENAME | sort`, "n1 n2 n3"},
 
 	{"", `srun bash -c '[ $SLURM_TASK_PID = $$ ] && echo same' | uniq -c; show SLURM_TASKS_PER_NODE -N2 -n3 | uniq`, "6 same 2,1"},

@@ -3,6 +3,7 @@ package test
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // gang starts a controller and agents, and returns a job over all of them with so many tasks.
@@ -194,15 +196,29 @@ func TestAllocationIsUsedFromOutside(t *testing.T) {
 	if stdout, stderr, code = cli(t, c, "a word\n", "run", "cat"); stdout != "a word\n" || code != 0 {
 		t.Errorf("run cat: exit code %d, output %q\n%s", code, stdout, stderr)
 	}
-	stdout, stderr, code = cli(t, c, "", "run", "--pty", "sh", "-c", "test -t 1 && stty size; exit 6")
-	if !strings.Contains(stdout, "24 80") || code != 6 {
+	stdout, stderr, code = inTerminal(t, c, `run --pty sh -c 'test -t 1 && stty size; exit 6'`)
+	if !strings.Contains(stdout, "30 100") || code != 6 {
 		t.Errorf("run --pty: exit code %d, output %q\n%s", code, stdout, stderr)
 	}
 	// A terminal shows the cluster anew at every look; that job is on the last page.
-	stdout, stderr, code = cli(t, c, "", "run", "--pty", "-J", "watcher", rowel, "top", "--count", "2", "--every", "100ms")
+	stdout, stderr, code = inTerminal(t, c, "run --pty -J watcher "+rowel+" top --count 2 --every 100ms")
 	if pages := strings.Split(stdout, "\x1b[H\x1b[J"); len(pages) != 3 || !strings.Contains(pages[2], "watcher") || code != 0 {
 		t.Errorf("top: exit code %d, output %q\n%s", code, stdout, stderr)
 	}
+}
+
+// inTerminal is cli for the words of a shell, on a terminal of 30 rows and 100 columns.
+func inTerminal(t *testing.T, c *cluster, words string) (stdout, stderr string, code int) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), testenv.Program(t, "script", "bsdutils"), "-qec", "stty rows 30 cols 100; "+rowel+" "+words, os.DevNull)
+	cmd.Dir, cmd.Env = c.dir, append(os.Environ(), "SHELL=/bin/sh", "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+	var problems strings.Builder
+	cmd.Stderr = &problems
+	if _, err := cmd.StdinPipe(); err != nil { // script would pass on the end of its input
+		t.Fatal(err)
+	}
+	out, _ := cmd.Output()
+	return string(out), problems.String(), cmd.ProcessState.ExitCode()
 }
 
 // TestAttachFollowsAJobToItsEnd kills the leader in between.

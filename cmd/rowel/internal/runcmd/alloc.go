@@ -137,13 +137,14 @@ func allocDetached(c *cli.Context, requests batch.Components) error {
 	})
 }
 
-// announce prints the line from which tools read the ID of an allocation.
+// announce prints the lines from which tools read the ID and the nodes of an allocation.
 func announce(c *cli.Context, r *batch.Request, job *core.Job) {
 	if r.Alloc.Bell && view.IsTerminal(c.App.Writer) {
 		fmt.Fprint(c.App.Writer, "\a")
 	}
 	if !r.Quiet {
 		fmt.Fprintf(c.App.ErrWriter, "salloc: Granted job allocation %d\n", job.ID)
+		fmt.Fprintf(c.App.ErrWriter, "salloc: Nodes %s are ready for job\n", core.FoldHosts(job.NodeNames()))
 	}
 }
 

@@ -109,7 +109,10 @@ func applyRunOptions(c *cli.Context, r *batch.Request, environment []string) err
 	if err == nil {
 		err = r.Apply(command.OptionSettings(c, batch.OnRun))
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return checkTerminal(c, r)
 }
 
 // withExitVariables gives a command's own errors the exit code that SLURM_EXIT_ERROR or SLURM_EXIT_IMMEDIATE asks for.

@@ -53,6 +53,9 @@ goes on. The step never waits for sattach: output that is read too slowly is ski
 func sattach(c *cli.Context) error {
 	job, number, _ := strings.Cut(c.Args().First(), ".")
 	id, err := strconv.ParseUint(number, 10, 32)
+	if number == core.InteractiveStep.String() {
+		id, err = uint64(core.InteractiveStep), nil
+	}
 	if err != nil || job == "" {
 		return command.UsageErrorf("sattach: invalid step %.80q: give JOB.STEP as squeue -s lists it, such as 7.0", c.Args().First())
 	}

@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"fmt"
 	"os"
 	"os/signal"
 
@@ -9,13 +10,30 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// attachTerminal puts the terminal in raw mode and forwards its size changes to a step. Without a local terminal the
-// task gets a pseudo-terminal of 80x24.
+// checkTerminal refuses --pty beside an option for the same streams. Without a terminal the step runs without --pty, as in
+// Slurm: a pseudo-terminal would never pass on the end of the input.
+func checkTerminal(c *cli.Context, r *batch.Request) error {
+	if !r.Terminal {
+		return nil
+	}
+	for _, option := range []string{"error", "input", "output"} {
+		if c.String(option) != "" {
+			return fmt.Errorf("--%s is incompatible with --pty: remove one of them", option)
+		}
+	}
+	if r.Terminal = term.IsTerminal(int(os.Stdin.Fd())); !r.Terminal {
+		fmt.Fprintln(c.App.ErrWriter, "srun: error: Not using a pseudo-terminal, disregarding --pty option")
+	}
+	return nil
+}
+
+// attachTerminal puts the terminal in raw mode and forwards its size changes to a step.
 func attachTerminal(call *step.Call) (restore func()) {
 	call.Terminal = &wire.WindowSize{Rows: 24, Columns: 80}
 	stdin := int(os.Stdin.Fd())
