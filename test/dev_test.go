@@ -1,11 +1,14 @@
 package test
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -93,6 +96,36 @@ func TestDevKeepsDataWhenToldTo(t *testing.T) {
 		if wanted := "job " + strconv.Itoa(want+1) + "\n"; stdout != wanted || code != 0 {
 			t.Errorf("stdout %q, exit %d, want %q: %s", stdout, code, wanted, stderr)
 		}
+	}
+}
+
+func TestDevIsQuietAndCommandsFindIt(t *testing.T) {
+	t.Parallel()
+	environment := append(os.Environ(), "ROWEL_ADDR=", "ROWEL_LOGIN="+filepath.Join(t.TempDir(), "new", "login.json"))
+	command := func(args ...string) *exec.Cmd {
+		cmd := exec.CommandContext(t.Context(), rowel, args...)
+		cmd.Env = append(slices.Clip(environment), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+		return cmd
+	}
+	dev := command("dev", "--port", "0")
+	output, err := dev.StdoutPipe()
+	dev.Stderr, dev.Cancel = dev.Stdout, func() error { return dev.Process.Signal(os.Interrupt) }
+	if err := cmp.Or(err, dev.Start()); err != nil {
+		t.Fatal(err)
+	}
+	lines := bufio.NewScanner(output)
+	for _, want := range []string{"A single-node cluster is running", "Your commands find this cluster"} {
+		if lines.Scan(); !strings.HasPrefix(lines.Text(), want) {
+			t.Errorf("dev prints %q, want %q", lines.Text(), want)
+		}
+	}
+	if out, err := command("run", "--time=2h", "--mem=0.1GiB", "printenv", "SLURM_MEM_PER_NODE").CombinedOutput(); string(out) != "103\n" {
+		t.Errorf("run gives %q, %v", out, err)
+	}
+	_ = dev.Cancel()
+	_ = dev.Wait()
+	if out, _ := command("queue").CombinedOutput(); !strings.Contains(string(out), `start a cluster with "rowel dev"`) {
+		t.Errorf("afterwards, queue gives %q", out)
 	}
 }
 

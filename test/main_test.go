@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -31,6 +32,16 @@ func TestMain(m *testing.M) {
 		}
 	}
 	parseFlags()
+	// "rowel dev" announces itself beside the login, where the user's own commands would find it.
+	login, err := os.MkdirTemp("", "login")
+	if err == nil {
+		defer os.RemoveAll(login)
+		err = os.Setenv("ROWEL_LOGIN", filepath.Join(login, "login.json"))
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
 	m.Run()
 }
 

@@ -72,23 +72,35 @@ func TestOptionsOfTheJobAreNotOurs(t *testing.T) {
 
 func TestUsageErrorsNameTheNearestThing(t *testing.T) {
 	for typed, want := range map[string]string{
-		"sumbit x.sh":            `unknown command "sumbit"; did you mean "submit"?`,
-		"zzz":                    `unknown command "zzz". Type "rowel --help"`,
-		"node drian n1":          `node: unknown command "drian"; did you mean "drain"?`,
-		"node":                   "node: missing command: show, drain, resume",
-		"--json":                 "missing command: submit, run,",
-		"queue --stats R":        `queue: unknown option "--stats"; did you mean --states?`,
-		"queue -x":               `queue: unknown option "-x". Type "rowel queue --help"`,
-		"queue --states":         "queue: --states needs a value",
-		"queue --all=5":          "queue: --all takes no value",
-		"queue -a=5":             "queue: --all takes no value",
-		"queue -ax":              `queue: unknown option "-x"`,
-		"--stale queue":          `unknown option "--stale"`,
-		"--json run -- ls":       `run: unknown option "--json"`,
-		"--adress x:1 queue":     `unknown option "--adress"; did you mean --address?`,
-		"submit --grse=gpu x.sh": `submit: unknown option "--grse"; did you mean --gres?`,
+		"sumbit x.sh":             `unknown command "sumbit"; did you mean "submit"?`,
+		"ps":                      `unknown command "ps"; did you mean "queue"?`,
+		"submit --memory=4G x.sh": `submit: unknown option "--memory"; did you mean --mem?`,
+		"zzz":                     `unknown command "zzz". Type "rowel --help"`,
+		"node drian n1":           `node: unknown command "drian"; did you mean "drain"?`,
+		"node":                    "node: missing command: show, drain, resume",
+		"--json":                  "missing command: submit, run,",
+		"queue --stats R":         `queue: unknown option "--stats"; did you mean --states?`,
+		"queue -x":                `queue: unknown option "-x". Type "rowel queue --help"`,
+		"queue --states":          "queue: --states needs a value",
+		"queue --all=5":           "queue: --all takes no value",
+		"queue -a=5":              "queue: --all takes no value",
+		"queue -ax":               `queue: unknown option "-x"`,
+		"--stale queue":           `unknown option "--stale"`,
+		"--json run -- ls":        `run: unknown option "--json"`,
+		"--adress x:1 queue":      `unknown option "--adress"; did you mean --address?`,
+		"submit --grse=gpu x.sh":  `submit: unknown option "--grse"; did you mean --gres?`,
 	} {
 		rowel(t, strings.Fields(typed)...).fails(t, 64, want)
+	}
+}
+
+func TestHelpOpensWithWhatANewUserNeeds(t *testing.T) {
+	const screen = 24
+	for typed, example := range map[string]string{"--help": "rowel dev ", "submit --help": "--time TIME"} {
+		lines := strings.Split(rowel(t, strings.Fields(typed)...).ok(t), "\n")
+		if first := strings.Join(lines[:screen], "\n"); !strings.Contains(first, example) {
+			t.Errorf("%q opens with:\n%s", typed, first)
+		}
 	}
 }
 

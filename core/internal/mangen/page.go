@@ -48,7 +48,7 @@ func parse(help string) page {
 // listsCommands reports whether the section is a list of subcommands, whose titles vary.
 func (s section) listsCommands() bool {
 	switch s.title {
-	case "USAGE", "DESCRIPTION", "EXAMPLE", "EXIT STATUS", "OPTIONS", "COMMON OPTIONS":
+	case "USAGE", "DESCRIPTION", "EXAMPLE", "EXIT STATUS", "OPTIONS", "COMMON OPTIONS", "MAIN OPTIONS":
 		return false
 	}
 	return true
@@ -74,6 +74,7 @@ func (p page) roff(version string, date time.Time) string {
 		{"USAGE", "SYNOPSIS"},
 		{"DESCRIPTION", "DESCRIPTION"},
 		{}, // the lists of commands
+		{"MAIN OPTIONS", "MAIN OPTIONS"},
 		{"COMMON OPTIONS", "OPTIONS"},
 		{"OPTIONS", "OPTIONS"},
 		{"EXIT STATUS", "EXIT STATUS"},

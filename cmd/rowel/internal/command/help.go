@@ -69,8 +69,24 @@ func writeHelp(w io.Writer, line *Line) error {
 	return err
 }
 
+// firstSteps opens the program's help, and fits on one screen with its heading.
+const firstSteps = `
+EXAMPLE
+  rowel dev                            # start a cluster on this machine
+  rowel run -- hostname                # run a command and show its output
+  rowel submit --time 2h train.sh      # queue a script; output: slurm-ID.out
+  rowel submit -- python3 train.py     # queue a command
+  rowel queue                          # list pending and running jobs
+  rowel explain ID                     # why does a job wait?
+  rowel logs ID                        # print a job's output
+  rowel cancel ID                      # stop a job
+  rowel history                        # list finished jobs
+  rowel submit --help                  # CPUs, memory, GPUs and other options
+`
+
 func writeProgramHelp(b *strings.Builder, app *cli.App) {
 	fmt.Fprintf(b, "rowel - %s\n\nUSAGE\n  rowel COMMAND [options] [arguments]\n", app.Usage)
+	b.WriteString(firstSteps)
 	titles := []struct{ category, title string }{
 		{CategoryJobs, "JOBS"},
 		{CategoryCluster, "CLUSTER"},

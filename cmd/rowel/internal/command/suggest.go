@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -10,7 +11,7 @@ import (
 
 func unknownCommand(l *Line, commands []*cli.Command, word string) error {
 	hint := "."
-	if near := nearest(word, commandNames(commands)); near != "" {
+	if near := suggest(word, commandNames(commands)); near != "" {
 		hint = "; did you mean \"" + near + "\"?"
 	}
 	return UsageErrorf(`%sunknown command %.80q%s Type "%s --help" for a list`, l.errorPrefix(), word,
@@ -28,11 +29,23 @@ func unknownOption(l *Line, flags []cli.Flag, word string) error {
 		}
 	}
 	hint := "."
-	if near := nearest(strings.TrimLeft(name, "-"), names); near != "" {
+	if near := suggest(strings.TrimLeft(name, "-"), names); near != "" {
 		hint = "; did you mean --" + near + "?"
 	}
 	return UsageErrorf(`%sunknown option %.80q%s Type "%s --help" for a list`, l.errorPrefix(), name,
 		hint, l.name())
+}
+
+// suggest returns the candidate that other tools call word, or else the nearest.
+func suggest(word string, candidates []string) string {
+	known := map[string]string{
+		"ls": "queue", "list": "queue", "ps": "queue", "jobs": "queue", "kill": "cancel", "rm": "cancel", "stop": "cancel",
+		"memory": "mem", "ram": "mem", "name": "job-name", "image": "container-image", "walltime": "time", "queue": "partition",
+	}[word]
+	if known != "" && slices.Contains(candidates, known) {
+		return known
+	}
+	return nearest(word, candidates)
 }
 
 // maxTypoLength is the length of the longest word that gets a suggestion.

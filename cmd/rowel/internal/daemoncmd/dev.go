@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/discovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -46,7 +47,8 @@ func Dev(console Console) *cli.Command {
 		ArgsUsage: "[-- COMMAND [arguments]]",
 		Description: command.Manual(`Runs a controller and an agent on the loopback interface. With a command, runs it
 as a job, shows its output and scheduling decision, and returns its exit code. Without one, also serves the web
-console and runs until interrupted.`,
+console and runs until interrupted; your commands then use it if they find no other cluster. It logs only errors,
+unless it has a --config file.`,
 			`rowel dev
 			rowel dev --port 0 -- examples/hello.sh`,
 			"N the command's exit code; 128+signal if a signal killed it",
@@ -98,8 +100,8 @@ func runDev(c *cli.Context, console Console) error {
 			return command.UsageErrorf("ROWEL_CODE_CACHE: %w; name a writable directory or unset it", err)
 		}
 	}
-	if len(argv) > 0 && !c.IsSet("config") {
-		loaded.Log.Level = "error" // keep logs out of the job's output
+	if !c.IsSet("config") {
+		loaded.Log.Level = "error" // keep logs out of the job's output and the instructions
 	}
 	return devCluster(c, loaded, argv, console)
 }
@@ -268,12 +270,21 @@ func devConsole(ctx context.Context, c *cli.Context, client *api.Client, loaded 
 		return err
 	}
 	defer wait()
+	withdraw, isFound := remote.AnnounceDev(filepath.Join(loaded.DataDir, controller.SocketName))
+	defer withdraw()
+	selects := "Your commands find this cluster. To choose it explicitly:"
+	if !isFound {
+		selects = "For your commands to use this cluster, run:"
+	}
 	fmt.Fprintf(c.App.Writer, `A single-node cluster is running: node %s, data in %s.
-In another terminal:
+%s
 
   export ROWEL_ADDR=%s
+
+In another terminal, try:
+
   rowel run -- hostname
-  rowel submit examples/hello.sh
+  rowel submit --wrap 'sleep 60'
   rowel queue
   rowel status
 
@@ -282,7 +293,7 @@ Web console, signed in as you:
   %s
 
 Press Ctrl-C to stop it.
-`, loaded.Name, loaded.DataDir, address, link)
+`, loaded.Name, loaded.DataDir, selects, address, link)
 	<-ctx.Done()
 	return nil
 }

@@ -97,7 +97,7 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 	case login != nil:
 		addresses = login.Addresses
 	default:
-		local, err := api.LocalAddress()
+		local, err := localAddress()
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,8 +49,22 @@ func Submit(now command.Clock) *cli.Command {
 			"rowel submit [options] : [options] ... SCRIPT [arguments]",
 		}, "\n"),
 		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
-		Description: command.Manual(`Queues a job and prints its ID. A script can give the options below in #SBATCH
-lines before its first command; the command line overrides them. A ":" between options, or a line "#SBATCH hetjob",
+		Description: command.Manual(`Queues a job and prints its ID. Its output goes to the file slurm-ID.out, and
+"rowel logs ID" prints it.
+
+MAIN OPTIONS
+  -t, --time TIME              time limit, such as 30m, 2h or 1-12:00:00
+  -c, --cpus-per-task N        CPUs (default: 1)
+      --mem SIZE               memory, such as 512M or 4GiB
+  -G, --gpus N                 GPUs
+  -N, --nodes N                machines, for programs such as MPI's (default: 1)
+  -p, --partition NAME         group of machines; "rowel partition show" lists them
+  -J, --job-name NAME          name in "rowel queue"
+  -o, --output FILE            output file
+  -a, --array 0-9              one job for each index, in SLURM_ARRAY_TASK_ID
+
+A script can give all options in #SBATCH lines before its first command; the command line overrides them.
+A ":" between options, or a line "#SBATCH hetjob",
 begins the next component of a heterogeneous job.
 Unsupported options are refused. Tuning hints without effect, and requests that no node can satisfy, give a
 warning.`,
@@ -251,7 +266,9 @@ func batchPayload(c *cli.Context, args []string) (core.Payload, string, error) {
 		return core.Payload{}, "", err
 	}
 	file, err := os.Open(args[0])
-	if err != nil {
+	if _, notInPath := exec.LookPath(args[0]); err != nil && notInPath == nil {
+		return core.Payload{}, "", core.Errorf(core.Invalid, `read script: %w; to submit a command, put "--" before it`, err)
+	} else if err != nil {
 		return core.Payload{}, "", core.Errorf(core.Invalid, "read script: %w", err)
 	}
 	defer file.Close()
