@@ -56,6 +56,16 @@ install_qemu() {
 	PATH=$prefix/bin:$PATH
 }
 
+# install_apptainer puts conda-forge's Apptainer on PATH.
+install_apptainer() {
+	local version=1.4.5
+	local prefix=$tools/apptainer-$version
+	install_debian busybox=busybox-static
+	[[ -x $prefix/bin/apptainer ]] ||
+		micromamba create -q -y -p "$prefix" --override-channels -c conda-forge "apptainer=$version"
+	PATH=$PATH:$prefix/bin
+}
+
 # install_slurm unpacks Slurm 24.11 from Debian 13, with the libraries that it needs, and exports the directory. Tests lay
 # that over /usr in their own mount namespaces. None of the installed packages starts a service on the network.
 install_slurm() {
@@ -100,5 +110,6 @@ if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
 	install_python ROWEL_TEST_PYTHON_AIIDA aiida-core=2.7.2
 	install_python ROWEL_TEST_PYTHON_JAX jax=0.10.2 'jaxlib=0.10.2=cpu*'
 	install_python ROWEL_TEST_PYTHON_RAY ray-core=2.52.1
+	install_apptainer
 	exec "$@"
 fi

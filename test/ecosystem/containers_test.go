@@ -45,6 +45,14 @@ ssh -ntt -F none -i key -p 2222 -o BatchMode=yes -o StrictHostKeyChecking=no -o 
 SHELL=/missing srun --overlap --container-image $IMAGE sed -n 's/^ann:.*://p' /etc/passwd
 END`, "ann /opt/shell\n/bin/sh\n"},
 
+	{"temporary files", `anns_job <<'END'
+mkdir scratch
+inside() { srun --container-image $IMAGE --container-mounts $PWD/scratch:/scratch,$PWD/scratch:/ro:ro sh -c 'mktemp >&2 && echo $TMPDIR'; }
+inside
+for dir in $SLURM_TMPDIR /scratch /scratch/new /tmp/new /ro /missing; do TMPDIR=$dir inside; done
+srun --container-image $IMAGE --container-readonly touch /var/run/a.pid /var/lock/a && echo locked
+END`, "/tmp\n/tmp\n/scratch\n/scratch/new\n/tmp/new\n/tmp\n/tmp\nlocked\n"},
+
 	{"enroot", `anns_job -N2 <<'END'
 srun --container-image $IMAGE --container-name old --container-writable sh -c 'echo earlier job >/kept'
 END
@@ -92,7 +100,7 @@ func TestContainers(t *testing.T) {
 		c.want(t, containerFunctions+`anns_job -w n0 <<'END'
 srun --container-image $IMAGE --container-name idle true
 srun --container-image $IMAGE --container-name busy sh -c 'touch /tmp/up; sleep 600' &
-appears $TMPDIR/up
+appears $SLURM_TMPDIR/up
 enroot remove -f pyxis_busy pyxis_idle || enroot list
 sbatch --wait -w n0 -o other -e /dev/null --wrap 'enroot list; enroot remove -f pyxis_busy || echo refused' >&2; cat other
 END

@@ -79,7 +79,7 @@ func TestX11(t *testing.T) {
 		},
 		{
 			"only the owner", `login 'srun --x11 sh -c "env | grep -e ^DISPLAY -e ^XAUTH >e; mv e vars; until [ -e done ]; do sleep 0.1; done; shows"' &
-			appears vars; . ./vars; stat -c %a $XAUTHORITY
+			appears vars; . ./vars; XAUTHORITY=$HOME/n0.var-tmp/${XAUTHORITY#/var/tmp/}; stat -c %a $XAUTHORITY
 			for user in ann bob; do as $user xdpyinfo &>/dev/null; echo $user $?; done
 			xauth -f guess add unix:${DISPLAY#*:} . 00112233445566778899aabbccddeeff; XAUTHORITY=guess xdpyinfo &>/dev/null || echo refused
 			touch done; wait; ss -Hltn 'sport = 7100'; [[ -e $XAUTHORITY ]] || echo removed`, "600\nann 0\nbob 1\nrefused\nn0\nremoved\n",

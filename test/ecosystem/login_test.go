@@ -28,7 +28,7 @@ cd "$SLURM_JOB_WORK_DIR" || exit
 		  admins      = ["nobody"]
 		  others_jobs = "hidden"
 		}`, []string{"n0", "n1"},
-		"LOGIN_NODE=login1", "OWN_HOSTNAMES=1", `MORE_CONFIG=hooks { prolog = "`+prolog+`" }`)
+		"LOGIN_NODE=login1", "OWN_HOSTNAMES=1", "SHARED_DIR="+filepath.Dir(prolog), `MORE_CONFIG=hooks { prolog = "`+prolog+`" }`)
 	asUser := []string{
 		"setpriv", "--reuid=nobody", "--regid=65534", "--clear-groups",
 		"env", "-i", c.environment[0], "USER=nobody", "TESTDATA=" + c.dir + "/testdata",

@@ -49,7 +49,7 @@ var sshCases = []struct{ name, script, want string }{
 	{
 		"the source job, else the newest", `a=$(start ann -N3); b=$(start ann -N3)
 		joins ann@n1 $b && echo newest
-		rowel pam-adopt -f ~/n1.hcl --check ann --require-source-job 2>&1 | grep -o 'you have 2 jobs'
+		on_node n1 rowel pam-adopt -f ~/n1.hcl --check ann --require-source-job 2>&1 | grep -o 'you have 2 jobs'
 		echo 'for n in n0 n1 "n1 ssh n2"; do ssh $n printenv SLURM_JOB_ID; done >out' >run.$a; over $a; sed "s/^$a$/A/" out`,
 		"newest\nyou have 2 jobs\nA\nA\nA\n",
 	},
@@ -82,9 +82,10 @@ func TestSSH(t *testing.T) {
 	pamFile, err := filepath.Abs("../../deploy/pam/rowel-ssh")
 	must(t, err)
 	inEachMode(t, func(t *testing.T, spec string) {
+		hardware := fakeGPUs(t)
 		c := startCluster(t, spec+`rights { others_jobs = "hidden" }`, []string{"n0", "n1", "n2"},
 			"SSHD="+sshd, "PAM_FILE="+pamFile, "LOGIN_NODE=login1", "AGENT_n2=direct_links = false",
-			fmt.Sprintf("AGENT_n0=isolate_gpus = true\nhardware_root = %q", fakeGPUs(t)))
+			"SHARED_DIR="+hardware, fmt.Sprintf("AGENT_n0=isolate_gpus = true\nhardware_root = %q", hardware))
 		const functions = ". $TESTDATA/sshd.sh\n"
 		defer c.want(t, functions+"stop_agent n0; stop_agent n2", "") // they remove their cgroups
 		c.want(t, functions+"start_sshd n0 n1 n2 && echo ready", "ready\n")

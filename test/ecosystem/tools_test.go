@@ -58,10 +58,23 @@ func TestJAX(t *testing.T) {
 	runTool(t, "jax", "ROWEL_TEST_PYTHON_JAX", strings.Repeat("ranks [0 1]\n", 4))
 }
 
-// The directory's path is as long as that of a default installation.
 func TestRay(t *testing.T) {
-	runTool(t, "ray", "ROWEL_TEST_PYTHON_RAY", "42 in /run/lib/rowel/spool/tmp\n",
-		"AGENT_n0=control_groups = \"off\"\ntmp_dir = \"/run/lib/rowel/spool/tmp\"")
+	t.Parallel()
+	variables := append(pythonSettings(t), "PYTHON="+pythonWith(t, "ray", "ROWEL_TEST_PYTHON_RAY"), "OWN_HOSTNAMES=1")
+	for spec, parent := range map[string]string{strictSpec: "/", privateTmpSpec: "/var/tmp"} {
+		startCluster(t, spec, []string{"n0", "n1"}, variables...).want(t, readFile(t, "testdata/clients/ray.sh"), "42 in "+parent+"\n")
+	}
+}
+
+// Apptainer passes a job's variables on, but binds only /tmp, /var/tmp, the home and the working directory.
+func TestApptainer(t *testing.T) {
+	t.Parallel()
+	prefix := filepath.Dir(filepath.Dir(testenv.Program(t, "apptainer", "apptainer of conda-forge")))
+	testenv.Program(t, "busybox", "busybox-static")
+	for spec, contained := range map[string]string{strictSpec: "contained\n", privateTmpSpec: ""} {
+		startCluster(t, spec, []string{"n0", "n1"}, "APPTAINER="+prefix).want(t, readFile(t, "testdata/clients/apptainer.sh"),
+			"2 mktemp\n2 sort\n2 staged\n"+contained)
+	}
 }
 
 func TestRayInAContainer(t *testing.T) {

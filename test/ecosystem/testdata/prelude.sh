@@ -26,3 +26,13 @@ job() {
 	cat out
 	cat err >&2
 }
+
+# as_nobody COMMAND...: runs a command as an ordinary user, whose home is the current directory.
+as_nobody() { USER=nobody LOGNAME=nobody HOME=$PWD setpriv --reuid=nobody --regid="$(id -g nobody)" --clear-groups "$@"; }
+
+# users_job OPTION...: is job for that user. The script can use these functions.
+users_job() {
+	cat <(echo '#!/bin/bash') "$TESTDATA/prelude.sh" - | as_nobody sbatch --wait -o out -e err "$@" >&2
+	cat out
+	cat err >&2
+}

@@ -1,6 +1,11 @@
 # shellcheck shell=bash
 # Functions for TestSSH. They change accounts and PAM only in the cluster's mount namespace.
 
+# on_node NODE COMMAND...: runs a command with the local directories of a node.
+on_node() (
+	cd "$HOME" && exec unshare --uts --mount --propagation slave bash "$TESTDATA/node.sh" "$@"
+)
+
 # start_sshd NODE...: creates the users ann, bob and eve, who is in an exempt group, and starts an sshd for each node.
 start_sshd() {
 	cd "$HOME" || return
@@ -25,7 +30,7 @@ start_sshd() {
 		printf '%s\n' {auth,account,session}' required pam_permit.so' '@include rowel-ssh' >"ssh/$node/sshd"
 		printf '%s\n' "ListenAddress $node" "HostKey $PWD/ssh/key" "AuthorizedKeysFile $PWD/ssh/key.pub" 'StrictModes no' \
 			'UsePAM yes' "PidFile $PWD/ssh/$node.pid" 'Subsystem sftp internal-sftp' >"ssh/$node.conf"
-		unshare --mount sh -c "mount --bind ssh/$node /etc/pam.d && $SSHD -f $PWD/ssh/$node.conf -E $PWD/sshd-$node.log"
+		on_node "$node" sh -c "mount --bind ssh/$node /etc/pam.d && $SSHD -f $PWD/ssh/$node.conf -E $PWD/sshd-$node.log"
 		appears "ssh/$node.pid"
 	done
 }
@@ -66,8 +71,7 @@ all_in() {
 stop_agent() { kill "$(<"$HOME/$1.pid")" && flock "$HOME/$1/spool/lock" true; }
 
 start_agent() {
-	rowel agent -config "$HOME/$1.hcl" >>"$HOME/$1.log" 2>&1 &
-	echo $! >"$HOME/$1.pid"
+	on_node "$1" sh -c "echo \$\$ >$1.pid; exec rowel agent -config $1.hcl" >>"$HOME/$1.log" 2>&1 &
 	disown
 	appears "$HOME/$1/spool/ssh/agent"
 }

@@ -1,5 +1,4 @@
 # A Ray head in a step of an ordinary user, with its sockets in the job's TMPDIR. With IMAGE, it runs in a container.
-mkdir -p /run/lib/rowel/spool/tmp
 # Without this file, Ray asks cloud metadata servers even if its usage statistics are off.
 echo '{}' >ray_bootstrap_config.yaml
 # With several nodes, Ray would find its own address by connecting a socket to a public one.
