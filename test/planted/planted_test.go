@@ -66,9 +66,8 @@ func (e experiment) run(t *testing.T) []*outcome {
 	for _, o := range outcomes {
 		for _, dir := range slices.Concat(e.also, owners(o.dir)) {
 			if len(o.survived) > 0 {
-				caught, _ := tr.try(dir, o.survived)
-				o.caught = append(o.caught, caught...)
-				o.survived = slices.DeleteFunc(o.survived, func(f fault) bool { return slices.Contains(caught, f) })
+				caught, survived := tr.try(dir, o.survived)
+				o.caught, o.survived = append(o.caught, caught...), survived
 			}
 		}
 	}
