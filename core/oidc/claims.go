@@ -14,8 +14,10 @@ const TokenSeparator = "~"
 // NeedsUserInfo reports whether an ID token lacks a claim that the configuration depends on.
 func (c Config) NeedsUserInfo(claims map[string]any) bool {
 	required, _, _ := strings.Cut(c.RequiredClaim, "=")
-	return claims[c.UserClaim] == nil || required != "" && claimAt(claims, required) == nil ||
-		c.UserClaim == "email" && !c.AssumeEmailVerified && claims["email_verified"] == nil && claims["xms_edov"] == nil
+	lacksRequired := required != "" && claimAt(claims, required) == nil
+	lacksVerification := claims["email_verified"] == nil && claims["xms_edov"] == nil
+	needsVerification := c.UserClaim == "email" && !c.AssumeEmailVerified
+	return claims[c.UserClaim] == nil || lacksRequired || (needsVerification && lacksVerification)
 }
 
 // claimAt returns the claim of a name or, if there is none, at a path such as realm_access.roles.

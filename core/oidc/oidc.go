@@ -54,7 +54,7 @@ type Provider struct {
 func New(c Config) *Provider {
 	userInfos, _ := lru.New(10_000) // fails only for a size below 1
 	outages, _ := lru.New(10_000)
-	// Any token with a wrong signature makes go-oidc look for new keys: strangers must not have the provider flooded.
+	// Any token with a wrong signature makes go-oidc look for new keys: unauthenticated clients must not flood the provider.
 	requests := &limited{pace: rate.NewLimiter(rate.Every(5*time.Second), 10)}
 	return &Provider{
 		config: c, client: &http.Client{Timeout: fetchTimeout, Transport: requests}, requests: requests,
