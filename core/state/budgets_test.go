@@ -180,3 +180,30 @@ func TestRequestHasItsWeightedSize(t *testing.T) {
 		want(t, "in another partition", r.View().Job(id).Spec.From().Billing, sizes[1])
 	}
 }
+
+func TestOnlyAStartedJobWithTwoLimitsDrawsAgain(t *testing.T) {
+	const hour = time.Hour
+	for name, c := range map[string]struct {
+		level       uint32
+		state       core.JobState
+		limit, left time.Duration
+	}{
+		"running":      {level: feature.ChangedDraws, state: core.JobRunning, limit: 3 * hour, left: 7 * hour},
+		"pending":      {level: feature.ChangedDraws, state: core.JobPending, limit: 3 * hour, left: 10 * hour},
+		"no limit":     {level: feature.ChangedDraws, state: core.JobRunning, limit: core.Unlimited, left: 9 * hour},
+		"older levels": {level: feature.ChangedDraws - 1, state: core.JobRunning, limit: 3 * hour, left: 9 * hour},
+	} {
+		r := atLevel(c.level, budgeted(t, func(qos *core.QOS, _, _ *core.Limits) { qos.Limits.Budget = "cpu=600" }))
+		r.fund()
+		id := r.submit(job())[0]
+		if c.state == core.JobRunning {
+			r.mustStart(id, "n1")
+		}
+		must(one[core.Controlled](r, core.UpdateJobs{
+			JobSelection: core.JobSelection{Refs: []core.JobRef{whole(id)}},
+			Changes:      core.JobChanges{TimeLimit: &c.limit}, Running: true, By: "root",
+		}).Errors[0])
+		budget := r.View().AllowancesFor(r.View().Job(id).Spec)[0]
+		want(t, name, time.Duration(budget.Budget+budget.Left)*time.Second, c.left)
+	}
+}
