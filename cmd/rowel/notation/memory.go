@@ -27,7 +27,8 @@ func ParseMemory(text string) (uint64, error) {
 	digits, decimals, hasFraction := strings.Cut(digits, ".")
 	n, err := strconv.ParseUint(digits, 10, 63)
 	fraction, isFraction := fractionOf(kib, decimals)
-	if err != nil || hasFraction && (!isFraction || unit == "") { // "1.5" rarely means MiB
+	validFraction := isFraction && unit != "" // "1.5" rarely means MiB
+	if err != nil || (hasFraction && !validFraction) {
 		return 0, bad("not a whole number, or a decimal one with a unit")
 	}
 	if n > core.MaxMemoryMiB<<10/kib || n*kib+fraction > core.MaxMemoryMiB<<10 {

@@ -62,7 +62,9 @@ func warnOfUndoneActivations(c *cli.Context, client *api.Client, before, after *
 	var undone []string
 	for _, slot := range list.Slots {
 		active, clusterWide := slot.Active, slot.Kind != core.PluginPolicy || slot.Name == ""
-		if active == nil || !clusterWide || slot.Name == core.ShadowSlot || isKept(active.Name) || active.Index <= applied {
+		activatedSinceApply := active != nil && active.Index > applied
+		belongsInSpec := clusterWide && slot.Name != core.ShadowSlot
+		if !activatedSinceApply || !belongsInSpec || isKept(active.Name) {
 			continue
 		}
 		undone = append(undone, "plugin "+active.Name)
