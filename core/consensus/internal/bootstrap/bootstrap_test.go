@@ -48,7 +48,8 @@ func TestHandshakesDoNotPileUpOnASlowPeer(t *testing.T) {
 			conn, _ := net.Pipe() // the other end never answers
 			return conn, nil
 		}})
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		// At the full minute the sixth handshake times out, and a seventh may begin.
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute-time.Millisecond)
 		defer cancel()
 		m.CallNeighbors(ctx)
 		m.Server.Tasks.Wait()
