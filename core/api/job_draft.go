@@ -76,6 +76,9 @@ func (d drafter) admitJob(ctx context.Context, job *core.Submission) (notes []st
 	if job.Spec.UID == d.caller.UID {
 		user = d.caller.User // whatever the job says
 	}
+	if err := rules.ChooseQOS(&job.Spec); err != nil {
+		return nil, err
+	}
 	if notes, err = d.server.config.Plugins.Admit(ctx, user, job); err != nil {
 		return nil, err
 	}

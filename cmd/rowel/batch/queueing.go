@@ -39,13 +39,8 @@ func queueOptions() []Option {
 		},
 		{
 			Name: "qos", Short: "q", Value: "NAME", Variable: "SBATCH_QOS",
-			Usage: "quality of service (default: the account's)",
-			set: func(r *Request, v string) error {
-				if strings.Contains(v, ",") {
-					return fmt.Errorf("a list of QOS, such as %.80q, is not supported: give one", v)
-				}
-				return setText(&r.spec.QOS, v)
-			},
+			Usage: "quality of service; of a list, the one of the highest priority that allows the job (default: the account's)",
+			set:   func(r *Request, v string) error { return setText(&r.spec.QOS, v) },
 		},
 		{
 			Name: "licenses", Short: "L", Value: "LIST", Usage: "licenses that the job holds while it runs, such as ansys:2,matlab",
