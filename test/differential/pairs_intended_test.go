@@ -63,9 +63,9 @@ func fewer(p *pair, key string) bool {
 
 var intendedInPairs = []pairException{
 	{
-		"Jobs lack `SLURM_CONF`, `SLURM_PRIO_PROCESS`, `SLURM_JOB_GROUP`, `SLURM_GET_USER_ENV`, `SLURM_OOM_KILL_STEP`, `SLURM_TRES_BIND` and " +
-			"`SLURM_NTASKS_PER_TRES`, and have `SLURM_CPU_BIND` only if tasks are bound.",
-		`\.SLURM_(CONF|PRIO_PROCESS|JOB_GROUP|GET_USER_ENV|OOM_KILL_STEP|TRES_BIND|NTASKS_PER_TRES|CPU_BIND\w*)$`, onlyInSlurm,
+		"Jobs lack `SLURM_CONF`, and the variables by which Slurm's commands pass on defaults: `SLURM_GET_USER_ENV`, " +
+			"`SLURM_OOM_KILL_STEP` and `SLURM_TRES_BIND`. They have `SLURM_CPU_BIND` only if tasks are bound.",
+		`\.SLURM_(CONF|GET_USER_ENV|OOM_KILL_STEP|TRES_BIND|CPU_BIND\w*)$`, onlyInSlurm,
 	},
 	{
 		"`srun` and `sbatch` give a job the same variables, such as `SLURM_JOB_GPUS`, `SLURM_MEM_PER_CPU` and `SLURM_HINT`. " +
@@ -139,13 +139,6 @@ var intendedInPairs = []pairException{
 		"A step's `SLURM_CPUS_ON_NODE` has the CPUs that it holds. Slurm rounds them up to whole cores, or to the job's `--cpus-per-gpu`.",
 		`^second\.SLURM_CPUS_ON_NODE$`, func(p *pair, _ string) bool {
 			return (p.site.threaded() || p.has("--cpus-per-gpu")) && p.slurm["sacct.1.AllocCPUS"] == p.rowel["sacct.1.AllocCPUS"]
-		},
-	},
-	{
-		"A count of nodes with `--threads-per-core` or `--hint` sets no `SLURM_NTASKS`. In Slurm it does, so that no step fills the nodes.",
-		stepTasks + `|^script\.SLURM_(NTASKS|NPROCS|TASKS_PER_NODE)$`, func(p *pair, key string) bool {
-			implied := p.has("--threads-per-core", "--hint") && p.slurm["script.SLURM_NTASKS"] != "" && p.rowel["script.SLURM_NTASKS"] == ""
-			return implied && (strings.HasPrefix(key, "script.") || p.has("--cpus-per-task"))
 		},
 	},
 	{
@@ -223,12 +216,6 @@ var intendedInPairs = []pairException{
 				p.has("--gpus-per-task") && (p.slurmSays("without either", "mutually exclusive") ||
 					p.has("--overcommit", "--hint", "--threads-per-core", "--ntasks-per-core")) ||
 				p.has("--cpus-per-gpu") && p.has("--ntasks-per-socket"))
-		},
-	},
-	{
-		"A job is refused if its nodes cannot have the GPUs that its options name. Slurm adds nodes.",
-		`^refused$`, func(p *pair, _ string) bool {
-			return strings.Contains(p.rowel["messages"], "conflicting GPU counts")
 		},
 	},
 	{

@@ -185,6 +185,16 @@ func (r *Request) tasksOfLayout() uint32 {
 	return uint32(min(uint64(max(1, layout.Sockets))*perSocket, core.MaxTasksPerJob))
 }
 
+// tasksOfShape returns the task count that a count of nodes implies together with sockets, cores or threads, or 0.
+func (r *Request) tasksOfShape() uint32 {
+	layout := r.terms.Layout
+	shaped := layout.Sockets > 0 || layout.CoresPerSocket > 0 || r.binding.inheritedThreads() > 0
+	if !shaped || r.tasksPerNode > 0 {
+		return 0
+	}
+	return uint32(min(uint64(r.nodes)*uint64(r.tasksOfLayout()), core.MaxTasksPerJob))
+}
+
 // variables returns the options that a job's steps inherit.
 func (b *binding) variables(layout core.CPULayout) map[string]string {
 	count := func(n uint32) string { return strings.TrimLeft(strconv.FormatUint(uint64(n), 10), "0") }

@@ -38,6 +38,7 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 		nodes = max(1, uint32(len(listed)), over(tasks, r.tasksPerNode), forGPUs)
 		most = max(nodes, tasks, r.gpus.Count("gpu"))
 	}
+	nodes = max(nodes, min(r.nodesForGPUsOfTasks(tasks), most))
 	if forGPUs > 0 { // no other count gives that total
 		nodes = min(max(nodes, forGPUs), most)
 		most = nodes
@@ -59,6 +60,15 @@ func (r *Request) count(spec *core.JobSpec, terms *core.Terms) (notes []string, 
 		spec.MaxNodes = min(most, core.MaxNodesPerJob)
 	}
 	return notes, r.countGPUs(spec, terms)
+}
+
+// nodesForGPUsOfTasks returns how many nodes with the GPUs per node hold the tasks' own GPUs, 0 if one of them is not given.
+func (r *Request) nodesForGPUsOfTasks(tasks uint32) uint32 {
+	perNode, perTask := cmp.Or(r.spec.Gres.Count("gpu"), r.gpusPerNode.Count("gpu")), r.gpusPerTask.Count("gpu")
+	if perTask == 0 {
+		return 0
+	}
+	return over(tasks, perNode/perTask)
 }
 
 // smallestNodeCount returns the first of --nodes's counts that has room for the tasks, and for the required nodes if any has.

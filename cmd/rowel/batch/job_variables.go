@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -28,8 +29,9 @@ func (r *Request) optionVariables() map[string]string {
 		"GPUS": gpus(r.gpus), "GPUS_PER_NODE": gpus(r.gpusPerNode), "GPUS_PER_TASK": gpus(r.gpusPerTask),
 	}
 	if r.tasks == 0 {
-		options["NTASKS"] = count(r.tasksOfGPUs())
+		options["NTASKS"] = count(cmp.Or(r.tasksOfGPUs(), r.tasksOfShape()))
 	}
+	options["NTASKS_PER_TRES"] = options["NTASKS_PER_GPU"]
 	if slices.Contains(r.given, "cpus-per-task") {
 		options["CPUS_PER_TASK"] = count(r.spec.CPUsPerTask)
 	}

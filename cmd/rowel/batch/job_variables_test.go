@@ -11,7 +11,10 @@ func TestOptionsAreRecordedInVariables(t *testing.T) {
 		"-N2":                                   "",
 		"-n1 -c1":                               "CPUS_PER_TASK=1 NTASKS=1 TRES_PER_TASK=cpu=1",
 		"--gpus-per-node=a100:2":                "GPUS_PER_NODE=a100:2",
-		"-G2 --ntasks-per-gpu=2":                "GPUS=2 NTASKS=4 NTASKS_PER_GPU=2",
+		"-G2 --ntasks-per-gpu=2":                "GPUS=2 NTASKS=4 NTASKS_PER_GPU=2 NTASKS_PER_TRES=2",
+		"-N2 --hint=nomultithread":              "HINT=nomultithread NTASKS=2 THREADS_PER_CORE=1",
+		"-N2 --sockets-per-node=2":              "NTASKS=4",
+		"--threads-per-core=1":                  "THREADS_PER_CORE=1",
 		"--gres=gpu:4 --gpus-per-task=1":        "GPUS_PER_TASK=1 TRES_PER_TASK=gres/gpu=1",
 		"--open-mode=append --gpu-bind=closest": "GPU_BIND=closest OPEN_MODE=a",
 	} {

@@ -53,6 +53,8 @@ func TestNodesAndTasksAreCountedAsSbatchDoes(t *testing.T) {
 		"-G 4 --ntasks-per-gpu=2":     {1, 4, 8}, // every node has a GPU
 		"-N2 --gpus-per-node=4 -c 2":  {2, 0, 2},
 		"-N2 --gpus-per-node=4 --ntasks-per-gpu=1": {2, 0, 8},
+		"-n4 --gpus-per-node=2 --gpus-per-task=1":  {2, 4, 4},
+		"-N1-3 -n3 --gres=gpu:3 --gpus-per-task=2": {3, 0, 3},
 	} {
 		spec, notes, err := submit(t, strings.Fields(options)...)
 		if got := [3]uint32{spec.Nodes, spec.MaxNodes, spec.Tasks}; err != nil || len(notes) > 0 || got != want {

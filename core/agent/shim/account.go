@@ -19,8 +19,9 @@ import (
 
 // account is whom a job runs as.
 type account struct {
-	name string
-	home string
+	name  string
+	home  string
+	group string // the name of the job's group; only for a job of srun or salloc
 
 	// credential is what the processes take on; nil when the agent runs as that user
 	// already.
@@ -33,6 +34,9 @@ type account struct {
 // a user's further groups come from the node.
 func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 	acc := account{name: spec.User, home: "/"}
+	if spec.From().Attached { // as in Slurm, batch jobs are spared the lookup
+		acc.group = groupName(spec.GID)
+	}
 	known, err := user.LookupId(number(uint64(spec.UID)))
 	if err == nil {
 		acc.home = known.HomeDir
@@ -152,4 +156,13 @@ func takeFileRights(c *syscall.Credential) error {
 		return fmt.Errorf("%w: the agent needs CAP_SETUID and CAP_SETGID", errno)
 	}
 	return nil
+}
+
+// groupName returns the number of a group that has no name on this node.
+func groupName(gid uint32) string {
+	group, err := user.LookupGroupId(number(uint64(gid)))
+	if err != nil {
+		return number(uint64(gid))
+	}
+	return group.Name
 }

@@ -62,6 +62,9 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		directory = job.Spec.WorkDir
 	}
 	described = append(described, "SLURM_SUBMIT_DIR="+directory, "ROWEL_SUBMIT_DIR="+directory, recordVariable+"="+at.record, "SLURM_TMPDIR="+at.tmp, "ROWEL_TMPDIR="+at.tmp)
+	if at.account.group != "" {
+		described = append(described, "SLURM_JOB_GROUP="+at.account.group, "ROWEL_JOB_GROUP="+at.account.group)
+	}
 	described = append(described, at.hooks.Variables()...)
 	if _, inherited := environ.Lookup(submitted, ulimit.SettingVariable); inherited || at.limits != "" {
 		described = append(described, ulimit.SettingVariable+"="+at.limits)
@@ -80,6 +83,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		{"SHELL", "/bin/sh"},
 		{"PATH", defaultPath},
 		{"TMPDIR", at.defaultTmpDir()},
+		{"SLURM_PRIO_PROCESS", "0"}, // a job does not inherit its submitter's nice value
 	} {
 		if _, given := environ.Lookup(environment, fallback[0]); !given {
 			environment = append(environment, fallback[0]+"="+fallback[1])

@@ -45,6 +45,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	} {
 		want = append(want, "SLURM_"+name+"="+value, "ROWEL_"+name+"="+value)
 	}
+	want = append(want, "SLURM_PRIO_PROCESS=0")
 	for _, variable := range want {
 		if !slices.Contains(got, variable) {
 			t.Errorf("%s is missing", variable)
