@@ -120,6 +120,8 @@ func requests() []keyword {
 		{"wait_job", waitJob},
 		{"completing", completing},
 		{"listpids", listPIDs},
+		{"listjobs", listJobs},
+		{"liststeps", listSteps},
 		{"pidinfo", pidInfo},
 		{"delete", remove},
 		{"version", func(s *session, _ []string) error { return s.printf("slurm %s\n", slurmfmt.Version) }},
@@ -137,7 +139,6 @@ func requests() []keyword {
 		refused("cluster", "select a cluster with --address"),
 		refused("errnumstr", "Rowel's errors have no numbers"),
 		refused("getaddrs", `use "scontrol show node"`),
-		refused("listjobs liststeps", `use "squeue -w localhost", with --steps for steps`),
 	}
 }
 

@@ -96,4 +96,9 @@ func TestJobProcesses(t *testing.T) {
 	if got, err := jobProcesses(proc); err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
+	for node, steps := range map[string][]string{"": {"7.batch", "7.0"}, "n1": {"7.batch", "7.0"}, "n2": nil} {
+		if got := distinctRows(want, node, func(p process) string { return p.job + "." + p.step }); !slices.Equal(got, steps) {
+			t.Errorf("the steps on %q are %v", node, got)
+		}
+	}
 }

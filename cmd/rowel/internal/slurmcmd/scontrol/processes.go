@@ -3,6 +3,7 @@ package scontrol
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -109,6 +110,43 @@ func listPIDs(s *session, args []string) error {
 		return slurmcli.Failf(s.Context, "There are no steps for job %.80s on this node.", cmp.Or(args[0], "*"))
 	}
 	return err
+}
+
+// listJobs handles "listjobs [NODE]".
+func listJobs(s *session, args []string) error {
+	return s.listOnNode(args, "JOBID\n", func(p process) string { return p.job + "\n" })
+}
+
+// listSteps handles "liststeps [NODE]".
+func listSteps(s *session, args []string) error {
+	const row = "%-8s %-8s\n"
+	return s.listOnNode(args, fmt.Sprintf(row, "JOBID", "STEPID"), func(p process) string { return fmt.Sprintf(row, p.job, p.step) })
+}
+
+// listOnNode prints the distinct rows of the job processes on this machine.
+func (s *session) listOnNode(args []string, header string, row func(process) string) error {
+	if len(args) > 1 || slurmcli.WantsDocument(s.Context) {
+		return usagef("listjobs and liststeps take at most a node's name: for JSON, use squeue --json --nodelist")
+	}
+	processes, err := jobProcesses(os.DirFS("/proc"))
+	if err != nil {
+		return err
+	}
+	rows := distinctRows(processes, strings.Join(args, ""), row)
+	if len(rows) == 0 {
+		_, err := fmt.Fprintln(s.App.ErrWriter, "No slurmstepd's found on this node") // Slurm exits 0 too
+		return err
+	}
+	return s.printf("%s", header+strings.Join(rows, ""))
+}
+
+func distinctRows(processes []process, node string, row func(process) string) (rows []string) {
+	for _, p := range processes {
+		if text := row(p); cmp.Or(node, p.node) == p.node && !slices.Contains(rows, text) {
+			rows = append(rows, text)
+		}
+	}
+	return rows
 }
 
 // pidInfo prints the job of a process and when its time limit expires.
