@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestOwnCgroupIsReadInBothVersions(t *testing.T) {
@@ -34,5 +36,22 @@ func TestOwnCgroupIsReadInBothVersions(t *testing.T) {
 		if got := [4]uint64{own.MemoryLimit(), own.OOMKills(), own.ProcessLimit(), own.RefusedForks()}; got != want {
 			t.Errorf("%q: got %v, want %v", text, got, want)
 		}
+	}
+}
+
+func TestMemoryLimitWithoutNotificationsIsPolled(t *testing.T) {
+	for limit, want := range map[string]int{"1000\n": 3, "": 0} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "memory.limit_in_bytes"), []byte(limit), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Test(t, func(t *testing.T) {
+			done, checks := make(chan struct{}), 0
+			time.AfterFunc(3*pollInterval+pollInterval/2, func() { close(done) })
+			Own{memory: dir}.Watch(done, func() { checks++ })
+			if checks != want {
+				t.Errorf("with the limit %q: %d checks, want %d", limit, checks, want)
+			}
+		})
 	}
 }
