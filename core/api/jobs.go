@@ -134,6 +134,9 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(order, jobs))}
 	holder := cmp.Or(view.Job(jobs[0].PayloadID()), jobs[0]) // an array's own record may be forgotten before the others
 	if payload := view.Payload(holder.ID); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
+		if !q.GetOwnScript() {
+			payload = view.WithScrontab(holder, payload)
+		}
 		answer.Payload = wire.FromPayload(payload)
 	}
 	return answer, nil

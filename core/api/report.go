@@ -28,7 +28,7 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	if !since.Before(until) {
 		return nil, core.Refuse(core.Invalid, "report_period_invalid", since.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
-	report, usages := history.NewReport(since, until), history.Usages{}
+	report, usages := history.NewReport(since, until), map[string]history.Usages{} // by QOS, or all under ""
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
 	filter.Accounts, _ = s.server.config.View().Rules().FoldFilter(filter.Accounts, nil)
@@ -38,7 +38,14 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	add := func(job *core.Job) {
 		if sight.whole(job) { // sums would tell what others do
 			if report.Add(job); q.GetUsages() {
-				usages.Add(job, report.Since, report.Until, now)
+				qos := ""
+				if q.GetUsagesByQos() {
+					qos = job.Spec.QOS
+				}
+				if usages[qos] == nil {
+					usages[qos] = history.Usages{}
+				}
+				usages[qos].Add(job, report.Since, report.Until, now)
 			}
 		}
 	}
@@ -54,9 +61,12 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	}
 	report.Finish()
 	answer := s.fromReport(report)
-	for key, u := range usages {
-		answer.Usages = append(answer.Usages,
-			&wire.AssociationUsage{Account: key.Account, User: key.User, Cpus: key.CPUs, Jobs: u.Jobs, Seconds: u.Seconds})
+	for qos, ofQOS := range usages {
+		for key, u := range ofQOS {
+			answer.Usages = append(answer.Usages, &wire.AssociationUsage{
+				Account: key.Account, User: key.User, Qos: qos, Cpus: key.CPUs, Jobs: u.Jobs, Seconds: u.Seconds,
+			})
+		}
 	}
 	return answer, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/jobtables"
 )
 
 // JobTable returns a user's table for an automation, or nil.
@@ -32,4 +33,9 @@ func (v *View) InactiveJobTables() (inactive []InactiveTables) {
 		inactive = append(inactive, InactiveTables{Automation: name, Users: users[name]})
 	}
 	return inactive
+}
+
+// WithScrontab returns a job's payload as the scrontab command of 0.5.0 reads it: an entry's script ends with its table.
+func (v *View) WithScrontab(job *core.Job, payload *core.Payload) *core.Payload {
+	return jobtables.WithText(v.JobTable(job.Spec.User, jobtables.Scrontab), job.ID, payload)
 }

@@ -613,6 +613,7 @@ type GetJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Stale         bool                   `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	OwnScript     bool                   `protobuf:"varint,3,opt,name=own_script,json=ownScript,proto3" json:"own_script,omitempty"` // unless set, the script of a scrontab entry ends with its table, where the command of 0.5.0 reads it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -657,6 +658,13 @@ func (x *GetJobRequest) GetRef() *JobRef {
 func (x *GetJobRequest) GetStale() bool {
 	if x != nil {
 		return x.Stale
+	}
+	return false
+}
+
+func (x *GetJobRequest) GetOwnScript() bool {
+	if x != nil {
+		return x.OwnScript
 	}
 	return false
 }
@@ -2062,8 +2070,9 @@ type ReportRequest struct {
 	Accounts      []string               `protobuf:"bytes,4,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	Partitions    []string               `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Stale         bool                   `protobuf:"varint,6,opt,name=stale,proto3" json:"stale,omitempty"`
-	Archive       bool                   `protobuf:"varint,7,opt,name=archive,proto3" json:"archive,omitempty"` // from the PostgreSQL database
-	Usages        bool                   `protobuf:"varint,8,opt,name=usages,proto3" json:"usages,omitempty"`   // also answer with usages
+	Archive       bool                   `protobuf:"varint,7,opt,name=archive,proto3" json:"archive,omitempty"`                              // from the PostgreSQL database
+	Usages        bool                   `protobuf:"varint,8,opt,name=usages,proto3" json:"usages,omitempty"`                                // also answer with usages
+	UsagesByQos   bool                   `protobuf:"varint,9,opt,name=usages_by_qos,json=usagesByQos,proto3" json:"usages_by_qos,omitempty"` // with usages: one for each QOS
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2150,6 +2159,13 @@ func (x *ReportRequest) GetArchive() bool {
 func (x *ReportRequest) GetUsages() bool {
 	if x != nil {
 		return x.Usages
+	}
+	return false
+}
+
+func (x *ReportRequest) GetUsagesByQos() bool {
+	if x != nil {
+		return x.UsagesByQos
 	}
 	return false
 }
@@ -2294,6 +2310,7 @@ type AssociationUsage struct {
 	Cpus          uint64                 `protobuf:"varint,3,opt,name=cpus,proto3" json:"cpus,omitempty"`                                                                                  // of each job
 	Jobs          uint64                 `protobuf:"varint,4,opt,name=jobs,proto3" json:"jobs,omitempty"`                                                                                  // attempts that ran in the period
 	Seconds       map[string]float64     `protobuf:"bytes,5,rep,name=seconds,proto3" json:"seconds,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"` // by resource: cpu, mem (MiB), node, billing, gres/NAME, gres/NAME:TYPE, license/NAME
+	Qos           string                 `protobuf:"bytes,6,opt,name=qos,proto3" json:"qos,omitempty"`                                                                                     // only with usages_by_qos
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2361,6 +2378,13 @@ func (x *AssociationUsage) GetSeconds() map[string]float64 {
 		return x.Seconds
 	}
 	return nil
+}
+
+func (x *AssociationUsage) GetQos() string {
+	if x != nil {
+		return x.Qos
+	}
+	return ""
 }
 
 // Usage totals. Only the time within the period counts.
@@ -5443,10 +5467,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"priorities\x12\x14\n" +
 	"\x05names\x18\x05 \x03(\rR\x05names\x12\x1d\n" +
 	"\n" +
-	"name_table\x18\x06 \x03(\tR\tnameTable\"I\n" +
+	"name_table\x18\x06 \x03(\tR\tnameTable\"h\n" +
 	"\rGetJobRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x14\n" +
-	"\x05stale\x18\x02 \x01(\bR\x05stale\"`\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\x12\x1d\n" +
+	"\n" +
+	"own_script\x18\x03 \x01(\bR\townScript\"`\n" +
 	"\x0eGetJobResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"b\n" +
@@ -5541,7 +5567,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\"F\n" +
 	"\rEndedResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\fR\x04last\"\x8d\x02\n" +
+	"\x04last\x18\x02 \x01(\fR\x04last\"\xb1\x02\n" +
 	"\rReportRequest\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x14\n" +
@@ -5552,7 +5578,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"partitions\x12\x14\n" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x18\n" +
 	"\aarchive\x18\a \x01(\bR\aarchive\x12\x16\n" +
-	"\x06usages\x18\b \x01(\bR\x06usages\"\xf6\x03\n" +
+	"\x06usages\x18\b \x01(\bR\x06usages\x12\"\n" +
+	"\rusages_by_qos\x18\t \x01(\bR\vusagesByQos\"\xf6\x03\n" +
 	"\x0eReportResponse\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x12\n" +
@@ -5568,13 +5595,14 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04busy\x18\n" +
 	" \x03(\x01R\x04busy\x12\x18\n" +
 	"\awaiting\x18\v \x03(\x01R\awaiting\x122\n" +
-	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\"\xe7\x01\n" +
+	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\"\xf9\x01\n" +
 	"\x10AssociationUsage\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
 	"\x04cpus\x18\x03 \x01(\x04R\x04cpus\x12\x12\n" +
 	"\x04jobs\x18\x04 \x01(\x04R\x04jobs\x12A\n" +
-	"\aseconds\x18\x05 \x03(\v2'.rowel.v1.AssociationUsage.SecondsEntryR\aseconds\x1a:\n" +
+	"\aseconds\x18\x05 \x03(\v2'.rowel.v1.AssociationUsage.SecondsEntryR\aseconds\x12\x10\n" +
+	"\x03qos\x18\x06 \x01(\tR\x03qos\x1a:\n" +
 	"\fSecondsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\x8c\x02\n" +

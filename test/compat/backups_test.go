@@ -63,6 +63,7 @@ func TestBackupAndScrontabFixtures(t *testing.T) {
 		upgraded.prints(f.Offline)
 		upgraded.start("controller")
 		upgraded.has(f)
+		upgraded.sharesTablesWith(release)
 
 		rebuilt := newCluster(t, testenv.Binary(t), logStores[0])
 		rebuilt.start("controller")
@@ -83,6 +84,21 @@ func (c *cluster) has(f backupFixture) {
 	for user, table := range f.Tables {
 		c.await("^"+regexp.QuoteMeta(table)+"$", "scrontab", "-l", "-u", user)
 	}
+}
+
+// sharesTablesWith checks that a release's scrontab lists a table that this one has installed.
+func (c *cluster) sharesTablesWith(release testenv.Version) {
+	c.t.Helper()
+	if os.Getuid() != 0 {
+		return // the fixture's entries are root's
+	}
+	const table = "# comment\n#SCRON --job-name=yearly --partition=closed\n@yearly true\n"
+	c.rowel("scrontab", writeFile(c.t, c.dir, "table", table))
+	job := strings.TrimSpace(c.rowel("squeue", "--noheader", "--name=yearly", "--format=%i"))
+	c.await("^#!/bin/sh\ntrue\n$", "scontrol", "write", "batch_script", job, "-")
+	older := *c
+	older.binary = release.Binary(c.t)
+	older.await("^"+table+"$", "scrontab", "-l")
 }
 
 func recordBackup(t *testing.T, release testenv.Version, archive string) {

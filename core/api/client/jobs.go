@@ -116,7 +116,7 @@ func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list 
 // Job returns the records that ref names (several for an array). While any of them is unfinished, it also returns
 // their script or command.
 func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error) {
-	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale}
+	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale, OwnScript: true}
 	response, err := callJobGet(ctx, c, request)
 	if err != nil {
 		return nil, nil, err

@@ -16,12 +16,24 @@ import (
 // Below feature.JobTables, each job of a scrontab table has the whole text at the end of its script, in base64. A job that
 // was cancelled is requeued and held by the automation, and a table without entries has a held job with the schedule "never".
 const (
-	scrontab     = "scrontab"
+	Scrontab     = "scrontab"
 	scrontabLine = "scrontab-line"
 )
 
 // scrontabMark returns what precedes the text in such a script.
 func scrontabMark() []byte { return append([]byte("\n\n#scrontab"), ' ') }
+
+// WithText returns the payload of a table's job with the text at the end of its script. Other payloads stay as they are.
+func WithText(table *core.JobTable, job core.JobID, payload *core.Payload) *core.Payload {
+	isEntry := table != nil && slices.ContainsFunc(table.Entries, func(e core.TableEntry) bool { return e.Job == job })
+	if !isEntry || bytes.Contains(payload.Script, scrontabMark()) {
+		return payload
+	}
+	marked := *payload
+	marked.Script = slices.Concat(bytes.TrimSuffix(payload.Script, []byte("\n")), scrontabMark())
+	marked.Script = append(base64.StdEncoding.AppendEncode(marked.Script, table.Text), '\n')
+	return &marked
+}
 
 // MigrateScrontab stores the tables that are in jobs, and cancels the jobs that only stored one.
 func (k *Keeper) MigrateScrontab() {
@@ -48,7 +60,7 @@ func (k *Keeper) AdoptScrontab(submitted core.Submitted) {
 	if hintOf(first, scrontabLine) == "" || !recurs(first) || !bytes.Contains(k.Payload(first.ID).Unpack().Script, scrontabMark()) {
 		return
 	}
-	_ = k.Put(core.PutJobTable{Table: core.JobTable{User: first.Spec.User, Automation: scrontab}, By: first.Spec.User}) // a removal cannot fail
+	_ = k.Put(core.PutJobTable{Table: core.JobTable{User: first.Spec.User, Automation: Scrontab}, By: first.Spec.User}) // a removal cannot fail
 	for _, id := range slices.Backward(submitted.Jobs) {
 		if job := k.Job(id); recurs(job) && job.Spec.User == first.Spec.User {
 			k.migrateJob(job)
@@ -57,7 +69,7 @@ func (k *Keeper) AdoptScrontab(submitted core.Submitted) {
 }
 
 func recurs(job *core.Job) bool {
-	return hintOf(job, scrontab) != "" && !job.Spec.NoRequeue && job.ArrayID == 0 && job.HetLeader() == 0
+	return hintOf(job, Scrontab) != "" && !job.Spec.NoRequeue && job.ArrayID == 0 && job.HetLeader() == 0
 }
 
 // migrateJob adds a job to its user's table. The job keeps its script, in which an older scrontab command finds the text.
@@ -69,8 +81,8 @@ func (k *Keeper) migrateJob(job *core.Job) {
 	if !marked || err != nil || len(text) == 0 {
 		return // sbatch has given it the hint
 	}
-	table := &core.JobTable{User: job.Spec.User, Automation: scrontab, Text: text}
-	if known := db.JobTables.Get(k.Txn, db.EntryKey(table.User, scrontab)); known != nil {
+	table := &core.JobTable{User: job.Spec.User, Automation: Scrontab, Text: text}
+	if known := db.JobTables.Get(k.Txn, db.EntryKey(table.User, Scrontab)); known != nil {
 		table = db.CopyJobTable(known)
 	}
 	line, _ := strconv.ParseUint(hintOf(job, scrontabLine), 10, 32)
@@ -87,8 +99,8 @@ func (k *Keeper) migrateJob(job *core.Job) {
 }
 
 func isPlaceholder(job *core.Job) bool {
-	disabled := job.Held == core.HeldByOperator && strings.HasPrefix(queue.HolderOf(job), core.PluginUserPrefix+scrontab)
-	return disabled || hintOf(job, scrontab) == "never" || job.State == core.JobCancelled || job.State == core.JobDeadline
+	disabled := job.Held == core.HeldByOperator && strings.HasPrefix(queue.HolderOf(job), core.PluginUserPrefix+Scrontab)
+	return disabled || hintOf(job, Scrontab) == "never" || job.State == core.JobCancelled || job.State == core.JobDeadline
 }
 
 func hintOf(job *core.Job, key string) string {

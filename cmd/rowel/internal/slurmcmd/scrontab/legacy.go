@@ -12,6 +12,9 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
+// releasedLineHint has an entry's line. The command of 0.5.0 lists an entry without it as disabled.
+const releasedLineHint = "scrontab-line"
+
 // readFromJobs returns the table of a cluster below feature level 8, where the script of each of its jobs ends with the
 // text. It is nil if there is none.
 func (t Table) readFromJobs(ctx context.Context) (*core.JobTable, error) {
@@ -31,7 +34,7 @@ func (t Table) readFromJobs(ctx context.Context) (*core.JobTable, error) {
 		return nil, err
 	}
 	for _, job := range jobs {
-		line, _ := strconv.ParseUint(hintOf(job, "scrontab-line"), 10, 32)
+		line, _ := strconv.ParseUint(hintOf(job, releasedLineHint), 10, 32)
 		disabled := job.Held == core.HeldByOperator || job.State == core.JobCancelled
 		table.Entries = append(table.Entries, core.TableEntry{Line: uint32(line), Job: job.ID, Disabled: disabled})
 	}

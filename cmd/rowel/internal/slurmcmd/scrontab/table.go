@@ -164,6 +164,7 @@ func (t Table) submission(e entry, old []*core.Job) (*core.Submission, []string,
 	terms.Begin, err = cron.Next(schedule, time.Now())
 	same := fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte(e.command)))
 	terms.Hints = append(terms.Hints, same).With(automation, schedule)
+	terms.Hints = terms.Hints.With(releasedLineHint, fmt.Sprint(e.last))
 	for _, other := range old {
 		if slices.Contains(other.Spec.On().Hints, same) {
 			terms.Dependencies = append(terms.Dependencies, core.Dependency{Kind: core.AfterAny, On: core.JobRef{ID: other.ID}})

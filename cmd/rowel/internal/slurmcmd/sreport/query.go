@@ -29,6 +29,7 @@ var reports = [...]report{
 	{"cluster", "UserUtilizationByAccount UA", "accounts= users=", "users=", usersByAccount},
 	{"user", "TopUsage", "accounts= users= partitions= topcount= group", "users=", topUsers},
 	{"job", "SizesByAccount", "accounts= users= partitions= grouping= flatview acctasparent printjobcount", "clusters=", jobSizes},
+	{"cluster", "AccountUtilizationByQOS AQ", "accounts= qos= tree", "accounts=", accountsByQOS},
 }
 
 // query is a parsed request.
@@ -40,7 +41,7 @@ type query struct {
 	top        int
 	grouping   []uint64 // the least CPUs of each size class but the first; nil: one class for each size
 
-	clusters, accounts, users, partitions []string
+	clusters, accounts, users, partitions, qos []string
 
 	unit      unit
 	byName    bool
@@ -95,7 +96,9 @@ func (q *query) parseOption(word string, now time.Time) (err error) {
 	if option == "" && !assigned {
 		option, value = q.report.bare, key
 	}
-	lists := map[string]*[]string{"clusters=": &q.clusters, "accounts=": &q.accounts, "users=": &q.users, "partitions=": &q.partitions}
+	lists := map[string]*[]string{
+		"clusters=": &q.clusters, "accounts=": &q.accounts, "users=": &q.users, "partitions=": &q.partitions, "qos=": &q.qos,
+	}
 	switch option {
 	case "":
 		return errors.New("unknown option: use " + commonOptions + q.report.options)

@@ -33,7 +33,8 @@ func newCommand(now command.Clock, from source) *cli.Command {
 		Usage:     "report usage by cluster, account, user and job size, as Slurm does",
 		ArgsUsage: "[cluster|user|job REPORT [start=TIME] [end=TIME] [OPTION]...]",
 		Description: command.Manual(`Prints one of: cluster Utilization, cluster AccountUtilizationByUser, cluster
-UserUtilizationByAccount, user TopUsage, job SizesByAccount. The period is whole hours, by default yesterday.
+AccountUtilizationByQOS, cluster UserUtilizationByAccount, user TopUsage, job SizesByAccount.
+The period is whole hours, by default yesterday.
 Without arguments it reads requests from standard input. docs/accounting.md lists the options.`,
 			`rowel sreport -t hours cluster AccountUtilizationByUser start=now-30days end=now tree
 			rowel sreport -T gres/gpu user top start=now-7days end=now`,
@@ -105,7 +106,8 @@ func fetch(c *cli.Context, q *query, now time.Time) (s *site, _ error) {
 			return err
 		}
 		report, err := from.Report(c.Context, &wire.ReportRequest{
-			Since: wire.FromTime(q.start), Until: wire.FromTime(q.end), Partitions: q.partitions, Archive: c.Bool("archive"), Usages: true,
+			Since: wire.FromTime(q.start), Until: wire.FromTime(q.end), Partitions: q.partitions, Archive: c.Bool("archive"),
+			Usages: true, UsagesByQos: true,
 		})
 		s.usages = report.GetUsages()
 		return err

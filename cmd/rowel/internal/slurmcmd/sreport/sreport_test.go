@@ -33,7 +33,10 @@ func sreport(line string, outages ...core.Outage) string {
 			}, q.start, q.end, now)
 		}
 		for key, u := range all {
-			s.usages = append(s.usages, &wire.AssociationUsage{Account: key.Account, User: key.User, Cpus: key.CPUs, Jobs: u.Jobs, Seconds: u.Seconds})
+			qos := map[bool]string{true: "high", false: "normal"}[key.User == "ann"]
+			s.usages = append(s.usages, &wire.AssociationUsage{
+				Account: key.Account, User: key.User, Qos: qos, Cpus: key.CPUs, Jobs: u.Jobs, Seconds: u.Seconds,
+			})
 		}
 		s.properName = func(string) string { return "" }
 		return s, nil
@@ -65,6 +68,8 @@ func TestSelections(t *testing.T) {
 		"cluster util format=down,idle":                                    "480|32032\n",
 		"user top group topcount=2 format=l,a,u":                           "cy|guests|1084\nann|lab, sub|602\n",
 		"user top -T gres/gpu topcount=1":                                  "site|ann||lab|gres/gpu|120\n",
+		"cluster AQ lab format=account,qos,used":                           "lab|high|602\nlab|normal|241\nsub|high|120\n",
+		"cluster AccountUtilizationByQOS qos=normal accounts=lab":          "site|lab|normal|241|0\n",
 		"cluster AU ann format=account,used":                               "lab|482\nsub|120\n",
 		"user top cy start=2026-12-25T02:20 end=2026-12-25T02:30 format=u": "540\n",
 		"user top start=2026-12-24 end=2026-12-25":                         "",

@@ -42,6 +42,7 @@ func utilization(q *query, s *site) *table {
 // consumer is an account or a user with their usage.
 type consumer struct {
 	user     string
+	qos      string
 	accounts []string
 	depth    int
 	used     seconds
@@ -83,6 +84,22 @@ func accountsByUser(q *query, s *site) *table {
 		all.add(key+"\x01"+u.GetUser(), consumer{user: u.GetUser(), depth: depth}, path[len(path)-1], u.GetSeconds())
 	}
 	return q.usageTable(s, "Cluster/Account/User Utilization", "Cluster,Account,Login,Proper", all.sorted())
+}
+
+// accountsByQOS lists each account once for each QOS that its subtree has used.
+func accountsByQOS(q *query, s *site) *table {
+	all := consumers{}
+	for _, u := range s.usages {
+		path, key, depth := s.path(u.GetAccount()), "", 0
+		for i, account := range path {
+			key += "\x02" + account
+			if passes(q.accounts, path[:i+1]...) && passes(q.qos, u.GetQos()) {
+				all.add(key+"\x01"+u.GetQos(), consumer{qos: u.GetQos(), depth: depth}, account, u.GetSeconds())
+				depth++
+			}
+		}
+	}
+	return q.usageTable(s, "Cluster/Account/QOS Utilization", "Cluster,Account,QOS", all.sorted())
 }
 
 const userFormat = "Cluster,Login,Proper,Account"
@@ -131,7 +148,7 @@ func (q *query) usageTable(s *site, title, format string, list []*consumer) *tab
 		for _, name := range q.measured() {
 			t.rows = append(t.rows, row{
 				"Cluster": s.cluster, "Account": strings.Repeat(indent, c.depth) + strings.Join(c.accounts, ", "),
-				"Login": c.user, "ProperName": proper[c.user], "TRESName": name,
+				"Login": c.user, "ProperName": proper[c.user], "TRESName": name, "QOS": c.qos,
 				"Used": q.unit.format(c.used[name], s.reported[name]), "Energy": q.unit.format(0, 0),
 			})
 		}
@@ -140,6 +157,7 @@ func (q *query) usageTable(s *site, title, format string, list []*consumer) *tab
 	t.column("Account", accountWidth, "Accounts")
 	t.column("Login", 9)
 	t.column("Proper Name", 15)
+	t.column("QOS", 12)
 	t.column("TRES Name", 14)
 	t.amounts(q.unit, "Used", "Energy")
 	return t
