@@ -70,7 +70,7 @@ var intendedInPairs = []pairException{
 	{
 		"`srun` and `sbatch` give a job the same variables, such as `SLURM_JOB_GPUS`, `SLURM_MEM_PER_CPU` and `SLURM_HINT`. " +
 			"Slurm sets some with only one of them, or neither.",
-		`\.SLURM_(TMPDIR|RLIMIT_\w+|UMASK|JOB_GPUS|MEM_PER_(CPU|NODE)|HINT|GPUS_PER_TASK|NTASKS_PER_GPU|THREADS_PER_CORE|DISTRIBUTION)$`, onlyInRowel,
+		`\.SLURM_(TMPDIR|RLIMIT_\w+|UMASK|JOB_GPUS|MEM_PER_(CPU|NODE)|HINT|GPUS_PER_TASK|NTASKS_PER_(GPU|TRES)|THREADS_PER_CORE|DISTRIBUTION)$`, onlyInRowel,
 	},
 	{
 		"`SLURM_DISTRIBUTION` is `block` by default. Slurm says `cyclic` for one task per node, which is the same layout.",

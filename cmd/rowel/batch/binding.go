@@ -192,7 +192,9 @@ func (r *Request) tasksOfShape() uint32 {
 	if !shaped || r.tasksPerNode > 0 {
 		return 0
 	}
-	return uint32(min(uint64(r.nodes)*uint64(r.tasksOfLayout()), core.MaxTasksPerJob))
+	listed, _ := r.listedNodes() // checked when it was set
+	nodes := cmp.Or(r.nodes, uint32(len(listed)))
+	return uint32(min(uint64(nodes)*uint64(r.tasksOfLayout()), core.MaxTasksPerJob))
 }
 
 // variables returns the options that a job's steps inherit.
