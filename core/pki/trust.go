@@ -72,7 +72,7 @@ func (t *Trust) path(chain []*x509.Certificate, use x509.ExtKeyUsage) ([]*x509.C
 	subject := chain[0].Subject.CommonName
 	if invalid := (x509.CertificateInvalidError{}); errors.As(err, &invalid) && invalid.Reason == x509.Expired {
 		if time.Now().Before(invalid.Cert.NotBefore) {
-			return nil, core.Errorf(core.Denied, "the certificate of %q is not valid before %s: check for clock skew", subject, invalid.Cert.NotBefore.UTC().Format(time.RFC3339))
+			return nil, core.Errorf(core.Denied, "%w", notYetValid{subject: subject, from: invalid.Cert.NotBefore})
 		}
 		return nil, core.Errorf(core.Denied, "the certificate of %q expired on %s: renew it with rowel tls renew", subject, day(invalid.Cert.NotAfter))
 	}

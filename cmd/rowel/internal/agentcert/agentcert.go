@@ -45,9 +45,12 @@ type Keeper struct {
 // until that succeeds or ctx is done. Any other error is one of the configuration.
 func Open(ctx context.Context, c *config.Config, known *discovery.List, log hclog.Logger) (*Keeper, error) {
 	k := &Keeper{config: c, known: known, log: log, files: configuredFiles(c)}
+	if c.TLS.JoinTokenFile == "" {
+		return k, pki.AwaitClock(ctx, log, k.open)
+	}
 	err := k.open()
-	if err == nil || c.TLS.JoinTokenFile == "" {
-		return k, err
+	if err == nil {
+		return k, nil
 	}
 	if c.TLS.Cert != "" {
 		log.Warn("configured certificate is unusable, using the join token", "error", err)

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/supervisor"
 )
@@ -55,7 +56,14 @@ func runController(c *cli.Context) error {
 	defer stop()
 	reloader := reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckController, logger)
 	loaded.Probes.Enabled = false // the parent owns the probe port
-	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
+	var replica *controller.Controller
+	err = pki.AwaitClock(ctx, logger, func() (err error) {
+		replica, err = controller.New(ctx, loaded, c.App.Version, logger)
+		return err
+	})
+	if err != nil && ctx.Err() != nil {
+		return nil // stopped while it waited
+	}
 	if err != nil {
 		return startError(err)
 	}

@@ -82,7 +82,11 @@ func newPortal(ctx context.Context, c *config.Config, logger hclog.Logger) (*aut
 	if c.Web.NodeCert == "" {
 		return portal, nil
 	}
-	node, err := pki.Open(pki.Files{CA: c.Web.CA, Cert: c.Web.NodeCert, Key: c.Web.NodeKey}, c.Cluster, c.Name, pki.Agent)
+	var node *pki.Credentials
+	err = pki.AwaitClock(ctx, logger, func() (err error) {
+		node, err = pki.Open(pki.Files{CA: c.Web.CA, Cert: c.Web.NodeCert, Key: c.Web.NodeKey}, c.Cluster, c.Name, pki.Agent)
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("web.node_cert: %w", err)
 	}
