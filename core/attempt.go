@@ -1,8 +1,18 @@
 package core
 
-// AttemptsBetweenRestores is the step by which each restore or recovery raises attempt numbers. A saved job may have
-// been started since, and an agent accepts no attempt number twice.
+// AttemptsBetweenRestores is the least step by which each restore or recovery raises attempt numbers. A saved job may
+// have been started since, and an agent accepts no attempt number twice.
 const AttemptsBetweenRestores = 1000
 
-// RestartCount returns how often a job with this attempt number was started before, since the last restore.
+// RestartCount returns how often a job with this attempt number was started before, since the last restore. It is right
+// for the first 1000 starts; see Job.Restarts.
 func RestartCount(attempt uint32) uint32 { return (max(attempt, 1) - 1) % AttemptsBetweenRestores }
+
+// Restarts returns how often a job was started before its present attempt, since the last restore.
+func (j *Job) Restarts() uint32 { return max(j.PlacedBy().Restarts, RestartCount(j.Attempt)) }
+
+// PresumedEnd reports whether the end of an attempt was not reported by its node, but inferred from the node's silence or
+// decided by a restore. Such a record never replaces one with another result.
+func (j *Job) PresumedEnd() bool {
+	return j.State == JobNodeFail || j.CodedMessage().Code() == "ended_by_restore"
+}

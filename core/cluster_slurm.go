@@ -32,6 +32,10 @@ type SlurmSettings struct {
 
 	// RootTokensActForOthers lets a new token of root or of the controller's user act for other users without asking for that.
 	RootTokensActForOthers *bool `json:"root_tokens_act_for_others,omitempty"`
+
+	// OptionalAssociations lets any user submit with any account and QOS, as Slurm does without AccountingStorageEnforce.
+	// Feature level 8.
+	OptionalAssociations bool `json:"optional_associations,omitempty"`
 }
 
 // PreserveDefaultsOf sets the unset keys whose defaults have changed with feature level 8 to their values at an earlier

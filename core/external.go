@@ -28,7 +28,30 @@ type ExternalJob struct {
 	SubmittedAt time.Time // set with Moved
 
 	Usage []ExternalUsage // one for each element in Running; stored from feature level 7
+
+	// These are stored from feature level 8.
+	Request   ExternalRequest
+	Cancelled IndexSet // the unfinished elements that a user has cancelled in this cluster; no report changes it
 }
+
+// ExternalRequest is what listings show of a job of the other system.
+type ExternalRequest struct {
+	User, Partition, Account, QOS string
+	SubmittedAt                   time.Time
+}
+
+// ImportLease bounds how long the last report of the other system's jobs holds. Once it has expired and is zero, they
+// are no longer listed, and count against no license or limit. It is set from feature level 8.
+type ImportLease struct {
+	Until   time.Time
+	Cancels bool // an import passes cancellations on
+}
+
+// ExternalPolicy is the Placer.Policy of a record that stands for a job of the other system in a listing.
+const ExternalPolicy = "(slurm)"
+
+// External reports whether a record stands for a job of the other system.
+func (j *Job) External() bool { return j.PlacedBy().Policy == ExternalPolicy }
 
 // ExternalUsage is what a running job of the other system holds. It counts against this cluster's licenses and limits.
 type ExternalUsage struct {
@@ -39,6 +62,10 @@ type ExternalUsage struct {
 	MemoryMiB         uint64
 	Gres, Licenses    Gres
 	StartedAt, EndsAt time.Time // EndsAt is zero without a time limit
+
+	// These are stored from feature level 8.
+	ID    JobID // of the element
+	Index uint32
 }
 
 // Unfinished reports whether the other system has pending or running elements.
@@ -72,6 +99,11 @@ type MoveJobs struct {
 	// Return removes all elements of these jobs that have never started, without a record in the history. Each job is
 	// given as it is afterwards, and is refused if its Moved does not match.
 	Return []ExternalJob
+
+	// These require feature level 8.
+	Lease   time.Duration // renews the ImportLease; 0: it stays
+	Cancels bool          // see ImportLease
+	Expire  bool          // ends the lease if its time is over
 }
 
 func (MoveJobs) command() {}

@@ -210,6 +210,8 @@ type Placer struct {
 
 	JobsPerCPU uint32 // how many jobs of its partition may share its CPUs; 0: it shares none. From feature level 5
 
+	Restarts uint32 // only if RestartCount cannot tell; read it with Job.Restarts. From feature level 8
+
 	Imported Columns // see Job.Imported
 }
 

@@ -41,8 +41,12 @@ func (j *Job) Earliest() (time.Time, bool) {
 // TooEarly returns the pending reason and message of a job whose Earliest has not come.
 func (j *Job) TooEarly() (Reason, Message) {
 	from, _ := j.Earliest()
-	if backoff := j.Paused().Backoff; backoff.Requeues > 0 && backoff.Until.Equal(from) {
+	switch backoff := j.Paused().Backoff; {
+	case backoff.Until.IsZero() || !backoff.Until.Equal(from):
+		return ReasonBeginTime, notBefore(from)
+	case backoff.Requeues <= 1: // a first requeue has no delay; see Rebuild.WaitUntil
+		return ReasonBeginTime, NewMessage("awaiting_kept_results")
+	default:
 		return ReasonBeginTime, NewMessage("requeue_delay", backoff.Requeues, notBefore(from))
 	}
-	return ReasonBeginTime, notBefore(from)
 }

@@ -1,5 +1,7 @@
 package core
 
+import "time"
+
 // MaxSnapshotBytes limits a snapshot, both as a file and compressed in the log. Every controller holds it in
 // memory until it is restored.
 const MaxSnapshotBytes = 512 << 20
@@ -19,7 +21,36 @@ type RestoreState struct {
 	// HistoryBytes of the upload precede the state. They hold the history's records of the snapshot's started jobs, which
 	// the state may have forgotten. Feature level 7.
 	HistoryBytes uint64
+
+	// With Foreign, these describe the rebuild of a lost cluster. Unless Rerun is set, the upload's records include all
+	// that have ended since the save, and the jobs take these results. Feature level 8.
+	ClusterID string // of the snapshot
+	Rerun     bool
 }
+
+// Rebuild is what a cluster knows of the lost one whose snapshot it has restored. It is set from feature level 8.
+type Rebuild struct {
+	ClusterID string
+	SavedAt   time.Time
+	Rerun     bool // see RestoreState
+
+	// Until this time, the snapshot's pending jobs wait for the results that its nodes have kept. It is zero once each
+	// node has registered or is down.
+	WaitUntil time.Time
+}
+
+// Unheard reports whether a node, which may be nil, has last registered with the lost cluster.
+func (r Rebuild) Unheard(node *Node) bool {
+	return r.ClusterID != "" && node != nil && !node.RegisteredAt.IsZero() && !node.RegisteredAt.After(r.SavedAt)
+}
+
+// RecoverJobs takes in attempts that a node has finished for the lost cluster of a Rebuild, and that the history lacks.
+// Feature level 8. Result: nil.
+type RecoverJobs struct {
+	Records []byte // in the form of RestoreState.HistoryBytes
+}
+
+func (RecoverJobs) command() {}
 
 // Restored is the result of RestoreState.
 type Restored struct {
@@ -32,11 +63,13 @@ type Restored struct {
 	// DroppedWork lists the commands and events of automations that the restore dropped, one on each line. It is set
 	// from feature level 6.
 	DroppedWork string
+
+	Recovered uint64 // attempts that had ended after the save, and whose results a Rebuild has taken
 }
 
 // RestoreEffect is what a restore does to one record of the queue.
 type RestoreEffect struct {
-	Effect string `json:"effect"` // kill: its processes are ended; drop: it leaves the queue; rerun: it is pending again
+	Effect string `json:"effect"` // kill: its processes are ended; drop: it leaves the queue; rerun: it is pending again; result: it has ended since the save
 	Job    string `json:"job"`    // as squeue prints its ID
 	User   string `json:"user"`   // its owner
 	Name   string `json:"name"`   // the job's name
@@ -47,6 +80,7 @@ const (
 	RestoreKills  = "kill"
 	RestoreDrops  = "drop"
 	RestoreReruns = "rerun"
+	RestoreEnds   = "result"
 )
 
 func (RestoreState) command() {}

@@ -61,3 +61,6 @@ type Redeemed struct{ Role, Name string }
 func (CreateToken) command() {}
 func (RevokeToken) command() {}
 func (RedeemToken) command() {}
+
+// SetupTokenComment marks the join tokens of "rowel init".
+const SetupTokenComment = "rowel init"

@@ -56,7 +56,8 @@ func TestQueueAsksForWhatItWasAskedFor(t *testing.T) {
 	f := newFakeAPI(t)
 	f.run(t, "queue", "-u", "alice,bob", "-t", "PD,running", "-j", "7,8", "--all", "--stale").ok(t)
 	want := &wire.ListJobsRequest{
-		Stale: true, All: true, Users: []string{"alice", "bob"}, Ids: []uint64{7, 8},
+		External: true,
+		Stale:    true, All: true, Users: []string{"alice", "bob"}, Ids: []uint64{7, 8},
 		States: []wire.JobState{wire.JobState_JOB_STATE_PENDING, wire.JobState_JOB_STATE_RUNNING},
 	}
 	if diff := cmp.Diff(want, f.listed, protocmp.Transform()); diff != "" {

@@ -60,7 +60,7 @@ func (a *Agent) launch(launch *wire.Launch) {
 	j := newJob(attempt)
 	older, admitted := a.registry.admit(j)
 	if !admitted {
-		a.logger.Debug("launch ignored", "job", attempt.Job, "attempt", attempt.Number)
+		a.refuseLaunch(attempt)
 		return
 	}
 	for _, other := range older {
@@ -79,12 +79,28 @@ func (a *Agent) launch(launch *wire.Launch) {
 			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
+		a.noteUnkept(attempt, a.spool.KeepLaunch(launch.GetJob()))
 		order := a.orderOf(launch, attempt, here)
 		order.Host = host
 		if report, over := a.run(j, order); over {
 			a.finish(attempt, report)
 		}
 	}()
+}
+
+// refuseLaunch answers the launch of an attempt that was not admitted, unless its own report is still to come. If the
+// leader waits for that attempt, its number was used before a restore. Otherwise the leader ignores the answer.
+func (a *Agent) refuseLaunch(attempt spool.Attempt) {
+	if a.registry.find(attempt) != nil || a.outbox.holds(attempt) || !a.registry.hasSeen(attempt) {
+		a.logger.Debug("launch ignored", "job", attempt.Job, "attempt", attempt.Number)
+		return
+	}
+	a.logger.Warn("launch refused: the attempt number was used before", "job", attempt.Job, "attempt", attempt.Number)
+	a.outbox.add(core.JobReport{
+		Job: attempt.Job, Attempt: attempt.Number, State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure,
+		Message:   fmt.Sprintf("%s has already run attempt %d or a later one", a.cfg.NodeName, attempt.Number),
+		Unstarted: true, FaultyNode: a.cfg.NodeName,
+	})
 }
 
 // orderOf says what a shim is to do, and gives the attempt its share of the node.
@@ -258,6 +274,6 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	a.epilogs.end(attempt)
 	a.shares.release(attempt) // before the leader can give it to another
 	report.GPU, report.Counters.Joules = a.finalGPUUsage(attempt)
-	a.outbox.add(report)
+	a.deliver(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())
 }

@@ -187,13 +187,22 @@ func TestLaunchOfKnownAttemptRunsOnce(t *testing.T) {
 	s.launch(job, payload) // its end is not acknowledged
 	s.acknowledge(first)
 	s.launch(job, payload) // its end is acknowledged
-	fence(t, s)
+	wantRefusal(t, s)
 	if got := readFile(t, job.Spec.WorkDir+"/runs"); got != "run\n" {
 		t.Errorf("runs: %q, want one", got)
 	}
 }
 
-func TestLaunchOfOlderAttemptIsIgnored(t *testing.T) {
+// wantRefusal requires the report that makes a leader that waits for the first attempt of job 1 start another.
+func wantRefusal(t *testing.T, s *fakeStream) {
+	t.Helper()
+	if report := s.report(); report.Job != 1 || report.Attempt != 1 || !report.Unstarted || report.FaultyNode == "" {
+		t.Errorf("report %+v, want one of an attempt that has not started", report)
+	}
+	fence(t, s)
+}
+
+func TestLaunchOfOlderAttemptIsRefused(t *testing.T) {
 	t.Parallel()
 	_, s := connected(t)
 	job := testJob(t, 1)
@@ -202,7 +211,7 @@ func TestLaunchOfOlderAttemptIsIgnored(t *testing.T) {
 	s.report()
 	job.Attempt = 1
 	s.launch(job, script("echo first >> runs"))
-	fence(t, s)
+	wantRefusal(t, s)
 	if got := readFile(t, job.Spec.WorkDir+"/runs"); got != "second\n" {
 		t.Errorf("runs: %q, want the second attempt only", got)
 	}

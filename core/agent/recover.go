@@ -43,7 +43,7 @@ func (a *Agent) recover() error {
 				r.End.EndedAt = file.ModTime() // older shims record no time, but the end is their last write
 			}
 			r.End.GPU, r.End.Counters.Joules = a.finalGPUUsage(attempt)
-			a.outbox.add(a.blameShutdown(r, *r.End))
+			a.deliver(a.blameShutdown(r, *r.End))
 		default:
 			lost[attempt] = r
 		}

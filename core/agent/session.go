@@ -29,6 +29,7 @@ type conversation struct {
 	outcomes chan *wire.CommandOutcome
 	queries  sync.WaitGroup // the goroutines that answer step queries
 	readers  *readers
+	recall   chan struct{}      // the leader has asked for the kept results
 	welcome  chan time.Duration // the heartbeat interval, once
 }
 
@@ -51,6 +52,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 		chunks:   make(chan *wire.OutputChunk, 4),
 		answers:  make(chan *wire.StepAnswer),
 		outcomes: make(chan *wire.CommandOutcome),
+		recall:   make(chan struct{}, 1),
 		welcome:  make(chan time.Duration, 1),
 	}
 	c.readers = newReaders(a, c.chunks)
@@ -59,10 +61,13 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	go func() { received <- c.receive(ctx) }()
 	err = c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: a.hello()}})
 	var interval time.Duration
-	if err == nil {
+	for err == nil && interval == 0 && ctx.Err() == nil {
 		select {
 		case interval = <-c.welcome:
 			welcomed = late.Stop()
+		case <-c.recall:
+			late.Reset(recallTimeouts * a.pace.welcome)
+			err = c.send(a.recalled())
 		case <-ctx.Done():
 		}
 	}
@@ -126,6 +131,7 @@ func (a *Agent) hello() *wire.AgentHello {
 			OS:       osName(),
 		}),
 		Running: running,
+		Recalls: true,
 		Cluster: a.cluster.Load(),
 		Steps:   a.relay.support(),
 
@@ -274,6 +280,10 @@ func (c *conversation) receive(ctx context.Context) (err error) {
 			}
 			c.agent.useChecks(welcome.GetChecks())
 			c.welcome <- interval
+			continue
+		}
+		if message.GetRecall() != nil && !welcomed {
+			raise(c.recall)
 			continue
 		}
 		if !welcomed {

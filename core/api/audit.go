@@ -94,6 +94,9 @@ func targetOf(command core.Command) (target string, telling bool) {
 	case core.EditSpec:
 		return editedText(c.Keys), true
 	case core.MoveJobs:
+		if c.Lease > 0 {
+			return fmt.Sprintf("lease renewed for %v", core.Duration(c.Lease)), true
+		}
 		return fmt.Sprintf("%d jobs adopted, %d returned, %d reported", len(c.Adopt), len(c.Return), len(c.Report)), true
 	case core.DrainNode:
 		return "node " + c.Name, true
@@ -115,6 +118,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return "plugin " + c.Plugin, true
 	case core.PutJobTable:
 		return fmt.Sprintf("%s table of %s", c.Table.Automation, c.Table.User), true
+	case core.RecordBackup:
+		return fmt.Sprintf("backup on %.255s", c.Host), true
 	case core.PutFeed:
 		return "feed " + c.Name, true
 	case core.RemoveFeed:

@@ -40,7 +40,7 @@ func (s backupService) Preview(
 	ctx context.Context, stream *connect.ClientStream[wire.RestoreSnapshotRequest],
 ) (*connect.Response[wire.PreviewRestoreResponse], error) {
 	return takeSnapshot(ctx, s.server, stream, rpc.PreviewUpload, wireconnect.BackupServiceClient.Preview,
-		func(_ context.Context, command core.RestoreState, upload UnpackedSnapshot) (*wire.PreviewRestoreResponse, error) {
+		func(_ context.Context, command core.RestoreState, upload UnpackedSnapshot, _ []*core.Job) (*wire.PreviewRestoreResponse, error) {
 			restored, effects, err := s.server.config.View().TryRestore(upload.State, command, time.Now())
 			listed := min(len(effects), maxRestoreEffects)
 			answer := &wire.PreviewRestoreResponse{Restored: wire.FromRestored(restored), Omitted: uint64(len(effects) - listed)}
@@ -51,30 +51,55 @@ func (s backupService) Preview(
 		})
 }
 
+// record stores the outcome of a scheduled backup.
+func (s backupService) record(ctx context.Context, _ identity, q *wire.RecordBackupRequest) (*wire.RecordBackupResponse, error) {
+	sent := q.GetBackup()
+	c := core.RecordBackup{
+		Host: sent.GetHost(), Interval: time.Duration(sent.GetIntervalNanoseconds()), Records: sent.GetRecords(), Failure: sent.GetFailure(),
+	}
+	switch {
+	case !s.server.config.View().Has(feature.ScheduledBackups):
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "recording a backup")
+	case c.Interval < 0 || c.Interval > core.MaxBackupInterval:
+		return nil, core.Refuse(core.Invalid, "backup_interval_invalid", c.Interval.String())
+	}
+	answer := &wire.RecordBackupResponse{}
+	writeOf(ctx).setReply(answer)
+	_, err := s.server.config.Replica.Propose(ctx, c)
+	return answer, err
+}
+
 func hasOwnJobs(batch *wire.ImportBatch) bool {
 	return len(batch.GetOwn())+len(batch.GetOwnSteps()) > 0
 }
 
-// restoreOwn stores a batch of a backup on every controller, because none copies such records later. The leader is last,
-// so a batch that it has needs no other controller.
 func (s historyService) restoreOwn(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
+	missing, err := s.storeEverywhere(ctx, config, batch)
+	if err == nil {
+		s.limitAudit(callerOf(ctx), missing > 0)
+	}
+	return &wire.ImportResponse{Stored: uint32(missing)}, err
+}
+
+// storeEverywhere stores a batch of a backup on every controller, because none copies such records later. The leader is
+// last, so a batch that it has needs no other controller.
+func (s historyService) storeEverywhere(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (missing int, err error) {
 	view := s.server.config.View()
 	if !view.Has(feature.RestoredResults) {
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")
+		return 0, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")
 	}
-	missing, err := config.History.RestoreOwn(batch, true)
+	missing, err = config.History.RestoreOwn(batch, true)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	batch.BackupIndex = view.Index() + 1 // after all that the PostgreSQL archive has copied
 	for _, address := range config.OtherMembers() {
 		if err := (historyPeer{s.server, address}).put(ctx, batch); err != nil && missing > 0 {
-			return nil, core.Refuse(core.Unavailable, "history_restore_incomplete", address, err)
+			return 0, core.Refuse(core.Unavailable, "history_restore_incomplete", address, err)
 		}
 	}
-	answer, err := s.store(config, batch)
-	if err == nil {
-		s.limitAudit(callerOf(ctx), missing > 0)
+	if _, err := s.store(config, batch); err != nil {
+		return 0, err
 	}
-	return answer, err
+	return missing, nil
 }

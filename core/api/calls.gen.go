@@ -107,10 +107,12 @@ var rights = map[string]right{
 	wireconnect.QueueImportServiceTestProcedure:         {does: "import pending jobs", takes: core.RoleAdmin},
 	wireconnect.QueueImportServiceMoveProcedure:         {does: "import pending jobs", takes: core.RoleAdmin},
 	wireconnect.SetupServiceGetSetupProcedure:           {does: "read the settings of joining machines", takes: core.RoleAdmin, agents: true},
+	wireconnect.SetupServiceListRunningProcedure:        {does: "list the running members", takes: core.RoleAdmin},
 	wireconnect.SnapshotServiceSaveProcedure:            {does: "save a snapshot", takes: core.RoleAdmin, aside: true, recovery: true},
 	wireconnect.SnapshotServiceRestoreProcedure:         {does: "restore a snapshot", takes: core.RoleAdmin},
 	wireconnect.BackupServiceHistoryProcedure:           {does: "back up the job history", takes: core.RoleAdmin, aside: true, recovery: true},
 	wireconnect.BackupServicePreviewProcedure:           {does: "preview a restore", takes: core.RoleAdmin},
+	wireconnect.BackupServiceRecordProcedure:            {does: "record the outcome of a backup", takes: core.RoleAdmin},
 	wireconnect.StepServiceListProcedure:                {does: "list job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure:              {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
 	wireconnect.StepServiceEndedProcedure:               {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
@@ -162,6 +164,7 @@ var writes = map[string]writeKind{
 	wireconnect.PluginServiceResetProcedure:             replicated,
 	wireconnect.QueueImportServiceMoveProcedure:         replicated,
 	wireconnect.SnapshotServiceRestoreProcedure:         replicated,
+	wireconnect.BackupServiceRecordProcedure:            replicated,
 	wireconnect.StepServiceSignalProcedure:              delivered,
 	wireconnect.LiveJobServiceNotifyProcedure:           delivered,
 	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: repeatable,
@@ -551,6 +554,10 @@ func (s setupService) GetSetup(ctx context.Context, request *connect.Request[wir
 	return respond(s.getSetup(ctx, request.Msg))
 }
 
+func (s setupService) ListRunning(ctx context.Context, request *connect.Request[wire.ListRunningRequest]) (*connect.Response[wire.ListRunningResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.SetupServiceClient.ListRunning, s.listRunning)
+}
+
 type snapshotService struct{ server *Server }
 
 func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
@@ -561,6 +568,10 @@ func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire
 }
 
 type backupService struct{ server *Server }
+
+func (s backupService) Record(ctx context.Context, request *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.BackupServiceClient.Record, s.record)
+}
 
 type stepService struct{ server *Server }
 

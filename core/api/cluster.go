@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -40,6 +41,8 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Warnings = append(status.Warnings, s.server.CertificateWarnings()...)
 	status.Warnings = append(status.Warnings, s.server.rootTokenWarnings(id)...)
 	status.Warnings = append(status.Warnings, s.server.jobTableWarnings()...)
+	status.Warnings = append(status.Warnings, externalWarnings(view)...)
+	status.Warnings = append(status.Warnings, view.Backups().Warnings(time.Now())...)
 	if _, stale := s.server.staleness(); stale != nil {
 		status.Warnings = append(status.Warnings, "this controller's state is not up to date: its counts may be wrong, and it accepts no token or certificate")
 	}

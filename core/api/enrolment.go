@@ -103,14 +103,18 @@ func (s *Server) enrollee(token *core.Token, q *wire.EnrolRequest) (pki.Holder, 
 	return pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: role, Name: name}, nil
 }
 
-// useJoinToken records an enrolment. A host list token is shared by many machines, so it never takes the name of a
-// running agent.
+// useJoinToken records an enrolment. A host list token is shared by many machines, and "rowel init" prints many
+// tokens, so neither takes the name of a running member.
 func (s *Server) useJoinToken(ctx context.Context, token *core.Token, cert core.Certificate) error {
 	view := s.config.View()
 	if err := view.CheckEnrolment(token, cert); err != nil {
 		return err
 	}
 	if token.Hosts == "" {
+		running := s.controllerAlive(cert.Name) || (token.Role == core.TokenAgent && s.agentAlive(cert.Name))
+		if running && token.Comment == core.SetupTokenComment {
+			return core.Refuse(core.Denied, "member_running", cert.Name)
+		}
 		_, err := s.config.Replica.Propose(ctx, core.RedeemToken{ID: token.ID, Hash: token.Hash})
 		return err
 	}

@@ -54,6 +54,9 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	if err != nil {
 		return nil, err
 	}
+	if q.GetExternal() {
+		live = append(live, s.server.externalIn(filter, past)...)
+	}
 	var next *wire.HistoryPosition
 	if q.GetPaged() {
 		if truncated {

@@ -25,6 +25,9 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	if len(q.GetIds()) > 0 {
 		for _, id := range q.GetIds() {
 			jobs, err := view.Resolve(core.JobRef{ID: core.JobID(id)})
+			if q.GetExternal() {
+				jobs, err = withExternal(view, core.JobRef{ID: core.JobID(id)}, jobs, err)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -35,6 +38,11 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	} else {
 		for job := range view.Allocated() {
 			keep(job)
+		}
+		if q.GetExternal() {
+			for job := range view.ExternalRecords() {
+				keep(job)
+			}
 		}
 		if len(q.GetStates()) == 0 || slices.Contains(q.GetStates(), wire.FromState(core.JobPending)) {
 			for job := range pendingOf(view, q.GetUsers()) {

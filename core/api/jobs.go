@@ -123,6 +123,9 @@ func accept(response *wire.SubmitResponse, submitted core.Submitted) {
 func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJobResponse, error) {
 	view := s.server.config.View()
 	jobs, err := s.server.resolve(ctx, view, wire.ToJobRef(q.GetRef()))
+	if q.GetExternal() {
+		jobs, err = withExternal(view, wire.ToJobRef(q.GetRef()), jobs, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -34,7 +35,9 @@ func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListEx
 		return nil, err
 	}
 	view, size := s.server.config.View(), 0
-	answer := &wire.ListExternalJobsResponse{Skipped: wire.FromIDRanges(view.SkippedIDs())}
+	answer := &wire.ListExternalJobsResponse{
+		Skipped: wire.FromIDRanges(view.SkippedIDs()), Lease: wire.FromImportLease(view.ImportLease()), Leases: view.Has(feature.ImportLeases),
+	}
 	for x := range view.ExternalJobs(core.JobID(q.GetFrom())) {
 		if size > MaxMessageBytes/4 {
 			answer.Next = uint64(x.ID)

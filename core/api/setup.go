@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,10 @@ func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ 
 	}
 	entries, err := os.ReadDir(fleet.JoinDir)
 	for _, entry := range entries {
-		if name := entry.Name(); err == nil && filepath.Ext(name) == ".hcl" && (id.controller || strings.HasPrefix(name, "agent-")) {
+		name := entry.Name()
+		forAgents := filepath.Ext(name) == ".hcl" && strings.HasPrefix(name, "agent-")
+		forControllers := filepath.Ext(name) == ".hcl" || filepath.Ext(name) == ".pub"
+		if err == nil && (forAgents || (id.controller && forControllers)) {
 			answer.Files[name], err = inputfile.ReadSmall(filepath.Join(fleet.JoinDir, name))
 		}
 	}
@@ -39,6 +43,27 @@ func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ 
 		return nil, core.Refuse(core.Conflict, "join_files_unreadable", s.server.config.Name, err)
 	}
 	return answer, nil
+}
+
+// listRunning returns those of the names whose controller or agent the leader hears.
+func (s setupService) listRunning(_ context.Context, _ identity, q *wire.ListRunningRequest) (*wire.ListRunningResponse, error) {
+	answer := &wire.ListRunningResponse{}
+	for _, name := range q.GetNames() {
+		if s.server.controllerAlive(name) {
+			answer.Controllers = append(answer.Controllers, name)
+		}
+		if s.server.agentAlive(name) {
+			answer.Agents = append(answer.Agents, name)
+		}
+	}
+	return answer, nil
+}
+
+// controllerAlive reports whether a member answers this leader.
+func (s *Server) controllerAlive(name string) bool {
+	return s.config.Members != nil && slices.ContainsFunc(s.config.Members.Members(), func(m *wire.MemberStatus) bool {
+		return m.GetName() == name && m.GetHealth() != "unreachable"
+	})
 }
 
 func (s *Server) memberAddresses() (api, raft []string) {

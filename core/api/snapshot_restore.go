@@ -31,7 +31,7 @@ func takeSnapshot[C, A any](
 	ctx context.Context, s *Server, stream *connect.ClientStream[wire.RestoreSnapshotRequest],
 	upload rpc.Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequest, A],
 	open func(C, context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, A],
-	do func(context.Context, core.RestoreState, UnpackedSnapshot) (*A, error),
+	do func(context.Context, core.RestoreState, UnpackedSnapshot, []*core.Job) (*A, error),
 ) (*connect.Response[A], error) {
 	id := callerOf(ctx)
 	if !chans.Offer(s.restores, struct{}{}) {
@@ -47,14 +47,20 @@ func takeSnapshot[C, A any](
 		if err != nil {
 			return nil, err
 		}
-		past, err := s.historySince(ctx, unpacked.View)
+		command := core.RestoreState{Foreign: unpacked.Foreign, By: id.User, NextJob: core.JobID(header.GetNextJob())}
+		if unpacked.Foreign && s.config.View().Has(feature.Rebuilds) {
+			command.ClusterID, command.Rerun = unpacked.ClusterID, header.GetRerun()
+		}
+		later, err := s.recordsSince(ctx, unpacked.View, command)
 		if err != nil {
 			return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)
 		}
-		unpacked.State, unpacked.View = append(past, unpacked.State...), nil
-		return do(ctx, core.RestoreState{
-			Foreign: unpacked.Foreign, By: id.User, NextJob: core.JobID(header.GetNextJob()), HistoryBytes: uint64(len(past)),
-		}, unpacked)
+		past, err := state.PackHistory(later)
+		if err != nil {
+			return nil, err
+		}
+		unpacked.State, unpacked.View, command.HistoryBytes = append(past, unpacked.State...), nil, uint64(len(past))
+		return do(ctx, command, unpacked, later)
 	})
 }
 
@@ -72,25 +78,15 @@ func (s *Server) unpack(ctx context.Context, header *wire.RestoreSnapshotHeader,
 	return unpacked, err
 }
 
-// historySince returns what the history knows of the jobs that had started in a snapshot, packed for the log.
-func (s *Server) historySince(ctx context.Context, saved *state.View) ([]byte, error) {
-	view := s.config.View()
-	if s.config.Imports == nil || saved == nil || !view.Has(feature.RestoredResults) {
-		return nil, nil
-	}
-	if err := s.config.Imports.History.AwaitComplete(ctx, view.Index()); err != nil {
-		return nil, err
-	}
-	later, err := s.config.Imports.History.Since(saved)
-	if err != nil {
-		return nil, err
-	}
-	return state.PackHistory(later)
-}
-
 // restore sends a state through the log and has it applied. Until the last step nothing has changed.
-func (s *Server) restore(ctx context.Context, command core.RestoreState, upload UnpackedSnapshot) (*wire.RestoreSnapshotResponse, error) {
-	if err := s.config.Admit(); err != nil {
+func (s *Server) restore(
+	ctx context.Context, command core.RestoreState, upload UnpackedSnapshot, later []*core.Job,
+) (*wire.RestoreSnapshotResponse, error) {
+	err := s.config.Admit()
+	if err == nil && recovers(command) {
+		err = s.restoreArchived(ctx, later)
+	}
+	if err != nil {
 		return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)
 	}
 	command.Upload = rand.Text()

@@ -66,7 +66,9 @@ func TestRestoreStopsAtTheFirstStepThatFails(t *testing.T) {
 
 func TestRestoreConsultsTheHistoryOnlyIfItCan(t *testing.T) {
 	f := newFixture(t)
-	since := func(saved *state.View) error { return errOf(f.server.historySince(cancelled(t.Context()), saved)) }
+	since := func(saved *state.View) error {
+		return errOf(f.server.recordsSince(cancelled(t.Context()), saved, core.RestoreState{}))
+	}
 	coded(t, "without a history", since(f.view()), "")
 	f.withHistoryFile()
 	coded(t, "without a view", since(nil), "")

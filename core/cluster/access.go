@@ -24,7 +24,7 @@ func (r *Rules) forbids(key Key) Verdict {
 // invalidAccount judges by the tree of accounts. Without one, any name goes and means
 // nothing.
 func (r *Rules) invalidAccount(key Key) Verdict {
-	if len(r.accounts) == 0 {
+	if len(r.accounts) == 0 || r.spec.Slurm.OptionalAssociations {
 		return Verdict{}
 	}
 	if user := r.User(key.User); len(r.spec.Users) > 0 && r.Membership(key) == nil {
@@ -56,7 +56,7 @@ func (r *Rules) invalidQOS(key Key) Verdict {
 	}
 	m := r.Membership(key)
 	switch allowed := r.Inherit(key.Account, m).QOS; {
-	case slices.Contains(allowed, key.QOS):
+	case slices.Contains(allowed, key.QOS), r.spec.Slurm.OptionalAssociations:
 		return Verdict{}
 	case m != nil && m.QOS != nil:
 		return Why(core.ReasonInvalidQOS, "qos_denied_to_user", key.User, key.QOS, list(allowed))

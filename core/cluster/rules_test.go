@@ -197,3 +197,18 @@ func TestPartitionCoversOneWithTheSameDefinitionOrHasAllNodes(t *testing.T) {
 		expect(t, pair[0]+" covers "+pair[1], r.Covers(pair[0], pair[1]), covers)
 	}
 }
+
+func TestOptionalAssociationsLetEveryUserSubmit(t *testing.T) {
+	spec := *site(t).Spec()
+	for _, optional := range []bool{false, true} {
+		spec.Slurm.OptionalAssociations = optional
+		rules := rulesOf(t, spec)
+		for _, key := range [][3]string{{"cy", "", ""}, {"cy", "physics", ""}, {"bob", "guests", "debug"}, {"bob", "unknown", "normal"}} {
+			job := ask(func(j *core.JobSpec) { j.User, j.Account, j.QOS = key[0], key[1], key[2] })
+			rules.Assign(job)
+			if err := rules.Class(KeyOf(job)).Admit(job); (err == nil) != optional {
+				t.Errorf("optional %t: %v: %v", optional, key, err)
+			}
+		}
+	}
+}

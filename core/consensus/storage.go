@@ -1,9 +1,12 @@
 package consensus
 
 import (
+	"bytes"
 	"context"
 	"io"
+	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
@@ -11,6 +14,8 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/offline"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
+
+	"github.com/hashicorp/raft"
 )
 
 // The values of Config.LogStore.
@@ -53,6 +58,28 @@ type Snapshot = fsm.Snapshot
 // this member applied before the call. The caller closes it. Unavailable: there is none at the moment.
 func (m *Member) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
 	return snapshot.Take(ctx, m.server, m.parts.snapshots)
+}
+
+// EncodeSnapshot returns a state of this member's machine as a snapshot for OpenSnapshot. index and at are those of its
+// last entry. It writes nothing to the disk, which may be full.
+func (m *Member) EncodeSnapshot(state Snapshot, index uint64, at time.Time) ([]byte, error) {
+	if err := m.server.Usable(); err != nil {
+		return nil, err
+	}
+	if index == 0 {
+		return nil, core.Errorf(core.Unavailable, "this controller has no state yet")
+	}
+	header := m.fsm.Header
+	header.ClusterID, header.Index, header.At, header.Level = m.ClusterID(), index, at, m.level.Cluster()
+	var entry raft.Log
+	if err := m.parts.log.GetLog(index, &entry); err == nil {
+		header.Term = entry.Term
+	} else if stored, err := m.parts.snapshots.List(); err == nil && len(stored) > 0 { // the entry was compacted
+		header.Term = stored[0].Term
+	}
+	var file bytes.Buffer
+	err := snapfile.Write(&file, header, state)
+	return file.Bytes(), err
 }
 
 // ErrQuarantined is wrapped by the error of Open for a store whose state diverged from the majority's.

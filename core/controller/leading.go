@@ -35,6 +35,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("reservations", c.replaceReservedNodes)
 	tasks.Add("groups", c.api.WatchGroups)
+	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)
 	tasks.Add("room", c.makeRoom)
 	if c.credentials != nil {

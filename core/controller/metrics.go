@@ -156,6 +156,12 @@ func newMetrics(c *Controller) *metrics {
 	gauge("archive_ok", "0 while this leader cannot copy job history to its PostgreSQL database.", "", func(c *Controller) map[string]float64 {
 		return flag(c.archiveErr == nil && (c.archive == nil || c.archive.Trouble() == ""))
 	})
+	gauge("backup_ok", "0 while a scheduled backup has failed, is overdue, or has lost most of the history.", "", func(c *Controller) map[string]float64 {
+		return flag(len(c.store.View().Backups().Warnings(time.Now())) == 0)
+	})
+	gauge("backup_last_success_timestamp_seconds", "Time of the last scheduled backup; 0 without one.", "", func(c *Controller) map[string]float64 {
+		return one(float64(max(c.store.View().Backups().SavedAt.Unix(), 0)))
+	})
 	counter("scheduler_cycles", "Scheduling cycles in which a policy was called.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Cycles)) })
 	counter("scheduler_fallbacks", "Cycles that fell back to the embedded policy because another policy failed.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Fallbacks)) })
 	counter("scheduler_jobs_started", "Jobs started by this controller's scheduler.", "", func(c *Controller) map[string]float64 { return one(float64(c.scheduler.Stats().Started)) })

@@ -48,6 +48,21 @@ func InspectSnapshot(r io.Reader) (SnapshotContents, error) {
 	return contents, nil
 }
 
+// SnapshotSpec returns the specification that restoring a snapshot gives, with its active plugins.
+func SnapshotSpec(r io.Reader) (*core.ClusterSpec, error) {
+	snapshot, err := consensus.OpenSnapshot(r)
+	if err != nil {
+		return nil, badSnapshot(err)
+	}
+	view, err := readState(snapshot, snapshot)
+	if err != nil {
+		return nil, badSnapshot(err)
+	}
+	spec, _ := view.Spec()
+	spec.Slurm.PreserveDefaultsOf(max(snapshot.Header.Level, 1))
+	return &spec, nil
+}
+
 func badSnapshot(err error) error { return core.Errorf(core.Invalid, "%w", err) }
 
 // snapshots is what the API does with snapshots.
@@ -56,8 +71,13 @@ type snapshots struct{ *Controller }
 var _ api.Snapshots = snapshots{}
 
 // TakeSnapshot returns a snapshot of what is applied here.
-func (s snapshots) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
-	return s.member.TakeSnapshot(ctx)
+func (s snapshots) TakeSnapshot(context.Context) (io.ReadCloser, int64, error) {
+	taken, err := s.store.Snapshot()
+	if err != nil {
+		return nil, 0, err
+	}
+	file, err := s.member.EncodeSnapshot(taken, taken.Index(), taken.Time())
+	return io.NopCloser(bytes.NewReader(file)), int64(len(file)), err
 }
 
 // UnpackSnapshot reads a whole snapshot, as restoring it will.

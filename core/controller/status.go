@@ -79,6 +79,7 @@ func (c *Controller) status() *wire.StatusResponse {
 	if leadership.Leading {
 		status.Policy = c.policyStatus()
 		status.Warnings = append(status.Warnings, c.automationWarnings()...)
+		status.Warnings = append(status.Warnings, c.dispatch.Warnings()...)
 		if c.archive != nil && c.archive.Trouble() != "" {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}

@@ -2,10 +2,15 @@ package dispatch
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -51,7 +56,7 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 		}
 	case bound.GetId() == cluster.ClusterID(), slices.Contains(cluster.RecoveredFrom(), bound.GetId()):
 		return nil
-	case view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
+	case bound.GetId() == view.Rebuild().ClusterID, view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
 		if view.Restores() > bound.GetRestores() {
 			return nil
 		}
@@ -67,4 +72,50 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 func sameSpool(known *core.Node, node *wire.RegisterNode) bool {
 	spoolID := func(bootID string) string { return bootID[strings.LastIndexByte(bootID, '/')+1:] }
 	return known != nil && known.BootID != "" && spoolID(known.BootID) == spoolID(node.GetBootId())
+}
+
+const (
+	refusalLife     = 2 * time.Minute // agents retry more often
+	maxRefusedNodes = 10_000
+)
+
+// refusedNodes remembers the nodes that checkCluster has refused lately.
+type refusedNodes struct {
+	mu sync.Mutex
+	at map[string]time.Time // guarded by mu
+}
+
+func (r *refusedNodes) note(node string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if _, known := r.at[node]; known || len(r.at) < maxRefusedNodes {
+		lazymap.Set(&r.at, node, time.Now())
+	}
+}
+
+func (r *refusedNodes) forget(node string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.at, node)
+}
+
+func (r *refusedNodes) names() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.at, func(_ string, at time.Time) bool { return time.Since(at) > refusalLife })
+	return slices.SortedFunc(maps.Keys(r.at), core.CompareHosts)
+}
+
+// Warnings names the nodes that the leader refuses because they belong to another cluster.
+func (d *Dispatch) Warnings() []string {
+	t := d.current()
+	if t == nil {
+		return nil
+	}
+	names := t.strangers.names()
+	if len(names) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("cluster ID mismatch: the agents of %.1000s are refused. If this cluster replaces a lost one, restore "+
+		"its backup with --foreign, or repeat that restore; otherwise see docs/nodes.md", core.FoldHosts(names))}
 }

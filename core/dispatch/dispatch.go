@@ -61,6 +61,9 @@ type Config struct {
 	Terms     Terms         // nil: the jobs of a rebooted node end when it registers
 	History   History       // nil: the state cannot drop steps to make room for newer ones
 	Members   Members       // nil: agents discover no controllers
+
+	// Unrecorded is history.History's; nil: after a rebuild, the nodes are not asked for the results that they have kept.
+	Unrecorded func(ctx context.Context, index uint64, jobs []*core.Job) ([]*core.Job, error)
 }
 
 // Terms knows the history of leadership.

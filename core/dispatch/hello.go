@@ -33,7 +33,7 @@ func (s *session) awaitHello(ctx context.Context, incoming <-chan received, tick
 
 // greet takes the node's place, registers it, queues Welcome and hands the session to
 // the router. If it fails the place is free again.
-func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error) {
+func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) (err error) {
 	registration := wire.ToRegisterNode(hello.GetNode())
 	if registration.Address == "" {
 		registration.Address = host(s.address)
@@ -45,6 +45,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
 	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()
 	if err := s.tenure.checkCluster(hello); err != nil {
+		s.tenure.strangers.note(s.node)
 		return err
 	}
 	if err := s.tenure.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
@@ -65,6 +66,9 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 			s.tenure.leave(s)
 		}
 	}()
+	if err := s.recall(ctx, hello, next); err != nil {
+		return core.Errorf(core.KindOf(err), "recover the results of node %s: %w", s.node, err)
+	}
 	register, cancel := context.WithTimeout(ctx, registerTimeout)
 	defer cancel()
 	if err := s.endJobsLostInOutage(register, registration); err != nil {
@@ -83,6 +87,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello) (err error)
 	if node := s.tenure.view().Node(s.node); node != nil {
 		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
 	}
+	s.tenure.strangers.forget(s.node)
 	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())

@@ -143,7 +143,7 @@ func (s *session) converse(ctx context.Context, incoming <-chan received) error 
 	if err != nil {
 		return err
 	}
-	if err := s.greet(ctx, hello); err != nil {
+	if err := s.greet(ctx, hello, func() (*wire.AgentMessage, error) { return s.next(ctx, incoming, tick.C) }); err != nil {
 		s.tenure.logRefusal(s, err)
 		return err
 	}

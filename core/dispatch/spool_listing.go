@@ -72,6 +72,9 @@ func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt)
 	if !node.RegisteredAt.After(s.tenure.outage) {
 		s.spool.lostAt = s.tenure.outage
 	}
+	if view.Rebuild().Unheard(node) {
+		s.spool.lostAt = view.Rebuild().SavedAt
+	}
 	for _, run := range hello.GetRunning() {
 		a := attempt{core.JobID(run.GetJob()), run.GetAttempt()}
 		if job := view.Job(a.job); job != nil && job.BatchHost() == s.node && !s.spool.beforeReboot[a] {

@@ -63,7 +63,7 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	if exists || facts.ran || hadAccount || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
 	}
-	if !exists && hadAccount && core.RestartCount(job.Attempt) < outageStarts {
+	if !exists && hadAccount && job.Restarts() < outageStarts {
 		report.FaultyNode = node // so that the job is not held
 	}
 	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {

@@ -57,6 +57,23 @@ func (h *History) Since(saved *state.View) (later []*core.Job, err error) {
 	return later, err
 }
 
+// Unrecorded returns those of some ended attempts that the history lacks, once it is complete up to a log index.
+func (h *History) Unrecorded(ctx context.Context, index uint64, jobs []*core.Job) (missing []*core.Job, _ error) {
+	if err := h.AwaitComplete(ctx, index); err != nil {
+		return nil, err
+	}
+	err := h.db.View(func(tx *bolt.Tx) error {
+		for _, job := range jobs {
+			key := recordKey(job.ID, AttemptOf(job))
+			if old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key)); err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) {
+				missing = append(missing, job)
+			}
+		}
+		return nil
+	})
+	return missing, err
+}
+
 // Export sends the history as it was at a log index, in batches for Import. It holds no transaction while it sends.
 func (h *History) Export(index uint64, send func(*wire.ImportBatch) error) error {
 	marked := func(b *wire.ImportBatch) error {

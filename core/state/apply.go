@@ -45,6 +45,11 @@ func (e *entry) apply(command core.Command) core.Result {
 		return forgotten
 	case core.RestoreState:
 		return result(e.restore(c))
+	case core.RecoverJobs:
+		return restore.Recover(e.Entry, c)
+	case core.RecordBackup:
+		c.Host, c.Failure = db.Shorten(c.Host, core.MaxNameBytes), db.Shorten(c.Failure, db.MaxMessageBytes)
+		e.Backup = e.Backup.After(c, e.At)
 	case core.AnnounceMember:
 		return e.Nodes.AnnounceMember(c.Member)
 	case core.ReplaceSpec:

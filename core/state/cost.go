@@ -173,6 +173,13 @@ func (v *View) RefsOfFilter(s core.JobSelection, by string) []core.JobRef {
 	if records <= maxSelected {
 		return nil
 	}
+	var last core.JobID
+	for job := range v.ExternalRecords() { // the filter applies to them as well
+		if job.WholeID() != last {
+			last = job.WholeID()
+			refs = append(refs, core.JobRef{ID: last})
+		}
+	}
 	slices.SortFunc(refs, func(a, b core.JobRef) int { return cmp.Compare(b.ID, a.ID) })
 	return refs
 }

@@ -128,6 +128,10 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	change("time", func(h *db.Head) { h.At = start })
 	change("next job", func(h *db.Head) { h.NextJob++ })
 	change("restores", func(h *db.Head) { h.Restores++ })
+	change("upgrade", func(h *db.Head) { h.UpgradedFrom++ })
+	change("rebuild", func(h *db.Head) { h.Rebuild.WaitUntil = start })
+	change("backups", func(h *db.Head) { h.Backup.Records++ })
+	change("lease", func(h *db.Head) { h.ImportLease.Cancels = true })
 	change("seeds", func(h *db.Head) { h.Seeded = true })
 }
 

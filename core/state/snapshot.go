@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/rowelhq/rowel/core/state/internal/snapshots"
 )
@@ -24,6 +25,9 @@ func (s *Store) Snapshot() (*Snapshot, error) {
 
 // Index returns the index of the last entry in the snapshot.
 func (s *Snapshot) Index() uint64 { return s.view.Index() }
+
+// Time returns the time of that entry.
+func (s *Snapshot) Time() time.Time { return s.view.Time() }
 
 // WriteTo streams the snapshot, as core/wire/log.proto describes it, followed by the
 // checksum. Equal states write equal bytes. It returns the bytes written and the first

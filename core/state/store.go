@@ -100,7 +100,11 @@ func (s *Store) SkipJobs(n uint64) {
 // MarkRecovered treats a state whose newest entries are lost like a restored one: attempts that it holds as running
 // may have finished and are not launched again, and new attempts get unused numbers. It is no command either.
 func (s *Store) MarkRecovered() {
-	s.editHead(func(h *db.Head) { h.Restored, h.Restores = h.Index, h.Restores+1 })
+	const lostStarts = core.AttemptsBetweenRestores / 2 // of one job, in the lost entries
+	highest := s.View().state.Tables.HighestAttempt()
+	s.editHead(func(h *db.Head) {
+		h.Restored, h.Restores = h.Index, max(h.Restores, (highest+lostStarts)/core.AttemptsBetweenRestores)+1
+	})
 }
 
 func (s *Store) editHead(edit func(*db.Head)) {

@@ -139,5 +139,11 @@ func (v *View) EditedBlocks() iter.Seq[core.EditedBlock] {
 // range of attempt numbers.
 func (v *View) Restores() uint32 { return v.state.Restores }
 
+// Rebuild describes the lost cluster that this one replaces. It is zero if there is none.
+func (v *View) Rebuild() core.Rebuild { return v.state.Rebuild }
+
+// Backups returns the outcomes of the scheduled backups.
+func (v *View) Backups() core.BackupStatus { return v.state.Backup }
+
 // SavedAt returns the time of the snapshot that was restored last. It is zero without one, or below feature.RestoredResults.
 func (v *View) SavedAt() time.Time { return v.state.SavedAt }

@@ -42,6 +42,9 @@ func (v *View) PresumedLost(report core.JobReport) *core.Job {
 	return lifecycle.PresumedLost(v.state.Tables, report)
 }
 
+// IsOwnResult reports whether a script ran and ended without an order from the controllers or a shutdown.
+func IsOwnResult(report core.JobReport) bool { return lifecycle.IsOwnResult(report) }
+
 // Unsettled yields the records of a snapshot that the history may know better: attempts that had not ended, or whose
 // end was only presumed.
 func (v *View) Unsettled() iter.Seq[*core.Job] {

@@ -192,6 +192,7 @@ type AgentMessage struct {
 	//	*AgentMessage_Step
 	//	*AgentMessage_StepAnswer
 	//	*AgentMessage_Outcome
+	//	*AgentMessage_Recalled
 	Kind          isAgentMessage_Kind    `protobuf_oneof:"kind"`
 	SentAt        *timestamppb.Timestamp `protobuf:"bytes,20,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"` // by the node's clock; lets the leader convert the times in reports
 	unknownFields protoimpl.UnknownFields
@@ -298,6 +299,15 @@ func (x *AgentMessage) GetOutcome() *CommandOutcome {
 	return nil
 }
 
+func (x *AgentMessage) GetRecalled() *Recalled {
+	if x != nil {
+		if x, ok := x.Kind.(*AgentMessage_Recalled); ok {
+			return x.Recalled
+		}
+	}
+	return nil
+}
+
 func (x *AgentMessage) GetSentAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.SentAt
@@ -337,6 +347,10 @@ type AgentMessage_Outcome struct {
 	Outcome *CommandOutcome `protobuf:"bytes,110,opt,name=outcome,proto3,oneof"` // answers a CommandCall
 }
 
+type AgentMessage_Recalled struct {
+	Recalled *Recalled `protobuf:"bytes,141,opt,name=recalled,proto3,oneof"` // answers Recall
+}
+
 func (*AgentMessage_Hello) isAgentMessage_Kind() {}
 
 func (*AgentMessage_Heartbeat) isAgentMessage_Kind() {}
@@ -350,6 +364,8 @@ func (*AgentMessage_Step) isAgentMessage_Kind() {}
 func (*AgentMessage_StepAnswer) isAgentMessage_Kind() {}
 
 func (*AgentMessage_Outcome) isAgentMessage_Kind() {}
+
+func (*AgentMessage_Recalled) isAgentMessage_Kind() {}
 
 type AgentHello struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
@@ -366,6 +382,7 @@ type AgentHello struct {
 	SlurmSettings     bool                   `protobuf:"varint,53,opt,name=slurm_settings,json=slurmSettings,proto3" json:"slurm_settings,omitempty"`               // the agent reads ControllerMessage.slurm
 	Discovers         bool                   `protobuf:"varint,140,opt,name=discovers,proto3" json:"discovers,omitempty"`                                           // the agent reads ControllerMessage.controllers
 	ConfirmsEnds      bool                   `protobuf:"varint,54,opt,name=confirms_ends,json=confirmsEnds,proto3" json:"confirms_ends,omitempty"`                  // the agent obeys Terminate.confirm, also without an epilog
+	Recalls           bool                   `protobuf:"varint,141,opt,name=recalls,proto3" json:"recalls,omitempty"`                                               // the agent answers Recall
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -488,6 +505,13 @@ func (x *AgentHello) GetDiscovers() bool {
 func (x *AgentHello) GetConfirmsEnds() bool {
 	if x != nil {
 		return x.ConfirmsEnds
+	}
+	return false
+}
+
+func (x *AgentHello) GetRecalls() bool {
+	if x != nil {
+		return x.Recalls
 	}
 	return false
 }
@@ -1000,6 +1024,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Slurm
 	//	*ControllerMessage_Call
 	//	*ControllerMessage_Controllers
+	//	*ControllerMessage_Recall
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1204,6 +1229,15 @@ func (x *ControllerMessage) GetControllers() *ControllerList {
 	return nil
 }
 
+func (x *ControllerMessage) GetRecall() *Recall {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Recall); ok {
+			return x.Recall
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1280,6 +1314,10 @@ type ControllerMessage_Controllers struct {
 	Controllers *ControllerList `protobuf:"bytes,140,opt,name=controllers,proto3,oneof"` // after the welcome, and when they change
 }
 
+type ControllerMessage_Recall struct {
+	Recall *Recall `protobuf:"bytes,141,opt,name=recall,proto3,oneof"` // before the welcome, to a node of the lost cluster that this one replaces
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1315,6 +1353,8 @@ func (*ControllerMessage_Slurm) isControllerMessage_Kind() {}
 func (*ControllerMessage_Call) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Controllers) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_Recall) isControllerMessage_Kind() {}
 
 type ControllerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2452,11 +2492,145 @@ func (x *OutputChunk) GetError() string {
 	return ""
 }
 
+// Recall asks for the results that a node has kept, also those that were acknowledged.
+type Recall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recall) Reset() {
+	*x = Recall{}
+	mi := &file_core_wire_agent_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recall) ProtoMessage() {}
+
+func (x *Recall) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recall.ProtoReflect.Descriptor instead.
+func (*Recall) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
+}
+
+type Recalled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*KeptResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recalled) Reset() {
+	*x = Recalled{}
+	mi := &file_core_wire_agent_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recalled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recalled) ProtoMessage() {}
+
+func (x *Recalled) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
+func (*Recalled) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Recalled) GetResults() []*KeptResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+// KeptResult is an attempt whose script has ended on the node. In the spool, each field is an entry of its own.
+type KeptResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as it was launched; not set: the spool no longer has that
+	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeptResult) Reset() {
+	*x = KeptResult{}
+	mi := &file_core_wire_agent_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeptResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeptResult) ProtoMessage() {}
+
+func (x *KeptResult) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeptResult.ProtoReflect.Descriptor instead.
+func (*KeptResult) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *KeptResult) GetJob() *Job {
+	if x != nil {
+		return x.Job
+	}
+	return nil
+}
+
+func (x *KeptResult) GetReport() *JobReport {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
 var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xad\x03\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xe0\x03\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -2465,9 +2639,10 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04step\x18\x05 \x01(\v2\x15.rowel.v1.StepTransitH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x1e \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x124\n" +
-	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x123\n" +
+	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
+	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xd5\x04\n" +
+	"\x04kind\"\xf0\x04\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2484,7 +2659,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x13hooks_at_allocation\x184 \x01(\bR\x11hooksAtAllocation\x12%\n" +
 	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12\x1d\n" +
 	"\tdiscovers\x18\x8c\x01 \x01(\bR\tdiscovers\x12#\n" +
-	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12\x1a\n" +
+	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12\x19\n" +
+	"\arecalls\x18\x8d\x01 \x01(\bR\arecalls\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
@@ -2523,7 +2699,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xa6\a\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xd3\a\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2549,7 +2725,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"start_host\x184 \x01(\v2\r.rowel.v1.JobH\x00R\tstartHost\x12/\n" +
 	"\x05slurm\x185 \x01(\v2\x17.rowel.v1.SlurmSettingsH\x00R\x05slurm\x12+\n" +
 	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x12=\n" +
-	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollersB\x06\n" +
+	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollers\x12+\n" +
+	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recallB\x06\n" +
 	"\x04kind\".\n" +
 	"\x0eControllerList\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xc9\x01\n" +
@@ -2643,7 +2820,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x12\n" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error*\x92\x01\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error\"\b\n" +
+	"\x06Recall\":\n" +
+	"\bRecalled\x12.\n" +
+	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\"Z\n" +
+	"\n" +
+	"KeptResult\x12\x1f\n" +
+	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
+	"\x06report\x18\x02 \x01(\v2\x13.rowel.v1.JobReportR\x06report*\x92\x01\n" +
 	"\tKillCause\x12\x1a\n" +
 	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
@@ -2675,7 +2859,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 27)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 30)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2707,25 +2891,28 @@ var (
 		(*ReadOutput)(nil),            // 27: rowel.v1.ReadOutput
 		(*StopOutput)(nil),            // 28: rowel.v1.StopOutput
 		(*OutputChunk)(nil),           // 29: rowel.v1.OutputChunk
-		(*StepTransit)(nil),           // 30: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 31: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 32: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 34: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 35: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 36: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 37: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 38: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 39: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 40: rowel.v1.JobReport
-		(*StepReport)(nil),            // 41: rowel.v1.StepReport
-		(*StepJob)(nil),               // 42: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 43: rowel.v1.StepQuery
-		(*Job)(nil),                   // 44: rowel.v1.Job
-		(*CommandCall)(nil),           // 45: rowel.v1.CommandCall
-		(*Activation)(nil),            // 46: rowel.v1.Activation
-		(*Payload)(nil),               // 47: rowel.v1.Payload
-		(*StepRange)(nil),             // 48: rowel.v1.StepRange
+		(*Recall)(nil),                // 30: rowel.v1.Recall
+		(*Recalled)(nil),              // 31: rowel.v1.Recalled
+		(*KeptResult)(nil),            // 32: rowel.v1.KeptResult
+		(*StepTransit)(nil),           // 33: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 34: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 35: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 37: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 38: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 39: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 40: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 41: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 42: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 43: rowel.v1.JobReport
+		(*StepReport)(nil),            // 44: rowel.v1.StepReport
+		(*StepJob)(nil),               // 45: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 46: rowel.v1.StepQuery
+		(*Job)(nil),                   // 47: rowel.v1.Job
+		(*CommandCall)(nil),           // 48: rowel.v1.CommandCall
+		(*Activation)(nil),            // 49: rowel.v1.Activation
+		(*Payload)(nil),               // 50: rowel.v1.Payload
+		(*StepRange)(nil),             // 51: rowel.v1.StepRange
 	}
 )
 
@@ -2734,73 +2921,78 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
 	29, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	30, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	31, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	32, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	33, // 7: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	34, // 8: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	6,  // 9: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	5,  // 10: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	23, // 11: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	35, // 12: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	36, // 13: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	33, // 14: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	37, // 15: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	8,  // 16: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	38, // 17: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	9,  // 18: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	39, // 19: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	40, // 20: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	41, // 21: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	40, // 22: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 23: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	11, // 24: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	6,  // 25: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	14, // 26: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	18, // 27: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	21, // 28: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	26, // 29: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	27, // 30: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	28, // 31: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	24, // 32: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	25, // 33: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	30, // 34: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	42, // 35: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	15, // 36: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	17, // 37: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	43, // 38: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	22, // 39: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	44, // 40: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	20, // 41: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	45, // 42: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	13, // 43: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	5,  // 44: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	15, // 45: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	16, // 46: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	16, // 47: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	46, // 48: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	33, // 49: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	33, // 50: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	44, // 51: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	47, // 52: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	20, // 53: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	19, // 54: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	44, // 55: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 56: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	11, // 57: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 58: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 59: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 60: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	48, // 61: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	44, // 62: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 63: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	3,  // 64: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	12, // 65: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	65, // [65:66] is the sub-list for method output_type
-	64, // [64:65] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	33, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	34, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	35, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	31, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	36, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	37, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	6,  // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	5,  // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	23, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	38, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	39, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	36, // 15: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	40, // 16: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	8,  // 17: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	41, // 18: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	9,  // 19: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	42, // 20: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	43, // 21: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	44, // 22: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	43, // 23: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 24: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	11, // 25: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	6,  // 26: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	14, // 27: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	18, // 28: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	21, // 29: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	26, // 30: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	27, // 31: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	28, // 32: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	24, // 33: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	25, // 34: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	33, // 35: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	45, // 36: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	15, // 37: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	17, // 38: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	46, // 39: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	22, // 40: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	47, // 41: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	20, // 42: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	48, // 43: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	13, // 44: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	30, // 45: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	5,  // 46: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	15, // 47: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	16, // 48: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	16, // 49: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	49, // 50: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	36, // 51: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	36, // 52: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	47, // 53: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	50, // 54: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	20, // 55: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	19, // 56: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	47, // 57: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 58: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	11, // 59: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 60: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 61: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 62: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	51, // 63: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	47, // 64: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 65: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	32, // 66: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	47, // 67: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	43, // 68: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 69: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	12, // 70: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	70, // [70:71] is the sub-list for method output_type
+	69, // [69:70] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -2823,6 +3015,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Step)(nil),
 		(*AgentMessage_StepAnswer)(nil),
 		(*AgentMessage_Outcome)(nil),
+		(*AgentMessage_Recalled)(nil),
 	}
 	file_core_wire_agent_proto_msgTypes[9].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
@@ -2843,6 +3036,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Slurm)(nil),
 		(*ControllerMessage_Call)(nil),
 		(*ControllerMessage_Controllers)(nil),
+		(*ControllerMessage_Recall)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2850,7 +3044,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   27,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

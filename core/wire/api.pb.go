@@ -372,6 +372,7 @@ type ListJobsRequest struct {
 	All           bool                   `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`                                 // include finished jobs that are still retained
 	Summary       bool                   `protobuf:"varint,6,opt,name=summary,proto3" json:"summary,omitempty"`                         // allow a response with rows, which is much smaller for a long queue
 	OmitHidden    bool                   `protobuf:"varint,7,opt,name=omit_hidden,json=omitHidden,proto3" json:"omit_hidden,omitempty"` // omit the jobs of the partitions in CallerStatus.hidden_partitions
+	External      bool                   `protobuf:"varint,8,opt,name=external,proto3" json:"external,omitempty"`                       // include the jobs that are still in Slurm during a move
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +452,13 @@ func (x *ListJobsRequest) GetSummary() bool {
 func (x *ListJobsRequest) GetOmitHidden() bool {
 	if x != nil {
 		return x.OmitHidden
+	}
+	return false
+}
+
+func (x *ListJobsRequest) GetExternal() bool {
+	if x != nil {
+		return x.External
 	}
 	return false
 }
@@ -614,6 +622,7 @@ type GetJobRequest struct {
 	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
 	Stale         bool                   `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
 	OwnScript     bool                   `protobuf:"varint,3,opt,name=own_script,json=ownScript,proto3" json:"own_script,omitempty"` // unless set, the script of a scrontab entry ends with its table, where the command of 0.5.0 reads it
+	External      bool                   `protobuf:"varint,4,opt,name=external,proto3" json:"external,omitempty"`                    // as in ListJobsRequest
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -665,6 +674,13 @@ func (x *GetJobRequest) GetStale() bool {
 func (x *GetJobRequest) GetOwnScript() bool {
 	if x != nil {
 		return x.OwnScript
+	}
+	return false
+}
+
+func (x *GetJobRequest) GetExternal() bool {
+	if x != nil {
+		return x.External
 	}
 	return false
 }
@@ -1690,8 +1706,9 @@ type HistoryRequest struct {
 	Attempts        bool                   `protobuf:"varint,13,opt,name=attempts,proto3" json:"attempts,omitempty"` // include the earlier attempts of requeued jobs
 	Archive         bool                   `protobuf:"varint,14,opt,name=archive,proto3" json:"archive,omitempty"`   // from the PostgreSQL database instead of the controllers
 	SubmittedBefore *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=submitted_before,json=submittedBefore,proto3" json:"submitted_before,omitempty"`
-	Paged           bool                   `protobuf:"varint,16,opt,name=paged,proto3" json:"paged,omitempty"` // return finished jobs in pages, without a limit; pages may repeat jobs
-	From            *HistoryPosition       `protobuf:"bytes,17,opt,name=from,proto3" json:"from,omitempty"`    // the next of the previous page
+	Paged           bool                   `protobuf:"varint,16,opt,name=paged,proto3" json:"paged,omitempty"`       // return finished jobs in pages, without a limit; pages may repeat jobs
+	From            *HistoryPosition       `protobuf:"bytes,17,opt,name=from,proto3" json:"from,omitempty"`          // the next of the previous page
+	External        bool                   `protobuf:"varint,30,opt,name=external,proto3" json:"external,omitempty"` // as in ListJobsRequest
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1843,6 +1860,13 @@ func (x *HistoryRequest) GetFrom() *HistoryPosition {
 		return x.From
 	}
 	return nil
+}
+
+func (x *HistoryRequest) GetExternal() bool {
+	if x != nil {
+		return x.External
+	}
+	return false
 }
 
 // A position among finished jobs, which are paged from the newest end to the oldest.
@@ -5443,7 +5467,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bresponse\x18\x01 \x01(\v2\x18.rowel.v1.SubmitResponseR\bresponse\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
 	"\x04kind\x18\x03 \x01(\tR\x04kind\x12,\n" +
-	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xc8\x01\n" +
+	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\"\xe4\x01\n" +
 	"\x0fListJobsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12*\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x12.rowel.v1.JobStateR\x06states\x12\x14\n" +
@@ -5452,7 +5476,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x03all\x18\x05 \x01(\bR\x03all\x12\x18\n" +
 	"\asummary\x18\x06 \x01(\bR\asummary\x12\x1f\n" +
 	"\vomit_hidden\x18\a \x01(\bR\n" +
-	"omitHidden\"\x97\x01\n" +
+	"omitHidden\x12\x1a\n" +
+	"\bexternal\x18\b \x01(\bR\bexternal\"\x97\x01\n" +
 	"\x10ListJobsResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12%\n" +
@@ -5467,12 +5492,13 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"priorities\x12\x14\n" +
 	"\x05names\x18\x05 \x03(\rR\x05names\x12\x1d\n" +
 	"\n" +
-	"name_table\x18\x06 \x03(\tR\tnameTable\"h\n" +
+	"name_table\x18\x06 \x03(\tR\tnameTable\"\x84\x01\n" +
 	"\rGetJobRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\x12\x1d\n" +
 	"\n" +
-	"own_script\x18\x03 \x01(\bR\townScript\"`\n" +
+	"own_script\x18\x03 \x01(\bR\townScript\x12\x1a\n" +
+	"\bexternal\x18\x04 \x01(\bR\bexternal\"`\n" +
 	"\x0eGetJobResponse\x12!\n" +
 	"\x04jobs\x18\x01 \x03(\v2\r.rowel.v1.JobR\x04jobs\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\"b\n" +
@@ -5533,7 +5559,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bmessages\x18\x01 \x03(\v2\x15.rowel.v1.StepMessageR\bmessages\"\x13\n" +
 	"\x11PostStepsResponse\",\n" +
 	"\x12FollowStepsRequest\x12\x16\n" +
-	"\x06caller\x18\x01 \x01(\tR\x06caller\"\xb0\x04\n" +
+	"\x06caller\x18\x01 \x01(\tR\x06caller\"\xcc\x04\n" +
 	"\x0eHistoryRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\tR\x05users\x12*\n" +
@@ -5554,7 +5580,8 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\aarchive\x18\x0e \x01(\bR\aarchive\x12E\n" +
 	"\x10submitted_before\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\x0fsubmittedBefore\x12\x14\n" +
 	"\x05paged\x18\x10 \x01(\bR\x05paged\x12-\n" +
-	"\x04from\x18\x11 \x01(\v2\x19.rowel.v1.HistoryPositionR\x04from\"X\n" +
+	"\x04from\x18\x11 \x01(\v2\x19.rowel.v1.HistoryPositionR\x04from\x12\x1a\n" +
+	"\bexternal\x18\x1e \x01(\bR\bexternal\"X\n" +
 	"\x0fHistoryPosition\x125\n" +
 	"\bended_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\"\x81\x01\n" +

@@ -60,8 +60,10 @@ func examples(t testing.TB) map[string]core.Command {
 		"reboot_nodes": core.RebootNodes{
 			Names: []string{"n1"}, Reboot: core.Reboot{By: "ann", Reason: "r", ASAP: true, Next: "resume"}, Cancel: true,
 		},
-		"power_nodes":  core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
-		"control_runs": core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
+		"power_nodes":   core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
+		"control_runs":  core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
+		"recover_jobs":  core.RecoverJobs{Records: []byte{1, 2}},
+		"record_backup": core.RecordBackup{Host: "ctl-1", Interval: time.Hour, Records: 3, Failure: "disk full"},
 		"put_job_table": core.PutJobTable{By: "ann", Table: core.JobTable{
 			User: "ann", Automation: "scrontab", Text: []byte("@daily x"), Entries: []core.TableEntry{{
 				Line: 1, Job: 2, Disabled: true, Submission: core.Submission{Spec: core.JobSpec{Name: "x"}, Payload: core.Payload{Script: []byte("#!x")}},

@@ -47,6 +47,15 @@ func FromAuditEvents(v []core.AuditEvent) (m []*AuditEvent) {
 	return m
 }
 
+// FromBackupStatus returns the protobuf form of v.
+func FromBackupStatus(v core.BackupStatus) (m *BackupStatus) {
+	if v != (core.BackupStatus{}) {
+		m = new(BackupStatus)
+		encodeBackupStatus(m, &v)
+	}
+	return m
+}
+
 // FromCertificate returns the protobuf form of v.
 func FromCertificate(v core.Certificate) (m *Certificate) {
 	if v != (core.Certificate{}) {
@@ -139,6 +148,15 @@ func FromIDRanges(v []core.IDRange) (m []*IDRange) {
 	for i := range v {
 		m[i] = new(IDRange)
 		encodeIDRange(m[i], &v[i])
+	}
+	return m
+}
+
+// FromImportLease returns the protobuf form of v.
+func FromImportLease(v core.ImportLease) (m *ImportLease) {
+	if v != (core.ImportLease{}) {
+		m = new(ImportLease)
+		encodeImportLease(m, &v)
 	}
 	return m
 }
@@ -297,6 +315,15 @@ func FromPluginStatuses(v []core.PluginStatus) (m []*PluginStanding) {
 func FromPromise(v core.Promise) (m *Promise) {
 	m = new(Promise)
 	encodePromise(m, &v)
+	return m
+}
+
+// FromRebuild returns the protobuf form of v.
+func FromRebuild(v core.Rebuild) (m *Rebuild) {
+	if v != (core.Rebuild{}) {
+		m = new(Rebuild)
+		encodeRebuild(m, &v)
+	}
 	return m
 }
 
@@ -506,6 +533,16 @@ func ToAuditEvents(m []*AuditEvent) (v []core.AuditEvent, err error) {
 	return v, nil
 }
 
+// ToBackupStatus is the inverse of [FromBackupStatus].
+func ToBackupStatus(m *BackupStatus) (v core.BackupStatus, err error) {
+	if m != nil {
+		if err = decodeBackupStatus(&v, m); err != nil {
+			return *new(core.BackupStatus), err
+		}
+	}
+	return v, nil
+}
+
 // ToCertificate is the inverse of [FromCertificate].
 func ToCertificate(m *Certificate) (v core.Certificate) {
 	if m != nil {
@@ -586,6 +623,16 @@ func ToIDRanges(m []*IDRange) (v []core.IDRange) {
 		decodeIDRange(&v[i], m[i])
 	}
 	return v
+}
+
+// ToImportLease is the inverse of [FromImportLease].
+func ToImportLease(m *ImportLease) (v core.ImportLease, err error) {
+	if m != nil {
+		if err = decodeImportLease(&v, m); err != nil {
+			return *new(core.ImportLease), err
+		}
+	}
+	return v, nil
 }
 
 // ToImportUsage is the inverse of [FromImportUsage].
@@ -727,6 +774,16 @@ func ToPluginStatuses(m []*PluginStanding) (v []core.PluginStatus) {
 func ToPromise(m *Promise) (v core.Promise, err error) {
 	if err = decodePromise(&v, m); err != nil {
 		return *new(core.Promise), err
+	}
+	return v, nil
+}
+
+// ToRebuild is the inverse of [FromRebuild].
+func ToRebuild(m *Rebuild) (v core.Rebuild, err error) {
+	if m != nil {
+		if err = decodeRebuild(&v, m); err != nil {
+			return *new(core.Rebuild), err
+		}
 	}
 	return v, nil
 }
@@ -1175,6 +1232,27 @@ func decodeAwaits(v *core.Awaits, m *Awaits) (err error) {
 	return nil
 }
 
+func decodeBackupStatus(v *core.BackupStatus, m *BackupStatus) (err error) {
+	if m == nil {
+		m = new(BackupStatus)
+	}
+	v.Interval = toNanoseconds(m.IntervalNanoseconds)
+	if v.SavedAt, err = ToTime(m.SavedAt); err != nil {
+		return err
+	}
+	v.Records = m.Records
+	if v.FailedAt, err = ToTime(m.FailedAt); err != nil {
+		return err
+	}
+	v.FailedOn = m.FailedOn
+	v.Failure = m.Failure
+	if v.ShrunkAt, err = ToTime(m.ShrunkAt); err != nil {
+		return err
+	}
+	v.ShrunkFrom = m.ShrunkFrom
+	return nil
+}
+
 func decodeBeginUpload(v *core.BeginUpload, m *BeginUpload) {
 	if m == nil {
 		m = new(BeginUpload)
@@ -1559,6 +1637,28 @@ func decodeExternalJob(v *core.ExternalJob, m *ExternalJob) (err error) {
 			return err
 		}
 	}
+	if m.Request != nil {
+		if err = decodeExternalRequest(&v.Request, m.Request); err != nil {
+			return err
+		}
+	}
+	if v.Cancelled, err = toIndexSet(m.Cancelled); err != nil {
+		return err
+	}
+	return nil
+}
+
+func decodeExternalRequest(v *core.ExternalRequest, m *ExternalRequest) (err error) {
+	if m == nil {
+		m = new(ExternalRequest)
+	}
+	v.User = m.User
+	v.Partition = m.Partition
+	v.Account = m.Account
+	v.QOS = m.Qos
+	if v.SubmittedAt, err = ToTime(m.SubmittedAt); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -1581,6 +1681,8 @@ func decodeExternalUsage(v *core.ExternalUsage, m *ExternalUsage) (err error) {
 	if v.EndsAt, err = ToTime(m.EndsAt); err != nil {
 		return err
 	}
+	v.ID = core.JobID(m.Id)
+	v.Index = m.Index
 	return nil
 }
 
@@ -1663,6 +1765,17 @@ func decodeIDRange(v *core.IDRange, m *IDRange) {
 	}
 	v.First = core.JobID(m.First)
 	v.Last = core.JobID(m.Last)
+}
+
+func decodeImportLease(v *core.ImportLease, m *ImportLease) (err error) {
+	if m == nil {
+		m = new(ImportLease)
+	}
+	if v.Until, err = ToTime(m.Until); err != nil {
+		return err
+	}
+	v.Cancels = m.Cancels
+	return nil
 }
 
 func decodeImportUsage(v *core.ImportUsage, m *ImportUsage) {
@@ -1779,6 +1892,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 	vPlaced.Billing = m.Billing
 	vPlaced.Weighted = m.Weighted
 	vPlaced.JobsPerCPU = m.JobsPerCpu
+	vPlaced.Restarts = m.Restarts
 	if m.Recovery != nil {
 		if err = decodeRecovery(&vPause.Recovery, m.Recovery); err != nil {
 			return err
@@ -2157,6 +2271,9 @@ func decodeMoveJobs(v *core.MoveJobs, m *MoveJobs) (err error) {
 			return err
 		}
 	}
+	v.Lease = toNanoseconds(m.LeaseNanoseconds)
+	v.Cancels = m.Cancels
+	v.Expire = m.Expire
 	return nil
 }
 
@@ -2509,6 +2626,31 @@ func decodeRebootNodes(v *core.RebootNodes, m *RebootNodes) {
 	v.Cancel = m.Cancel
 }
 
+func decodeRebuild(v *core.Rebuild, m *Rebuild) (err error) {
+	if m == nil {
+		m = new(Rebuild)
+	}
+	v.ClusterID = m.ClusterId
+	if v.SavedAt, err = ToTime(m.SavedAt); err != nil {
+		return err
+	}
+	v.Rerun = m.Rerun
+	if v.WaitUntil, err = ToTime(m.WaitUntil); err != nil {
+		return err
+	}
+	return nil
+}
+
+func decodeRecordBackup(v *core.RecordBackup, m *RecordBackup) {
+	if m == nil {
+		m = new(RecordBackup)
+	}
+	v.Host = m.Host
+	v.Interval = toNanoseconds(m.IntervalNanoseconds)
+	v.Records = m.Records
+	v.Failure = m.Failure
+}
+
 func decodeRecordCertificate(v *core.RecordCertificate, m *RecordCertificate) {
 	if m == nil {
 		m = new(RecordCertificate)
@@ -2550,6 +2692,13 @@ func decodeRecordSteps(v *core.RecordSteps, m *RecordSteps) (err error) {
 	}
 	v.HistoryIndex = m.HistoryIndex
 	return nil
+}
+
+func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) {
+	if m == nil {
+		m = new(RecoverJobs)
+	}
+	v.Records = m.Records
 }
 
 func decodeRecovery(v *core.Recovery, m *Recovery) (err error) {
@@ -2752,6 +2901,7 @@ func decodeRestoreSnapshotResponse(v *core.Restored, m *RestoreSnapshotResponse)
 	v.Stopped = m.Stopped
 	v.TokensDropped = m.TokensDropped
 	v.DroppedWork = m.DroppedWork
+	v.Recovered = m.Recovered
 }
 
 func decodeRestoreState(v *core.RestoreState, m *RestoreState) {
@@ -2763,6 +2913,8 @@ func decodeRestoreState(v *core.RestoreState, m *RestoreState) {
 	v.By = m.By
 	v.NextJob = core.JobID(m.NextJob)
 	v.HistoryBytes = m.HistoryBytes
+	v.ClusterID = m.ClusterId
+	v.Rerun = m.Rerun
 }
 
 func decodeResumeJobs(v *core.ResumeJobs, m *ResumeJobs) (err error) {
@@ -3559,6 +3711,17 @@ func encodeAwaits(m *Awaits, v *core.Awaits) {
 	m.Never = v.Never
 }
 
+func encodeBackupStatus(m *BackupStatus, v *core.BackupStatus) {
+	m.IntervalNanoseconds = fromNanoseconds(v.Interval)
+	m.SavedAt = FromTime(v.SavedAt)
+	m.Records = v.Records
+	m.FailedAt = FromTime(v.FailedAt)
+	m.FailedOn = v.FailedOn
+	m.Failure = v.Failure
+	m.ShrunkAt = FromTime(v.ShrunkAt)
+	m.ShrunkFrom = v.ShrunkFrom
+}
+
 func encodeBeginUpload(m *BeginUpload, v *core.BeginUpload) {
 	m.Upload = v.Upload
 	m.Sha256 = v.SHA256
@@ -3830,6 +3993,19 @@ func encodeExternalJob(m *ExternalJob, v *core.ExternalJob) {
 		m.Usage[i] = new(ExternalUsage)
 		encodeExternalUsage(m.Usage[i], &v.Usage[i])
 	}
+	if v.Request != (core.ExternalRequest{}) {
+		m.Request = new(ExternalRequest)
+		encodeExternalRequest(m.Request, &v.Request)
+	}
+	m.Cancelled = fromIndexSet(v.Cancelled)
+}
+
+func encodeExternalRequest(m *ExternalRequest, v *core.ExternalRequest) {
+	m.User = v.User
+	m.Partition = v.Partition
+	m.Account = v.Account
+	m.Qos = v.QOS
+	m.SubmittedAt = FromTime(v.SubmittedAt)
 }
 
 func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {
@@ -3844,6 +4020,8 @@ func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {
 	m.Licenses = string(v.Licenses)
 	m.StartedAt = FromTime(v.StartedAt)
 	m.EndsAt = FromTime(v.EndsAt)
+	m.Id = uint64(v.ID)
+	m.Index = v.Index
 }
 
 func encodeFeed(m *Feed, v *core.Feed) {
@@ -3900,6 +4078,11 @@ func encodeHoldJobs(m *HoldJobs, v *core.HoldJobs) (err error) {
 func encodeIDRange(m *IDRange, v *core.IDRange) {
 	m.First = uint64(v.First)
 	m.Last = uint64(v.Last)
+}
+
+func encodeImportLease(m *ImportLease, v *core.ImportLease) {
+	m.Until = FromTime(v.Until)
+	m.Cancels = v.Cancels
 }
 
 func encodeImportUsage(m *ImportUsage, v *core.ImportUsage) {
@@ -3992,6 +4175,7 @@ func encodeJob(m *Job, v *core.Job) {
 	m.Billing = vPlaced.Billing
 	m.Weighted = vPlaced.Weighted
 	m.JobsPerCpu = vPlaced.JobsPerCPU
+	m.Restarts = vPlaced.Restarts
 	if vPause.Recovery != (core.Recovery{}) {
 		m.Recovery = new(Recovery)
 		encodeRecovery(m.Recovery, &vPause.Recovery)
@@ -4284,6 +4468,9 @@ func encodeMoveJobs(m *MoveJobs, v *core.MoveJobs) {
 		m.Return[i] = new(ExternalJob)
 		encodeExternalJob(m.Return[i], &v.Return[i])
 	}
+	m.LeaseNanoseconds = fromNanoseconds(v.Lease)
+	m.Cancels = v.Cancels
+	m.Expire = v.Expire
 }
 
 func encodeNode(m *Node, v *core.Node) {
@@ -4538,6 +4725,20 @@ func encodeRebootNodes(m *RebootNodes, v *core.RebootNodes) {
 	m.Cancel = v.Cancel
 }
 
+func encodeRebuild(m *Rebuild, v *core.Rebuild) {
+	m.ClusterId = v.ClusterID
+	m.SavedAt = FromTime(v.SavedAt)
+	m.Rerun = v.Rerun
+	m.WaitUntil = FromTime(v.WaitUntil)
+}
+
+func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {
+	m.Host = v.Host
+	m.IntervalNanoseconds = fromNanoseconds(v.Interval)
+	m.Records = v.Records
+	m.Failure = v.Failure
+}
+
 func encodeRecordCertificate(m *RecordCertificate, v *core.RecordCertificate) {
 	if v.Certificate != (core.Certificate{}) {
 		m.Certificate = new(Certificate)
@@ -4572,6 +4773,10 @@ func encodeRecordSteps(m *RecordSteps, v *core.RecordSteps) (err error) {
 		return err
 	}
 	return nil
+}
+
+func encodeRecoverJobs(m *RecoverJobs, v *core.RecoverJobs) {
+	m.Records = v.Records
 }
 
 func encodeRecovery(m *Recovery, v *core.Recovery) {
@@ -4730,6 +4935,7 @@ func encodeRestoreSnapshotResponse(m *RestoreSnapshotResponse, v *core.Restored)
 	m.Stopped = v.Stopped
 	m.TokensDropped = v.TokensDropped
 	m.DroppedWork = v.DroppedWork
+	m.Recovered = v.Recovered
 }
 
 func encodeRestoreState(m *RestoreState, v *core.RestoreState) {
@@ -4738,6 +4944,8 @@ func encodeRestoreState(m *RestoreState, v *core.RestoreState) {
 	m.By = v.By
 	m.NextJob = uint64(v.NextJob)
 	m.HistoryBytes = v.HistoryBytes
+	m.ClusterId = v.ClusterID
+	m.Rerun = v.Rerun
 }
 
 func encodeResumeJobs(m *ResumeJobs, v *core.ResumeJobs) (err error) {
@@ -5329,6 +5537,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.RebootNodes = new(RebootNodes)
 		encodeRebootNodes(m.RebootNodes, &v)
 		kind = m
+	case core.RecordBackup:
+		m := new(Command_RecordBackup)
+		m.RecordBackup = new(RecordBackup)
+		encodeRecordBackup(m.RecordBackup, &v)
+		kind = m
 	case core.RecordCertificate:
 		m := new(Command_RecordCertificate)
 		m.RecordCertificate = new(RecordCertificate)
@@ -5345,6 +5558,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		if err = encodeRecordSteps(m.RecordSteps, &v); err != nil {
 			return nil, err
 		}
+		kind = m
+	case core.RecoverJobs:
+		m := new(Command_RecoverJobs)
+		m.RecoverJobs = new(RecoverJobs)
+		encodeRecoverJobs(m.RecoverJobs, &v)
 		kind = m
 	case core.RedeemToken:
 		m := new(Command_RedeemToken)
@@ -5605,6 +5823,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		var v core.RebootNodes
 		decodeRebootNodes(&v, m.RebootNodes)
 		command = v
+	case *Command_RecordBackup:
+		var v core.RecordBackup
+		decodeRecordBackup(&v, m.RecordBackup)
+		command = v
 	case *Command_RecordCertificate:
 		var v core.RecordCertificate
 		decodeRecordCertificate(&v, m.RecordCertificate)
@@ -5620,6 +5842,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		if err = decodeRecordSteps(&v, m.RecordSteps); err != nil {
 			return nil, err
 		}
+		command = v
+	case *Command_RecoverJobs:
+		var v core.RecoverJobs
+		decodeRecoverJobs(&v, m.RecoverJobs)
 		command = v
 	case *Command_RedeemToken:
 		var v core.RedeemToken

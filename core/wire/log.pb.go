@@ -152,6 +152,8 @@ type Command struct {
 	//	*Command_MoveJobs
 	//	*Command_ImportUsage
 	//	*Command_PutJobTable
+	//	*Command_RecoverJobs
+	//	*Command_RecordBackup
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -665,6 +667,24 @@ func (x *Command) GetPutJobTable() *PutJobTable {
 	return nil
 }
 
+func (x *Command) GetRecoverJobs() *RecoverJobs {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecoverJobs); ok {
+			return x.RecoverJobs
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRecordBackup() *RecordBackup {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecordBackup); ok {
+			return x.RecordBackup
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -898,6 +918,14 @@ type Command_PutJobTable struct {
 	PutJobTable *PutJobTable `protobuf:"bytes,160,opt,name=put_job_table,json=putJobTable,proto3,oneof"`
 }
 
+type Command_RecoverJobs struct {
+	RecoverJobs *RecoverJobs `protobuf:"bytes,161,opt,name=recover_jobs,json=recoverJobs,proto3,oneof"`
+}
+
+type Command_RecordBackup struct {
+	RecordBackup *RecordBackup `protobuf:"bytes,162,opt,name=record_backup,json=recordBackup,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1001,6 +1029,10 @@ func (*Command_MoveJobs) isCommand_Kind() {}
 func (*Command_ImportUsage) isCommand_Kind() {}
 
 func (*Command_PutJobTable) isCommand_Kind() {}
+
+func (*Command_RecoverJobs) isCommand_Kind() {}
+
+func (*Command_RecordBackup) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -1863,6 +1895,8 @@ type ExternalJob struct {
 	Moved         []*IndexRange          `protobuf:"bytes,10,rep,name=moved,proto3" json:"moved,omitempty"`                                // the elements that this cluster has adopted
 	SubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"` // set with moved
 	Usage         []*ExternalUsage       `protobuf:"bytes,12,rep,name=usage,proto3" json:"usage,omitempty"`                                // one for each running element
+	Request       *ExternalRequest       `protobuf:"bytes,13,opt,name=request,proto3" json:"request,omitempty"`
+	Cancelled     []*IndexRange          `protobuf:"bytes,14,rep,name=cancelled,proto3" json:"cancelled,omitempty"` // the unfinished elements that a user has cancelled here
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1981,6 +2015,150 @@ func (x *ExternalJob) GetUsage() []*ExternalUsage {
 	return nil
 }
 
+func (x *ExternalJob) GetRequest() *ExternalRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *ExternalJob) GetCancelled() []*IndexRange {
+	if x != nil {
+		return x.Cancelled
+	}
+	return nil
+}
+
+// What the listings show of a job of the other system.
+type ExternalRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Partition     string                 `protobuf:"bytes,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Account       string                 `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
+	Qos           string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`
+	SubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExternalRequest) Reset() {
+	*x = ExternalRequest{}
+	mi := &file_core_wire_log_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExternalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExternalRequest) ProtoMessage() {}
+
+func (x *ExternalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExternalRequest.ProtoReflect.Descriptor instead.
+func (*ExternalRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ExternalRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ExternalRequest) GetPartition() string {
+	if x != nil {
+		return x.Partition
+	}
+	return ""
+}
+
+func (x *ExternalRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ExternalRequest) GetQos() string {
+	if x != nil {
+		return x.Qos
+	}
+	return ""
+}
+
+func (x *ExternalRequest) GetSubmittedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SubmittedAt
+	}
+	return nil
+}
+
+// How long the last report of the other system's jobs holds.
+type ImportLease struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Until         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=until,proto3" json:"until,omitempty"`
+	Cancels       bool                   `protobuf:"varint,2,opt,name=cancels,proto3" json:"cancels,omitempty"` // an import passes cancellations on
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportLease) Reset() {
+	*x = ImportLease{}
+	mi := &file_core_wire_log_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportLease) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportLease) ProtoMessage() {}
+
+func (x *ImportLease) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportLease.ProtoReflect.Descriptor instead.
+func (*ImportLease) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ImportLease) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
+}
+
+func (x *ImportLease) GetCancels() bool {
+	if x != nil {
+		return x.Cancels
+	}
+	return false
+}
+
 // What a running job of another batch system holds of licenses and limits.
 type ExternalUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1995,13 +2173,15 @@ type ExternalUsage struct {
 	Licenses      string                 `protobuf:"bytes,9,opt,name=licenses,proto3" json:"licenses,omitempty"`
 	StartedAt     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	EndsAt        *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"` // not set: no time limit
+	Id            uint64                 `protobuf:"varint,12,opt,name=id,proto3" json:"id,omitempty"`                      // of the element
+	Index         uint32                 `protobuf:"varint,13,opt,name=index,proto3" json:"index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExternalUsage) Reset() {
 	*x = ExternalUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2193,7 @@ func (x *ExternalUsage) String() string {
 func (*ExternalUsage) ProtoMessage() {}
 
 func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2206,7 @@ func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalUsage.ProtoReflect.Descriptor instead.
 func (*ExternalUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExternalUsage) GetPartition() string {
@@ -2106,6 +2286,20 @@ func (x *ExternalUsage) GetEndsAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *ExternalUsage) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *ExternalUsage) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 type Adoption struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *ExternalJob           `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`                        // as it is afterwards
@@ -2119,7 +2313,7 @@ type Adoption struct {
 
 func (x *Adoption) Reset() {
 	*x = Adoption{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2325,7 @@ func (x *Adoption) String() string {
 func (*Adoption) ProtoMessage() {}
 
 func (x *Adoption) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2338,7 @@ func (x *Adoption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adoption.ProtoReflect.Descriptor instead.
 func (*Adoption) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Adoption) GetJob() *ExternalJob {
@@ -2192,7 +2386,7 @@ type ElementHold struct {
 
 func (x *ElementHold) Reset() {
 	*x = ElementHold{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2398,7 @@ func (x *ElementHold) String() string {
 func (*ElementHold) ProtoMessage() {}
 
 func (x *ElementHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2411,7 @@ func (x *ElementHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElementHold.ProtoReflect.Descriptor instead.
 func (*ElementHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ElementHold) GetIndex() uint32 {
@@ -2235,17 +2429,20 @@ func (x *ElementHold) GetHeld() uint32 {
 }
 
 type MoveJobs struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Report        []*ExternalJob         `protobuf:"bytes,1,rep,name=report,proto3" json:"report,omitempty"` // moved and submitted_at are ignored
-	Adopt         []*Adoption            `protobuf:"bytes,2,rep,name=adopt,proto3" json:"adopt,omitempty"`
-	Return        []*ExternalJob         `protobuf:"bytes,3,rep,name=return,proto3" json:"return,omitempty"` // as they are once their unstarted elements are removed
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Report           []*ExternalJob         `protobuf:"bytes,1,rep,name=report,proto3" json:"report,omitempty"` // moved and submitted_at are ignored
+	Adopt            []*Adoption            `protobuf:"bytes,2,rep,name=adopt,proto3" json:"adopt,omitempty"`
+	Return           []*ExternalJob         `protobuf:"bytes,3,rep,name=return,proto3" json:"return,omitempty"`                                              // as they are once their unstarted elements are removed
+	LeaseNanoseconds int64                  `protobuf:"varint,4,opt,name=lease_nanoseconds,json=leaseNanoseconds,proto3" json:"lease_nanoseconds,omitempty"` // renews the lease for so long; 0: it stays
+	Cancels          bool                   `protobuf:"varint,5,opt,name=cancels,proto3" json:"cancels,omitempty"`                                           // with a lease: the import passes cancellations on
+	Expire           bool                   `protobuf:"varint,6,opt,name=expire,proto3" json:"expire,omitempty"`                                             // ends the lease if its time is over
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *MoveJobs) Reset() {
 	*x = MoveJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2454,7 @@ func (x *MoveJobs) String() string {
 func (*MoveJobs) ProtoMessage() {}
 
 func (x *MoveJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2467,7 @@ func (x *MoveJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveJobs.ProtoReflect.Descriptor instead.
 func (*MoveJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MoveJobs) GetReport() []*ExternalJob {
@@ -2294,6 +2491,27 @@ func (x *MoveJobs) GetReturn() []*ExternalJob {
 	return nil
 }
 
+func (x *MoveJobs) GetLeaseNanoseconds() int64 {
+	if x != nil {
+		return x.LeaseNanoseconds
+	}
+	return 0
+}
+
+func (x *MoveJobs) GetCancels() bool {
+	if x != nil {
+		return x.Cancels
+	}
+	return false
+}
+
+func (x *MoveJobs) GetExpire() bool {
+	if x != nil {
+		return x.Expire
+	}
+	return false
+}
+
 // Consecutive environment variables that equal the previous job's at the same positions.
 type RepeatedVariables struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2306,7 +2524,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2318,7 +2536,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2331,7 +2549,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -2367,7 +2585,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2597,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2610,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -2434,7 +2652,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2664,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2677,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -2493,7 +2711,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2505,7 +2723,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2518,7 +2736,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -2547,7 +2765,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +2777,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +2790,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -2613,7 +2831,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2625,7 +2843,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2638,7 +2856,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -2665,7 +2883,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2895,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2908,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -2721,7 +2939,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2951,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2964,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -2815,7 +3033,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +3045,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +3058,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -2965,7 +3183,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2977,7 +3195,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2990,7 +3208,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -3067,7 +3285,7 @@ type Accrual struct {
 
 func (x *Accrual) Reset() {
 	*x = Accrual{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3297,7 @@ func (x *Accrual) String() string {
 func (*Accrual) ProtoMessage() {}
 
 func (x *Accrual) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3310,7 @@ func (x *Accrual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
 func (*Accrual) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Accrual) GetJob() uint64 {
@@ -3123,7 +3341,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3353,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3366,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -3197,7 +3415,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3209,7 +3427,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3440,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -3253,7 +3471,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3483,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3278,7 +3496,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -3334,7 +3552,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3346,7 +3564,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3359,7 +3577,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -3387,7 +3605,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3617,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3630,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -3441,7 +3659,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3453,7 +3671,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3466,7 +3684,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -3506,7 +3724,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3518,7 +3736,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3531,7 +3749,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -3565,7 +3783,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3795,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3808,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -3715,7 +3933,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +3945,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +3958,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -3767,7 +3985,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3779,7 +3997,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3792,7 +4010,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -3823,7 +4041,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3835,7 +4053,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3848,7 +4066,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -3903,7 +4121,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3915,7 +4133,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3928,7 +4146,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -4004,7 +4222,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4234,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4247,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -4060,7 +4278,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4072,7 +4290,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4085,7 +4303,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DrainNode) GetName() string {
@@ -4139,7 +4357,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4151,7 +4369,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4164,7 +4382,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -4186,7 +4404,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4416,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4429,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *NodeMark) GetName() string {
@@ -4251,7 +4469,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4263,7 +4481,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4276,7 +4494,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -4299,7 +4517,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4311,7 +4529,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4324,7 +4542,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Judgement) GetNode() string {
@@ -4372,7 +4590,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4602,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4615,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -4424,7 +4642,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4654,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4667,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -4475,7 +4693,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4705,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4718,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -4517,13 +4735,15 @@ type RestoreState struct {
 	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
 	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`                // minimum next job ID; 0: no minimum
 	HistoryBytes  uint64                 `protobuf:"varint,5,opt,name=history_bytes,json=historyBytes,proto3" json:"history_bytes,omitempty"` // at the start of the upload: records of the history, as length-delimited Jobs in DEFLATE
+	ClusterId     string                 `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`           // of a foreign snapshot
+	Rerun         bool                   `protobuf:"varint,7,opt,name=rerun,proto3" json:"rerun,omitempty"`                                   // of a foreign snapshot: its jobs run again, whatever is known of their later results
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4535,7 +4755,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4548,7 +4768,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -4586,6 +4806,304 @@ func (x *RestoreState) GetHistoryBytes() uint64 {
 	return 0
 }
 
+func (x *RestoreState) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *RestoreState) GetRerun() bool {
+	if x != nil {
+		return x.Rerun
+	}
+	return false
+}
+
+// Takes in the attempts that a node has finished for the lost cluster after the snapshot was saved.
+type RecoverJobs struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // length-delimited Jobs in DEFLATE
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoverJobs) Reset() {
+	*x = RecoverJobs{}
+	mi := &file_core_wire_log_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoverJobs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoverJobs) ProtoMessage() {}
+
+func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
+func (*RecoverJobs) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *RecoverJobs) GetRecords() []byte {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+// What a cluster knows of the lost one whose snapshot it has restored.
+type Rebuild struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	SavedAt       *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=saved_at,json=savedAt,proto3" json:"saved_at,omitempty"`
+	Rerun         bool                   `protobuf:"varint,3,opt,name=rerun,proto3" json:"rerun,omitempty"`
+	WaitUntil     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"` // not set: all nodes have reported their results, or are down
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rebuild) Reset() {
+	*x = Rebuild{}
+	mi := &file_core_wire_log_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rebuild) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rebuild) ProtoMessage() {}
+
+func (x *Rebuild) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
+func (*Rebuild) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *Rebuild) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *Rebuild) GetSavedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SavedAt
+	}
+	return nil
+}
+
+func (x *Rebuild) GetRerun() bool {
+	if x != nil {
+		return x.Rerun
+	}
+	return false
+}
+
+func (x *Rebuild) GetWaitUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.WaitUntil
+	}
+	return nil
+}
+
+// Notes the outcome of a scheduled backup.
+type RecordBackup struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Host                string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
+	IntervalNanoseconds int64                  `protobuf:"varint,2,opt,name=interval_nanoseconds,json=intervalNanoseconds,proto3" json:"interval_nanoseconds,omitempty"` // 0: backups are no longer expected
+	Records             uint64                 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`                                                    // of the history
+	Failure             string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`                                                     // empty: it was saved
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *RecordBackup) Reset() {
+	*x = RecordBackup{}
+	mi := &file_core_wire_log_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBackup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBackup) ProtoMessage() {}
+
+func (x *RecordBackup) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
+func (*RecordBackup) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+}
+
+func (x *RecordBackup) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+func (x *RecordBackup) GetIntervalNanoseconds() int64 {
+	if x != nil {
+		return x.IntervalNanoseconds
+	}
+	return 0
+}
+
+func (x *RecordBackup) GetRecords() uint64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *RecordBackup) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+// The outcomes of the scheduled backups.
+type BackupStatus struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	IntervalNanoseconds int64                  `protobuf:"varint,1,opt,name=interval_nanoseconds,json=intervalNanoseconds,proto3" json:"interval_nanoseconds,omitempty"`
+	SavedAt             *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=saved_at,json=savedAt,proto3" json:"saved_at,omitempty"`
+	Records             uint64                 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`
+	FailedAt            *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=failed_at,json=failedAt,proto3" json:"failed_at,omitempty"`
+	FailedOn            string                 `protobuf:"bytes,5,opt,name=failed_on,json=failedOn,proto3" json:"failed_on,omitempty"`
+	Failure             string                 `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
+	ShrunkAt            *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=shrunk_at,json=shrunkAt,proto3" json:"shrunk_at,omitempty"`
+	ShrunkFrom          uint64                 `protobuf:"varint,8,opt,name=shrunk_from,json=shrunkFrom,proto3" json:"shrunk_from,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *BackupStatus) Reset() {
+	*x = BackupStatus{}
+	mi := &file_core_wire_log_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupStatus) ProtoMessage() {}
+
+func (x *BackupStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
+func (*BackupStatus) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *BackupStatus) GetIntervalNanoseconds() int64 {
+	if x != nil {
+		return x.IntervalNanoseconds
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetSavedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SavedAt
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetRecords() uint64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetFailedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailedAt
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetFailedOn() string {
+	if x != nil {
+		return x.FailedOn
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetShrunkAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ShrunkAt
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetShrunkFrom() uint64 {
+	if x != nil {
+		return x.ShrunkFrom
+	}
+	return 0
+}
+
 type ReplaceSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`  // core.ClusterSpec as JSON
@@ -4598,7 +5116,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4610,7 +5128,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4623,7 +5141,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -4670,7 +5188,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4682,7 +5200,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4695,7 +5213,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -4796,7 +5314,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4808,7 +5326,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4821,7 +5339,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -5387,13 +5905,16 @@ type SnapshotHeader struct {
 	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
 	SavedUnixNano int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
 	UpgradedFrom  uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
+	Rebuild       *Rebuild               `protobuf:"bytes,26,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
+	Backup        *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
+	ImportLease   *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5405,7 +5926,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5418,7 +5939,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -5491,6 +6012,27 @@ func (x *SnapshotHeader) GetUpgradedFrom() uint32 {
 	return 0
 }
 
+func (x *SnapshotHeader) GetRebuild() *Rebuild {
+	if x != nil {
+		return x.Rebuild
+	}
+	return nil
+}
+
+func (x *SnapshotHeader) GetBackup() *BackupStatus {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+func (x *SnapshotHeader) GetImportLease() *ImportLease {
+	if x != nil {
+		return x.ImportLease
+	}
+	return nil
+}
+
 // The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5507,7 +6049,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5519,7 +6061,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5532,7 +6074,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -5598,7 +6140,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5610,7 +6152,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5623,7 +6165,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -5672,7 +6214,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5684,7 +6226,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5697,7 +6239,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -5726,7 +6268,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5738,7 +6280,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5751,7 +6293,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -5790,7 +6332,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5802,7 +6344,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5815,7 +6357,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -5874,7 +6416,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5886,7 +6428,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5899,7 +6441,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -5949,7 +6491,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5961,7 +6503,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5974,7 +6516,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -6009,7 +6551,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6563,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6576,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -6069,7 +6611,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6081,7 +6623,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6094,7 +6636,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -6115,7 +6657,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6127,7 +6669,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6140,7 +6682,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -6177,7 +6719,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6189,7 +6731,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6202,7 +6744,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -6246,7 +6788,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6800,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6813,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -6318,7 +6860,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd4\x19\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd1\x1a\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -6388,7 +6930,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fcontrol_runs\x18z \x01(\v2\x15.rowel.v1.ControlRunsH\x00R\vcontrolRuns\x122\n" +
 	"\tmove_jobs\x18\x8c\x01 \x01(\v2\x12.rowel.v1.MoveJobsH\x00R\bmoveJobs\x12;\n" +
 	"\fimport_usage\x18\x96\x01 \x01(\v2\x15.rowel.v1.ImportUsageH\x00R\vimportUsage\x12<\n" +
-	"\rput_job_table\x18\xa0\x01 \x01(\v2\x15.rowel.v1.PutJobTableH\x00R\vputJobTable\x12*\n" +
+	"\rput_job_table\x18\xa0\x01 \x01(\v2\x15.rowel.v1.PutJobTableH\x00R\vputJobTable\x12;\n" +
+	"\frecover_jobs\x18\xa1\x01 \x01(\v2\x15.rowel.v1.RecoverJobsH\x00R\vrecoverJobs\x12>\n" +
+	"\rrecord_backup\x18\xa2\x01 \x01(\v2\x16.rowel.v1.RecordBackupH\x00R\frecordBackup\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -6454,7 +6998,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"3\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\x04R\x04last\"\xf0\x03\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"\xd9\x04\n" +
 	"\vExternalJob\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x12\n" +
@@ -6469,7 +7013,18 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05moved\x18\n" +
 	" \x03(\v2\x14.rowel.v1.IndexRangeR\x05moved\x12=\n" +
 	"\fsubmitted_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\x12-\n" +
-	"\x05usage\x18\f \x03(\v2\x17.rowel.v1.ExternalUsageR\x05usage\"\xd6\x02\n" +
+	"\x05usage\x18\f \x03(\v2\x17.rowel.v1.ExternalUsageR\x05usage\x123\n" +
+	"\arequest\x18\r \x01(\v2\x19.rowel.v1.ExternalRequestR\arequest\x122\n" +
+	"\tcancelled\x18\x0e \x03(\v2\x14.rowel.v1.IndexRangeR\tcancelled\"\xae\x01\n" +
+	"\x0fExternalRequest\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\tR\tpartition\x12\x18\n" +
+	"\aaccount\x18\x03 \x01(\tR\aaccount\x12\x10\n" +
+	"\x03qos\x18\x04 \x01(\tR\x03qos\x12=\n" +
+	"\fsubmitted_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"Y\n" +
+	"\vImportLease\x120\n" +
+	"\x05until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x18\n" +
+	"\acancels\x18\x02 \x01(\bR\acancels\"\xfc\x02\n" +
 	"\rExternalUsage\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\tR\tpartition\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x10\n" +
@@ -6484,7 +7039,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"started_at\x18\n" +
 	" \x01(\v2\x1a.google.protobuf.TimestampR\tstartedAt\x123\n" +
-	"\aends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\"\xd7\x01\n" +
+	"\aends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\x06endsAt\x12\x0e\n" +
+	"\x02id\x18\f \x01(\x04R\x02id\x12\x14\n" +
+	"\x05index\x18\r \x01(\rR\x05index\"\xd7\x01\n" +
 	"\bAdoption\x12'\n" +
 	"\x03job\x18\x01 \x01(\v2\x15.rowel.v1.ExternalJobR\x03job\x12*\n" +
 	"\x05parts\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x05parts\x12\x12\n" +
@@ -6493,11 +7050,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bage_from\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\aageFrom\"7\n" +
 	"\vElementHold\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
-	"\x04held\x18\x02 \x01(\rR\x04held\"\x92\x01\n" +
+	"\x04held\x18\x02 \x01(\rR\x04held\"\xf1\x01\n" +
 	"\bMoveJobs\x12-\n" +
 	"\x06report\x18\x01 \x03(\v2\x15.rowel.v1.ExternalJobR\x06report\x12(\n" +
 	"\x05adopt\x18\x02 \x03(\v2\x12.rowel.v1.AdoptionR\x05adopt\x12-\n" +
-	"\x06return\x18\x03 \x03(\v2\x15.rowel.v1.ExternalJobR\x06return\"Q\n" +
+	"\x06return\x18\x03 \x03(\v2\x15.rowel.v1.ExternalJobR\x06return\x12+\n" +
+	"\x11lease_nanoseconds\x18\x04 \x01(\x03R\x10leaseNanoseconds\x12\x18\n" +
+	"\acancels\x18\x05 \x01(\bR\acancels\x12\x16\n" +
+	"\x06expire\x18\x06 \x01(\bR\x06expire\"Q\n" +
 	"\x11RepeatedVariables\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\rR\x03job\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\rR\x05first\x12\x14\n" +
@@ -6682,13 +7242,40 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fended_before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\vendedBefore\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\":\n" +
 	"\x0eAnnounceMember\x12(\n" +
-	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\x90\x01\n" +
+	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\xc5\x01\n" +
 	"\fRestoreState\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x18\n" +
 	"\aforeign\x18\x02 \x01(\bR\aforeign\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x19\n" +
 	"\bnext_job\x18\x04 \x01(\x04R\anextJob\x12#\n" +
-	"\rhistory_bytes\x18\x05 \x01(\x04R\fhistoryBytes\"[\n" +
+	"\rhistory_bytes\x18\x05 \x01(\x04R\fhistoryBytes\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x14\n" +
+	"\x05rerun\x18\a \x01(\bR\x05rerun\"'\n" +
+	"\vRecoverJobs\x12\x18\n" +
+	"\arecords\x18\x01 \x01(\fR\arecords\"\xb0\x01\n" +
+	"\aRebuild\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
+	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x14\n" +
+	"\x05rerun\x18\x03 \x01(\bR\x05rerun\x129\n" +
+	"\n" +
+	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\"\x89\x01\n" +
+	"\fRecordBackup\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\x121\n" +
+	"\x14interval_nanoseconds\x18\x02 \x01(\x03R\x13intervalNanoseconds\x12\x18\n" +
+	"\arecords\x18\x03 \x01(\x04R\arecords\x12\x18\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\"\xdc\x02\n" +
+	"\fBackupStatus\x121\n" +
+	"\x14interval_nanoseconds\x18\x01 \x01(\x03R\x13intervalNanoseconds\x125\n" +
+	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x18\n" +
+	"\arecords\x18\x03 \x01(\x04R\arecords\x127\n" +
+	"\tfailed_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\bfailedAt\x12\x1b\n" +
+	"\tfailed_on\x18\x05 \x01(\tR\bfailedOn\x12\x18\n" +
+	"\afailure\x18\x06 \x01(\tR\afailure\x127\n" +
+	"\tshrunk_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\bshrunkAt\x12\x1f\n" +
+	"\vshrunk_from\x18\b \x01(\x04R\n" +
+	"shrunkFrom\"[\n" +
 	"\vReplaceSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x0e\n" +
@@ -6745,7 +7332,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xe5\x02\n" +
+	"\x04kind\"\xfc\x03\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -6756,7 +7343,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\brestores\x18\x16 \x01(\rR\brestores\x12+\n" +
 	"\askipped\x18\x17 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\x12&\n" +
 	"\x0fsaved_unix_nano\x18\x18 \x01(\x03R\rsavedUnixNano\x12#\n" +
-	"\rupgraded_from\x18\x19 \x01(\rR\fupgradedFrom\"\xcb\x01\n" +
+	"\rupgraded_from\x18\x19 \x01(\rR\fupgradedFrom\x12+\n" +
+	"\arebuild\x18\x1a \x01(\v2\x11.rowel.v1.RebuildR\arebuild\x12.\n" +
+	"\x06backup\x18\x1b \x01(\v2\x16.rowel.v1.BackupStatusR\x06backup\x128\n" +
+	"\fimport_lease\x18\x1c \x01(\v2\x15.rowel.v1.ImportLeaseR\vimportLease\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -6837,7 +7427,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -6857,301 +7447,321 @@ var (
 		(*SubmitJobs)(nil),            // 15: rowel.v1.SubmitJobs
 		(*IDRange)(nil),               // 16: rowel.v1.IDRange
 		(*ExternalJob)(nil),           // 17: rowel.v1.ExternalJob
-		(*ExternalUsage)(nil),         // 18: rowel.v1.ExternalUsage
-		(*Adoption)(nil),              // 19: rowel.v1.Adoption
-		(*ElementHold)(nil),           // 20: rowel.v1.ElementHold
-		(*MoveJobs)(nil),              // 21: rowel.v1.MoveJobs
-		(*RepeatedVariables)(nil),     // 22: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 23: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 24: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 25: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 26: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 27: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 28: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 29: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 30: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 31: rowel.v1.ApplyPlan
-		(*Accrual)(nil),               // 32: rowel.v1.Accrual
-		(*Promise)(nil),               // 33: rowel.v1.Promise
-		(*Preempt)(nil),               // 34: rowel.v1.Preempt
-		(*Start)(nil),                 // 35: rowel.v1.Start
-		(*SharedGPU)(nil),             // 36: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 37: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 38: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 39: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 40: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 41: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 42: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 43: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 44: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 45: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 46: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 47: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 48: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 49: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 50: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 51: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 52: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 53: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 54: rowel.v1.RestoreState
-		(*ReplaceSpec)(nil),           // 55: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 56: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 57: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 58: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 59: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 60: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 61: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 62: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 63: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 64: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 65: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 66: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 67: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 68: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 69: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 70: rowel.v1.ResetUsage
-		nil,                           // 71: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 72: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 73: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 74: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 75: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 76: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 77: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 78: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 79: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 80: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 81: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 82: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 83: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 84: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 85: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 86: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 87: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 88: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 89: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 90: rowel.v1.ImportUsage
-		(*AuditEvent)(nil),            // 91: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 92: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 93: rowel.v1.Token
-		(*Certificate)(nil),           // 94: rowel.v1.Certificate
-		(*Revocation)(nil),            // 95: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 96: rowel.v1.JobSpec
-		(*Payload)(nil),               // 97: rowel.v1.Payload
-		(*StateChange)(nil),           // 98: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 99: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 100: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 101: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 102: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 103: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 104: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 105: rowel.v1.CodedMessage
-		JobState(0),                   // 106: rowel.v1.JobState
-		(*Usage)(nil),                 // 107: rowel.v1.Usage
-		(*Counters)(nil),              // 108: rowel.v1.Counters
-		(*StepRecord)(nil),            // 109: rowel.v1.StepRecord
-		(*Resources)(nil),             // 110: rowel.v1.Resources
-		(*Member)(nil),                // 111: rowel.v1.Member
-		(*Node)(nil),                  // 112: rowel.v1.Node
-		(*Job)(nil),                   // 113: rowel.v1.Job
-		(*Plugin)(nil),                // 114: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 115: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 116: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 117: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 118: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 119: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 120: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 121: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 122: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 123: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 124: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 125: rowel.v1.Allowance
-		(*Outage)(nil),                // 126: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 127: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 128: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 129: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 130: rowel.v1.EditedBlock
+		(*ExternalRequest)(nil),       // 18: rowel.v1.ExternalRequest
+		(*ImportLease)(nil),           // 19: rowel.v1.ImportLease
+		(*ExternalUsage)(nil),         // 20: rowel.v1.ExternalUsage
+		(*Adoption)(nil),              // 21: rowel.v1.Adoption
+		(*ElementHold)(nil),           // 22: rowel.v1.ElementHold
+		(*MoveJobs)(nil),              // 23: rowel.v1.MoveJobs
+		(*RepeatedVariables)(nil),     // 24: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 25: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 26: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 27: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 28: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 29: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 30: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 31: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 32: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 33: rowel.v1.ApplyPlan
+		(*Accrual)(nil),               // 34: rowel.v1.Accrual
+		(*Promise)(nil),               // 35: rowel.v1.Promise
+		(*Preempt)(nil),               // 36: rowel.v1.Preempt
+		(*Start)(nil),                 // 37: rowel.v1.Start
+		(*SharedGPU)(nil),             // 38: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 39: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 40: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 41: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 42: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 43: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 44: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 45: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 46: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 47: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 48: rowel.v1.DrainNode
+		(*MarkNodes)(nil),             // 49: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 50: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 51: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 52: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 53: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 54: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 55: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 56: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 57: rowel.v1.RecoverJobs
+		(*Rebuild)(nil),               // 58: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 59: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 60: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 61: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 62: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 63: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 64: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 65: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 66: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 67: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 68: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 69: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 70: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 71: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 72: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 73: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 74: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 75: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 76: rowel.v1.ResetUsage
+		nil,                           // 77: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 78: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 79: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 80: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 81: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 82: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 83: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 84: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 85: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 86: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 87: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 88: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 89: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 90: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 91: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 92: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 93: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 94: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 95: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 96: rowel.v1.ImportUsage
+		(*AuditEvent)(nil),            // 97: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 98: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 99: rowel.v1.Token
+		(*Certificate)(nil),           // 100: rowel.v1.Certificate
+		(*Revocation)(nil),            // 101: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 102: rowel.v1.JobSpec
+		(*Payload)(nil),               // 103: rowel.v1.Payload
+		(*StateChange)(nil),           // 104: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 105: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 106: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 107: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 108: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 109: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 110: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 111: rowel.v1.CodedMessage
+		JobState(0),                   // 112: rowel.v1.JobState
+		(*Usage)(nil),                 // 113: rowel.v1.Usage
+		(*Counters)(nil),              // 114: rowel.v1.Counters
+		(*StepRecord)(nil),            // 115: rowel.v1.StepRecord
+		(*Resources)(nil),             // 116: rowel.v1.Resources
+		(*Member)(nil),                // 117: rowel.v1.Member
+		(*Node)(nil),                  // 118: rowel.v1.Node
+		(*Job)(nil),                   // 119: rowel.v1.Job
+		(*Plugin)(nil),                // 120: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 121: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 122: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 123: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 124: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 125: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 126: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 127: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 128: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 129: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 130: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 131: rowel.v1.Allowance
+		(*Outage)(nil),                // 132: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 133: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 134: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 135: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 136: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	15,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	23,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	31,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	39,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	44,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	46,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	47,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	52,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	53,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	24,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	25,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	26,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	29,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	72,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	73,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	74,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	75,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	76,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	77,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	78,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	79,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	80,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	81,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	82,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	83,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	54,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	55,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	27,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	28,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	49,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	51,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	25,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	33,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	41,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	46,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	49,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	54,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	55,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	78,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	79,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	80,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	81,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	82,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	83,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	84,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	85,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	86,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	87,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	88,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	89,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	56,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	61,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	51,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	53,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	42,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	41,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	44,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	43,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	84,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	85,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	86,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	87,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	68,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	70,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	88,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	89,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	21,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	90,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	90,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	91,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	92,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	93,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	74,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	76,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	94,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	95,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
+	96,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	91,  // 52: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	92,  // 53: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 54: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	29,  // 55: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 56: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	93,  // 57: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	94,  // 58: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	94,  // 59: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	94,  // 60: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	95,  // 61: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	91,  // 62: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	96,  // 63: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	97,  // 64: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 65: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 66: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 67: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	98,  // 68: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 69: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	22,  // 70: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	98,  // 71: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	99,  // 72: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	99,  // 73: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	99,  // 74: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	99,  // 75: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	100, // 76: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	99,  // 77: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	100, // 78: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	18,  // 79: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	100, // 80: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	100, // 81: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 82: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 83: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	20,  // 84: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	100, // 85: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 86: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	19,  // 87: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 88: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	101, // 89: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	102, // 90: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	103, // 91: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	103, // 92: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	103, // 93: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	103, // 94: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	103, // 95: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 96: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	103, // 97: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	104, // 98: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	30,  // 99: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	35,  // 100: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	38,  // 101: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	34,  // 102: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	33,  // 103: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	98,  // 104: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	32,  // 105: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	100, // 106: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	37,  // 107: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	35,  // 108: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	37,  // 109: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	36,  // 110: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	105, // 111: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	40,  // 112: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	106, // 113: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	100, // 114: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	107, // 115: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	108, // 116: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	109, // 117: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	43,  // 118: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	43,  // 119: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	107, // 120: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	108, // 121: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	71,  // 122: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	110, // 123: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	45,  // 124: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	48,  // 125: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	100, // 126: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	50,  // 127: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	100, // 128: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	111, // 129: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	58,  // 130: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	111, // 131: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	59,  // 132: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	63,  // 133: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	112, // 134: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	113, // 135: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	113, // 136: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	64,  // 137: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	66,  // 138: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	114, // 139: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	115, // 140: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	116, // 141: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	117, // 142: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	118, // 143: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	93,  // 144: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	91,  // 145: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	33,  // 146: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	119, // 147: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	120, // 148: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	121, // 149: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	62,  // 150: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	60,  // 151: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	95,  // 152: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	61,  // 153: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	122, // 154: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	123, // 155: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	124, // 156: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	125, // 157: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	69,  // 158: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	126, // 159: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	127, // 160: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	124, // 161: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 162: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	126, // 163: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 164: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	67,  // 165: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 166: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	94,  // 167: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	128, // 168: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	97,  // 169: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	65,  // 170: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	129, // 171: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	130, // 172: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	173, // [173:173] is the sub-list for method output_type
-	173, // [173:173] is the sub-list for method input_type
-	173, // [173:173] is the sub-list for extension type_name
-	173, // [173:173] is the sub-list for extension extendee
-	0,   // [0:173] is the sub-list for field type_name
+	57,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	59,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	97,  // 54: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	98,  // 55: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 56: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 57: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 58: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	99,  // 59: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	100, // 60: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	100, // 61: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	100, // 62: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	101, // 63: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	97,  // 64: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	102, // 65: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	103, // 66: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 67: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 68: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 69: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	104, // 70: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 71: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 72: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	104, // 73: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	105, // 74: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	105, // 75: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	105, // 76: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	105, // 77: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	106, // 78: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	105, // 79: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	106, // 80: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 81: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 82: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	105, // 83: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	106, // 84: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	106, // 85: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	106, // 86: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	106, // 87: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 88: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 89: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 90: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	106, // 91: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 92: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 93: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 94: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	107, // 95: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	108, // 96: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	109, // 97: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	109, // 98: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	109, // 99: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	109, // 100: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	109, // 101: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	104, // 102: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	109, // 103: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	110, // 104: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 105: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 106: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 107: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 108: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 109: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	104, // 110: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 111: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	106, // 112: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 113: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 114: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 115: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 116: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	111, // 117: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 118: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	112, // 119: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	106, // 120: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	113, // 121: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	114, // 122: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	115, // 123: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 124: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 125: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	113, // 126: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	114, // 127: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	77,  // 128: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	116, // 129: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 130: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	50,  // 131: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	106, // 132: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	52,  // 133: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	106, // 134: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	117, // 135: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	106, // 136: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	106, // 137: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	106, // 138: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	106, // 139: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	106, // 140: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	64,  // 141: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	117, // 142: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	65,  // 143: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	69,  // 144: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	118, // 145: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	119, // 146: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	119, // 147: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	70,  // 148: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	72,  // 149: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	120, // 150: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	121, // 151: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	122, // 152: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	123, // 153: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	124, // 154: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	99,  // 155: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	97,  // 156: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 157: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	125, // 158: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	126, // 159: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	127, // 160: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	68,  // 161: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	66,  // 162: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	101, // 163: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	67,  // 164: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	128, // 165: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	129, // 166: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	130, // 167: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	131, // 168: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	75,  // 169: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	132, // 170: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	133, // 171: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	130, // 172: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 173: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	132, // 174: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 175: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	73,  // 176: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 177: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	58,  // 178: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	60,  // 179: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 180: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	100, // 181: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	134, // 182: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	103, // 183: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	71,  // 184: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	135, // 185: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	136, // 186: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	187, // [187:187] is the sub-list for method output_type
+	187, // [187:187] is the sub-list for method input_type
+	187, // [187:187] is the sub-list for extension type_name
+	187, // [187:187] is the sub-list for extension extendee
+	0,   // [0:187] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -7222,9 +7832,11 @@ func file_core_wire_log_proto_init() {
 		(*Command_MoveJobs)(nil),
 		(*Command_ImportUsage)(nil),
 		(*Command_PutJobTable)(nil),
+		(*Command_RecoverJobs)(nil),
+		(*Command_RecordBackup)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[23].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[57].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[63].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -7268,7 +7880,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   72,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -73,6 +73,8 @@ type ListExternalJobsResponse struct {
 	Jobs          []*ExternalJob         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Next          uint64                 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`      // the value of from for the next page; 0: there is none
 	Skipped       []*IDRange             `protobuf:"bytes,3,rep,name=skipped,proto3" json:"skipped,omitempty"` // the IDs that first_job_id has skipped
+	Lease         *ImportLease           `protobuf:"bytes,4,opt,name=lease,proto3" json:"lease,omitempty"`
+	Leases        bool                   `protobuf:"varint,5,opt,name=leases,proto3" json:"leases,omitempty"` // the cluster takes a lease, and the requests of the jobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -126,6 +128,20 @@ func (x *ListExternalJobsResponse) GetSkipped() []*IDRange {
 		return x.Skipped
 	}
 	return nil
+}
+
+func (x *ListExternalJobsResponse) GetLease() *ImportLease {
+	if x != nil {
+		return x.Lease
+	}
+	return nil
+}
+
+func (x *ListExternalJobsResponse) GetLeases() bool {
+	if x != nil {
+		return x.Leases
+	}
+	return false
 }
 
 type LockImportRequest struct {
@@ -282,11 +298,13 @@ const file_core_wire_queue_import_proto_rawDesc = "" +
 	"\n" +
 	"\x1ccore/wire/queue_import.proto\x12\browel.v1\x1a\x13core/wire/api.proto\x1a\x13core/wire/log.proto\"-\n" +
 	"\x17ListExternalJobsRequest\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\x04R\x04from\"\x86\x01\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from\"\xcb\x01\n" +
 	"\x18ListExternalJobsResponse\x12)\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x15.rowel.v1.ExternalJobR\x04jobs\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x04R\x04next\x12+\n" +
-	"\askipped\x18\x03 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\"G\n" +
+	"\askipped\x18\x03 \x03(\v2\x11.rowel.v1.IDRangeR\askipped\x12+\n" +
+	"\x05lease\x18\x04 \x01(\v2\x15.rowel.v1.ImportLeaseR\x05lease\x12\x16\n" +
+	"\x06leases\x18\x05 \x01(\bR\x06leases\"G\n" +
 	"\x11LockImportRequest\x12\x16\n" +
 	"\x06holder\x18\x01 \x01(\tR\x06holder\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\",\n" +
@@ -323,30 +341,32 @@ var (
 		(*MoveJobsRequest)(nil),          // 4: rowel.v1.MoveJobsRequest
 		(*ExternalJob)(nil),              // 5: rowel.v1.ExternalJob
 		(*IDRange)(nil),                  // 6: rowel.v1.IDRange
-		(*MoveJobs)(nil),                 // 7: rowel.v1.MoveJobs
-		(*GivenOptions)(nil),             // 8: rowel.v1.GivenOptions
-		(*ControlResponse)(nil),          // 9: rowel.v1.ControlResponse
+		(*ImportLease)(nil),              // 7: rowel.v1.ImportLease
+		(*MoveJobs)(nil),                 // 8: rowel.v1.MoveJobs
+		(*GivenOptions)(nil),             // 9: rowel.v1.GivenOptions
+		(*ControlResponse)(nil),          // 10: rowel.v1.ControlResponse
 	}
 )
 
 var file_core_wire_queue_import_proto_depIdxs = []int32{
-	5, // 0: rowel.v1.ListExternalJobsResponse.jobs:type_name -> rowel.v1.ExternalJob
-	6, // 1: rowel.v1.ListExternalJobsResponse.skipped:type_name -> rowel.v1.IDRange
-	7, // 2: rowel.v1.MoveJobsRequest.jobs:type_name -> rowel.v1.MoveJobs
-	8, // 3: rowel.v1.MoveJobsRequest.options:type_name -> rowel.v1.GivenOptions
-	0, // 4: rowel.v1.QueueImportService.List:input_type -> rowel.v1.ListExternalJobsRequest
-	2, // 5: rowel.v1.QueueImportService.Lock:input_type -> rowel.v1.LockImportRequest
-	4, // 6: rowel.v1.QueueImportService.Test:input_type -> rowel.v1.MoveJobsRequest
-	4, // 7: rowel.v1.QueueImportService.Move:input_type -> rowel.v1.MoveJobsRequest
-	1, // 8: rowel.v1.QueueImportService.List:output_type -> rowel.v1.ListExternalJobsResponse
-	3, // 9: rowel.v1.QueueImportService.Lock:output_type -> rowel.v1.LockImportResponse
-	9, // 10: rowel.v1.QueueImportService.Test:output_type -> rowel.v1.ControlResponse
-	9, // 11: rowel.v1.QueueImportService.Move:output_type -> rowel.v1.ControlResponse
-	8, // [8:12] is the sub-list for method output_type
-	4, // [4:8] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5,  // 0: rowel.v1.ListExternalJobsResponse.jobs:type_name -> rowel.v1.ExternalJob
+	6,  // 1: rowel.v1.ListExternalJobsResponse.skipped:type_name -> rowel.v1.IDRange
+	7,  // 2: rowel.v1.ListExternalJobsResponse.lease:type_name -> rowel.v1.ImportLease
+	8,  // 3: rowel.v1.MoveJobsRequest.jobs:type_name -> rowel.v1.MoveJobs
+	9,  // 4: rowel.v1.MoveJobsRequest.options:type_name -> rowel.v1.GivenOptions
+	0,  // 5: rowel.v1.QueueImportService.List:input_type -> rowel.v1.ListExternalJobsRequest
+	2,  // 6: rowel.v1.QueueImportService.Lock:input_type -> rowel.v1.LockImportRequest
+	4,  // 7: rowel.v1.QueueImportService.Test:input_type -> rowel.v1.MoveJobsRequest
+	4,  // 8: rowel.v1.QueueImportService.Move:input_type -> rowel.v1.MoveJobsRequest
+	1,  // 9: rowel.v1.QueueImportService.List:output_type -> rowel.v1.ListExternalJobsResponse
+	3,  // 10: rowel.v1.QueueImportService.Lock:output_type -> rowel.v1.LockImportResponse
+	10, // 11: rowel.v1.QueueImportService.Test:output_type -> rowel.v1.ControlResponse
+	10, // 12: rowel.v1.QueueImportService.Move:output_type -> rowel.v1.ControlResponse
+	9,  // [9:13] is the sub-list for method output_type
+	5,  // [5:9] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_queue_import_proto_init() }

@@ -25,6 +25,102 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ListRunningRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRunningRequest) Reset() {
+	*x = ListRunningRequest{}
+	mi := &file_core_wire_setup_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRunningRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRunningRequest) ProtoMessage() {}
+
+func (x *ListRunningRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_setup_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRunningRequest.ProtoReflect.Descriptor instead.
+func (*ListRunningRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_setup_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListRunningRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+type ListRunningResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Controllers   []string               `protobuf:"bytes,1,rep,name=controllers,proto3" json:"controllers,omitempty"`
+	Agents        []string               `protobuf:"bytes,2,rep,name=agents,proto3" json:"agents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRunningResponse) Reset() {
+	*x = ListRunningResponse{}
+	mi := &file_core_wire_setup_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRunningResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRunningResponse) ProtoMessage() {}
+
+func (x *ListRunningResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_setup_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRunningResponse.ProtoReflect.Descriptor instead.
+func (*ListRunningResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_setup_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListRunningResponse) GetControllers() []string {
+	if x != nil {
+		return x.Controllers
+	}
+	return nil
+}
+
+func (x *ListRunningResponse) GetAgents() []string {
+	if x != nil {
+		return x.Agents
+	}
+	return nil
+}
+
 type GetSetupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -33,7 +129,7 @@ type GetSetupRequest struct {
 
 func (x *GetSetupRequest) Reset() {
 	*x = GetSetupRequest{}
-	mi := &file_core_wire_setup_proto_msgTypes[0]
+	mi := &file_core_wire_setup_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -45,7 +141,7 @@ func (x *GetSetupRequest) String() string {
 func (*GetSetupRequest) ProtoMessage() {}
 
 func (x *GetSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_setup_proto_msgTypes[0]
+	mi := &file_core_wire_setup_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -58,7 +154,7 @@ func (x *GetSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSetupRequest.ProtoReflect.Descriptor instead.
 func (*GetSetupRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_setup_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_setup_proto_rawDescGZIP(), []int{2}
 }
 
 type GetSetupResponse struct {
@@ -67,7 +163,7 @@ type GetSetupResponse struct {
 	ApiAddresses  []string               `protobuf:"bytes,2,rep,name=api_addresses,json=apiAddresses,proto3" json:"api_addresses,omitempty"` // of the controllers
 	RaftAddresses []string               `protobuf:"bytes,3,rep,name=raft_addresses,json=raftAddresses,proto3" json:"raft_addresses,omitempty"`
 	Uids          map[string]string      `protobuf:"bytes,4,rep,name=uids,proto3" json:"uids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`   // of the ordinary users in the controller's /etc/passwd
-	Files         map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // in its join_dir, by name; an agent gets only agent-*.hcl
+	Files         map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // in its join_dir, by name; an agent gets only agent-*.hcl, a controller also the recovery key's public half
 	CaKey         []byte                 `protobuf:"bytes,6,opt,name=ca_key,json=caKey,proto3" json:"ca_key,omitempty"`                                                              // PEM; only for a controller, and only with join_dir
 	LoginNode     bool                   `protobuf:"varint,7,opt,name=login_node,json=loginNode,proto3" json:"login_node,omitempty"`                                                 // the caller is in rights.login_nodes or rights.admin_nodes
 	Connected     bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                  // the caller's agent is registered, and not down
@@ -77,7 +173,7 @@ type GetSetupResponse struct {
 
 func (x *GetSetupResponse) Reset() {
 	*x = GetSetupResponse{}
-	mi := &file_core_wire_setup_proto_msgTypes[1]
+	mi := &file_core_wire_setup_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -89,7 +185,7 @@ func (x *GetSetupResponse) String() string {
 func (*GetSetupResponse) ProtoMessage() {}
 
 func (x *GetSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_setup_proto_msgTypes[1]
+	mi := &file_core_wire_setup_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -102,7 +198,7 @@ func (x *GetSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSetupResponse.ProtoReflect.Descriptor instead.
 func (*GetSetupResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_setup_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_setup_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetSetupResponse) GetTime() *timestamppb.Timestamp {
@@ -165,7 +261,12 @@ var File_core_wire_setup_proto protoreflect.FileDescriptor
 
 const file_core_wire_setup_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/setup.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x11\n" +
+	"\x15core/wire/setup.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
+	"\x12ListRunningRequest\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\"O\n" +
+	"\x13ListRunningResponse\x12 \n" +
+	"\vcontrollers\x18\x01 \x03(\tR\vcontrollers\x12\x16\n" +
+	"\x06agents\x18\x02 \x03(\tR\x06agents\"\x11\n" +
 	"\x0fGetSetupRequest\"\xcc\x03\n" +
 	"\x10GetSetupResponse\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12#\n" +
@@ -183,9 +284,10 @@ const file_core_wire_setup_proto_rawDesc = "" +
 	"\n" +
 	"FilesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x012Q\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x012\x9d\x01\n" +
 	"\fSetupService\x12A\n" +
-	"\bGetSetup\x12\x19.rowel.v1.GetSetupRequest\x1a\x1a.rowel.v1.GetSetupResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\bGetSetup\x12\x19.rowel.v1.GetSetupRequest\x1a\x1a.rowel.v1.GetSetupResponse\x12J\n" +
+	"\vListRunning\x12\x1c.rowel.v1.ListRunningRequest\x1a\x1d.rowel.v1.ListRunningResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_setup_proto_rawDescOnce sync.Once
@@ -200,24 +302,28 @@ func file_core_wire_setup_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+	file_core_wire_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 	file_core_wire_setup_proto_goTypes  = []any{
-		(*GetSetupRequest)(nil),       // 0: rowel.v1.GetSetupRequest
-		(*GetSetupResponse)(nil),      // 1: rowel.v1.GetSetupResponse
-		nil,                           // 2: rowel.v1.GetSetupResponse.UidsEntry
-		nil,                           // 3: rowel.v1.GetSetupResponse.FilesEntry
-		(*timestamppb.Timestamp)(nil), // 4: google.protobuf.Timestamp
+		(*ListRunningRequest)(nil),    // 0: rowel.v1.ListRunningRequest
+		(*ListRunningResponse)(nil),   // 1: rowel.v1.ListRunningResponse
+		(*GetSetupRequest)(nil),       // 2: rowel.v1.GetSetupRequest
+		(*GetSetupResponse)(nil),      // 3: rowel.v1.GetSetupResponse
+		nil,                           // 4: rowel.v1.GetSetupResponse.UidsEntry
+		nil,                           // 5: rowel.v1.GetSetupResponse.FilesEntry
+		(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_setup_proto_depIdxs = []int32{
-	4, // 0: rowel.v1.GetSetupResponse.time:type_name -> google.protobuf.Timestamp
-	2, // 1: rowel.v1.GetSetupResponse.uids:type_name -> rowel.v1.GetSetupResponse.UidsEntry
-	3, // 2: rowel.v1.GetSetupResponse.files:type_name -> rowel.v1.GetSetupResponse.FilesEntry
-	0, // 3: rowel.v1.SetupService.GetSetup:input_type -> rowel.v1.GetSetupRequest
-	1, // 4: rowel.v1.SetupService.GetSetup:output_type -> rowel.v1.GetSetupResponse
-	4, // [4:5] is the sub-list for method output_type
-	3, // [3:4] is the sub-list for method input_type
+	6, // 0: rowel.v1.GetSetupResponse.time:type_name -> google.protobuf.Timestamp
+	4, // 1: rowel.v1.GetSetupResponse.uids:type_name -> rowel.v1.GetSetupResponse.UidsEntry
+	5, // 2: rowel.v1.GetSetupResponse.files:type_name -> rowel.v1.GetSetupResponse.FilesEntry
+	2, // 3: rowel.v1.SetupService.GetSetup:input_type -> rowel.v1.GetSetupRequest
+	0, // 4: rowel.v1.SetupService.ListRunning:input_type -> rowel.v1.ListRunningRequest
+	3, // 5: rowel.v1.SetupService.GetSetup:output_type -> rowel.v1.GetSetupResponse
+	1, // 6: rowel.v1.SetupService.ListRunning:output_type -> rowel.v1.ListRunningResponse
+	5, // [5:7] is the sub-list for method output_type
+	3, // [3:5] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
 	3, // [3:3] is the sub-list for extension extendee
 	0, // [0:3] is the sub-list for field type_name
@@ -234,7 +340,7 @@ func file_core_wire_setup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_setup_proto_rawDesc), len(file_core_wire_setup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

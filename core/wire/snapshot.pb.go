@@ -76,6 +76,86 @@ func (x *BackupHistoryRequest) GetStale() bool {
 	return false
 }
 
+type RecordBackupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Backup        *RecordBackup          `protobuf:"bytes,1,opt,name=backup,proto3" json:"backup,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordBackupRequest) Reset() {
+	*x = RecordBackupRequest{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBackupRequest) ProtoMessage() {}
+
+func (x *RecordBackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBackupRequest.ProtoReflect.Descriptor instead.
+func (*RecordBackupRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RecordBackupRequest) GetBackup() *RecordBackup {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+type RecordBackupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordBackupResponse) Reset() {
+	*x = RecordBackupResponse{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBackupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBackupResponse) ProtoMessage() {}
+
+func (x *RecordBackupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBackupResponse.ProtoReflect.Descriptor instead.
+func (*RecordBackupResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+}
+
 type PreviewRestoreResponse struct {
 	state         protoimpl.MessageState   `protogen:"open.v1"`
 	Restored      *RestoreSnapshotResponse `protobuf:"bytes,1,opt,name=restored,proto3" json:"restored,omitempty"`
@@ -87,7 +167,7 @@ type PreviewRestoreResponse struct {
 
 func (x *PreviewRestoreResponse) Reset() {
 	*x = PreviewRestoreResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +179,7 @@ func (x *PreviewRestoreResponse) String() string {
 func (*PreviewRestoreResponse) ProtoMessage() {}
 
 func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +192,7 @@ func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRestoreResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PreviewRestoreResponse) GetRestored() *RestoreSnapshotResponse {
@@ -139,7 +219,7 @@ func (x *PreviewRestoreResponse) GetOmitted() uint64 {
 // What a restore does to one record of the queue.
 type RestoreEffect struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Effect        string                 `protobuf:"bytes,1,opt,name=effect,proto3" json:"effect,omitempty"` // kill, drop or rerun
+	Effect        string                 `protobuf:"bytes,1,opt,name=effect,proto3" json:"effect,omitempty"` // kill, drop, rerun or result
 	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`       // as squeue prints its ID
 	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
@@ -149,7 +229,7 @@ type RestoreEffect struct {
 
 func (x *RestoreEffect) Reset() {
 	*x = RestoreEffect{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -161,7 +241,7 @@ func (x *RestoreEffect) String() string {
 func (*RestoreEffect) ProtoMessage() {}
 
 func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -174,7 +254,7 @@ func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreEffect.ProtoReflect.Descriptor instead.
 func (*RestoreEffect) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RestoreEffect) GetEffect() string {
@@ -214,7 +294,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +306,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +319,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -262,7 +342,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +354,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +367,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SaveSnapshotResponse) GetPart() isSaveSnapshotResponse_Part {
@@ -344,7 +424,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -356,7 +436,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -369,7 +449,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RestoreSnapshotRequest) GetPart() isRestoreSnapshotRequest_Part {
@@ -417,13 +497,14 @@ type RestoreSnapshotHeader struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Foreign       bool                   `protobuf:"varint,1,opt,name=foreign,proto3" json:"foreign,omitempty"`                // accept a snapshot of another cluster
 	NextJob       uint64                 `protobuf:"varint,2,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"` // minimum next job ID; 0: no minimum
+	Rerun         bool                   `protobuf:"varint,3,opt,name=rerun,proto3" json:"rerun,omitempty"`                    // with foreign: take no later results from the history, the archive or the nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -435,7 +516,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -448,7 +529,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RestoreSnapshotHeader) GetForeign() bool {
@@ -465,6 +546,13 @@ func (x *RestoreSnapshotHeader) GetNextJob() uint64 {
 	return 0
 }
 
+func (x *RestoreSnapshotHeader) GetRerun() bool {
+	if x != nil {
+		return x.Rerun
+	}
+	return false
+}
+
 type RestoreSnapshotResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          uint64                 `protobuf:"varint,1,opt,name=jobs,proto3" json:"jobs,omitempty"` // number of jobs after the restore
@@ -472,13 +560,14 @@ type RestoreSnapshotResponse struct {
 	Stopped       uint64                 `protobuf:"varint,3,opt,name=stopped,proto3" json:"stopped,omitempty"`                                  // running jobs that the restore ended
 	TokensDropped uint64                 `protobuf:"varint,4,opt,name=tokens_dropped,json=tokensDropped,proto3" json:"tokens_dropped,omitempty"` // unexpired tokens of the snapshot that this cluster does not have
 	DroppedWork   string                 `protobuf:"bytes,5,opt,name=dropped_work,json=droppedWork,proto3" json:"dropped_work,omitempty"`        // commands and events of automations that the restore dropped, one on each line
+	Recovered     uint64                 `protobuf:"varint,6,opt,name=recovered,proto3" json:"recovered,omitempty"`                              // attempts that had ended after the save, and whose results a foreign restore has taken
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +579,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +592,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RestoreSnapshotResponse) GetJobs() uint64 {
@@ -541,14 +630,24 @@ func (x *RestoreSnapshotResponse) GetDroppedWork() string {
 	return ""
 }
 
+func (x *RestoreSnapshotResponse) GetRecovered() uint64 {
+	if x != nil {
+		return x.Recovered
+	}
+	return 0
+}
+
 var File_core_wire_snapshot_proto protoreflect.FileDescriptor
 
 const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x17core/wire/history.proto\"B\n" +
+	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x13core/wire/log.proto\x1a\x17core/wire/history.proto\"B\n" +
 	"\x14BackupHistoryRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05stale\x18\x02 \x01(\bR\x05stale\"\xa4\x01\n" +
+	"\x05stale\x18\x02 \x01(\bR\x05stale\"E\n" +
+	"\x13RecordBackupRequest\x12.\n" +
+	"\x06backup\x18\x01 \x01(\v2\x16.rowel.v1.RecordBackupR\x06backup\"\x16\n" +
+	"\x14RecordBackupResponse\"\xa4\x01\n" +
 	"\x16PreviewRestoreResponse\x12=\n" +
 	"\brestored\x18\x01 \x01(\v2!.rowel.v1.RestoreSnapshotResponseR\brestored\x121\n" +
 	"\aeffects\x18\x02 \x03(\v2\x17.rowel.v1.RestoreEffectR\aeffects\x12\x18\n" +
@@ -567,22 +666,25 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\x16RestoreSnapshotRequest\x129\n" +
 	"\x06header\x18\x01 \x01(\v2\x1f.rowel.v1.RestoreSnapshotHeaderH\x00R\x06header\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\x06\n" +
-	"\x04part\"L\n" +
+	"\x04part\"b\n" +
 	"\x15RestoreSnapshotHeader\x12\x18\n" +
 	"\aforeign\x18\x01 \x01(\bR\aforeign\x12\x19\n" +
-	"\bnext_job\x18\x02 \x01(\x04R\anextJob\"\xac\x01\n" +
+	"\bnext_job\x18\x02 \x01(\x04R\anextJob\x12\x14\n" +
+	"\x05rerun\x18\x03 \x01(\bR\x05rerun\"\xca\x01\n" +
 	"\x17RestoreSnapshotResponse\x12\x12\n" +
 	"\x04jobs\x18\x01 \x01(\x04R\x04jobs\x12\x19\n" +
 	"\bnext_job\x18\x02 \x01(\x04R\anextJob\x12\x18\n" +
 	"\astopped\x18\x03 \x01(\x04R\astopped\x12%\n" +
 	"\x0etokens_dropped\x18\x04 \x01(\x04R\rtokensDropped\x12!\n" +
-	"\fdropped_work\x18\x05 \x01(\tR\vdroppedWork2\xac\x01\n" +
+	"\fdropped_work\x18\x05 \x01(\tR\vdroppedWork\x12\x1c\n" +
+	"\trecovered\x18\x06 \x01(\x04R\trecovered2\xac\x01\n" +
 	"\x0fSnapshotService\x12G\n" +
 	"\x04Save\x12\x1d.rowel.v1.SaveSnapshotRequest\x1a\x1e.rowel.v1.SaveSnapshotResponse0\x01\x12P\n" +
-	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xa4\x01\n" +
+	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xed\x01\n" +
 	"\rBackupService\x12B\n" +
 	"\aHistory\x12\x1e.rowel.v1.BackupHistoryRequest\x1a\x15.rowel.v1.ImportBatch0\x01\x12O\n" +
-	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x01B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x01\x12G\n" +
+	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_snapshot_proto_rawDescOnce sync.Once
@@ -597,37 +699,43 @@ func file_core_wire_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 	file_core_wire_snapshot_proto_goTypes  = []any{
 		(*BackupHistoryRequest)(nil),    // 0: rowel.v1.BackupHistoryRequest
-		(*PreviewRestoreResponse)(nil),  // 1: rowel.v1.PreviewRestoreResponse
-		(*RestoreEffect)(nil),           // 2: rowel.v1.RestoreEffect
-		(*SaveSnapshotRequest)(nil),     // 3: rowel.v1.SaveSnapshotRequest
-		(*SaveSnapshotResponse)(nil),    // 4: rowel.v1.SaveSnapshotResponse
-		(*RestoreSnapshotRequest)(nil),  // 5: rowel.v1.RestoreSnapshotRequest
-		(*RestoreSnapshotHeader)(nil),   // 6: rowel.v1.RestoreSnapshotHeader
-		(*RestoreSnapshotResponse)(nil), // 7: rowel.v1.RestoreSnapshotResponse
-		(*ImportBatch)(nil),             // 8: rowel.v1.ImportBatch
+		(*RecordBackupRequest)(nil),     // 1: rowel.v1.RecordBackupRequest
+		(*RecordBackupResponse)(nil),    // 2: rowel.v1.RecordBackupResponse
+		(*PreviewRestoreResponse)(nil),  // 3: rowel.v1.PreviewRestoreResponse
+		(*RestoreEffect)(nil),           // 4: rowel.v1.RestoreEffect
+		(*SaveSnapshotRequest)(nil),     // 5: rowel.v1.SaveSnapshotRequest
+		(*SaveSnapshotResponse)(nil),    // 6: rowel.v1.SaveSnapshotResponse
+		(*RestoreSnapshotRequest)(nil),  // 7: rowel.v1.RestoreSnapshotRequest
+		(*RestoreSnapshotHeader)(nil),   // 8: rowel.v1.RestoreSnapshotHeader
+		(*RestoreSnapshotResponse)(nil), // 9: rowel.v1.RestoreSnapshotResponse
+		(*RecordBackup)(nil),            // 10: rowel.v1.RecordBackup
+		(*ImportBatch)(nil),             // 11: rowel.v1.ImportBatch
 	}
 )
 
 var file_core_wire_snapshot_proto_depIdxs = []int32{
-	7, // 0: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
-	2, // 1: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
-	6, // 2: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
-	3, // 3: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
-	5, // 4: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
-	0, // 5: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
-	5, // 6: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
-	4, // 7: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
-	7, // 8: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
-	8, // 9: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
-	1, // 10: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
-	7, // [7:11] is the sub-list for method output_type
-	3, // [3:7] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	10, // 0: rowel.v1.RecordBackupRequest.backup:type_name -> rowel.v1.RecordBackup
+	9,  // 1: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
+	4,  // 2: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
+	8,  // 3: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
+	5,  // 4: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
+	7,  // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
+	0,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
+	7,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
+	1,  // 8: rowel.v1.BackupService.Record:input_type -> rowel.v1.RecordBackupRequest
+	6,  // 9: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
+	9,  // 10: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
+	11, // 11: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
+	3,  // 12: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
+	2,  // 13: rowel.v1.BackupService.Record:output_type -> rowel.v1.RecordBackupResponse
+	9,  // [9:14] is the sub-list for method output_type
+	4,  // [4:9] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_snapshot_proto_init() }
@@ -635,12 +743,13 @@ func file_core_wire_snapshot_proto_init() {
 	if File_core_wire_snapshot_proto != nil {
 		return
 	}
+	file_core_wire_log_proto_init()
 	file_core_wire_history_proto_init()
-	file_core_wire_snapshot_proto_msgTypes[4].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[6].OneofWrappers = []any{
 		(*SaveSnapshotResponse_Size)(nil),
 		(*SaveSnapshotResponse_Data)(nil),
 	}
-	file_core_wire_snapshot_proto_msgTypes[5].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[7].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Header)(nil),
 		(*RestoreSnapshotRequest_Data)(nil),
 	}
@@ -650,7 +759,7 @@ func file_core_wire_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_snapshot_proto_rawDesc), len(file_core_wire_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

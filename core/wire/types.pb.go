@@ -1547,6 +1547,7 @@ type Job struct {
 	Billing              uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
 	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
 	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
+	Restarts             uint32                 `protobuf:"varint,111,opt,name=restarts,proto3" json:"restarts,omitempty"`                                                    // earlier starts since the last restore, if they are 1000 or more
 	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
 	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
 	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
@@ -1844,6 +1845,13 @@ func (x *Job) GetWeighted() bool {
 func (x *Job) GetJobsPerCpu() uint32 {
 	if x != nil {
 		return x.JobsPerCpu
+	}
+	return 0
+}
+
+func (x *Job) GetRestarts() uint32 {
+	if x != nil {
+		return x.Restarts
 	}
 	return 0
 }
@@ -4086,7 +4094,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x80\x10\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x9c\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4131,7 +4139,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\abilling\x18A \x01(\x04R\abilling\x12\x1a\n" +
 	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
-	"jobsPerCpu\x12.\n" +
+	"jobsPerCpu\x12\x1a\n" +
+	"\brestarts\x18o \x01(\rR\brestarts\x12.\n" +
 	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\x12%\n" +
 	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +

@@ -97,6 +97,13 @@ groups:
         annotations:
           summary: Job history cannot be copied to PostgreSQL
           description: "`rowel status` says why. Nothing is lost: the controllers keep what the database lacks."
+      - alert: RowelBackupFails
+        expr: min(rowel_backup_ok) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The scheduled backup has failed, is overdue, or has lost most of the job history
+          description: "`rowel status` says which. After the repair, run `systemctl start rowel-backup` on that controller."
       - alert: RowelPolicyFails
         expr: increase(rowel_scheduler_fallbacks_total[10m]) > 0
         labels: {severity: warning}

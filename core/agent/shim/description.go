@@ -46,7 +46,7 @@ func (d Description) Variables() []string {
 		v.set("JOB_START_TIME", strconv.FormatInt(start.Unix(), 10))
 		v.set("JOB_END_TIME", strconv.FormatInt(end.Unix(), 10))
 	}
-	restarts := core.RestartCount(d.Job.Attempt)
+	restarts := d.Job.Restarts()
 	d.setDefaulted(&v, "RESTART_COUNT", number(uint64(restarts)), restarts == 0)
 	return v
 }

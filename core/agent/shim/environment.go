@@ -140,7 +140,7 @@ func describeJob(d Description, node string, host bool) []string {
 		var nodes variables // the host reads them itself
 		d.describeNodes(&nodes)
 		v = append(v, slices.DeleteFunc(nodes, func(s string) bool { return strings.HasPrefix(s, "SLURM_") })...)
-		v = append(v, "ROWEL_RESTART_COUNT="+number(uint64(core.RestartCount(d.Job.Attempt))))
+		v = append(v, "ROWEL_RESTART_COUNT="+number(uint64(d.Job.Restarts())))
 	} else {
 		v = d.Variables()
 		v.set("GTIDS", "0")

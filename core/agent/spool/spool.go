@@ -6,6 +6,7 @@
 //	scripts/JOB.ATTEMPT  its batch script
 //	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
 //	usage/JOB.ATTEMPT    its CPU, memory and GPU use over time, also after its end
+//	results, results.old the latest launches and results, also after their acknowledgement
 //	tmp/                 the default location of jobs' temporary directories
 //	shims/NAME           the socket of a running shim
 //	ssh/                 sockets for ssh logins (agent, and each shim's NAME), and JOB.ATTEMPT with its sessions
@@ -29,6 +30,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -42,10 +44,13 @@ import (
 const Unreadable = ".unreadable"
 
 // Spool is the directory. Its methods may be called from any goroutine and process.
-type Spool struct{ dir string }
+type Spool struct {
+	dir     string
+	results *sync.Mutex // serializes the use of the kept results, which only the agent makes
+}
 
 // At returns the spool in a directory that Open has prepared.
-func At(dir string) *Spool { return &Spool{dir: dir} }
+func At(dir string) *Spool { return &Spool{dir: dir, results: new(sync.Mutex)} }
 
 // Open makes the directories and checks that this process may write to them.
 func Open(dir string) (*Spool, error) {

@@ -92,3 +92,9 @@ func (c *Client) Audit(ctx context.Context, f AuditFilter) ([]core.AuditEvent, e
 	}
 	return appendParsed(nil, response.GetEvents(), wire.ToAuditEvent)
 }
+
+// RunningMembers returns those of some machines whose controller, and whose agent, the leader hears.
+func (c *Client) RunningMembers(ctx context.Context, names []string) (controllers, agents []string, _ error) {
+	answer, err := callSetupListRunning(ctx, c, &wire.ListRunningRequest{Names: names})
+	return answer.GetControllers(), answer.GetAgents(), err
+}

@@ -98,6 +98,8 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.SnapshotServiceRestoreProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
+	case wireconnect.BackupServiceRecordProcedure:
+		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.StepServiceSignalProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.LiveJobServiceNotifyProcedure:
@@ -703,6 +705,22 @@ func callQueueImportMove(ctx context.Context, c *Client, request *wire.MoveJobsR
 func callSetupGetSetup(ctx context.Context, c *Client, request *wire.GetSetupRequest) (response *wire.GetSetupResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.SetupServiceGetSetupProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.SetupService().GetSetup(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callSetupListRunning(ctx context.Context, c *Client, request *wire.ListRunningRequest) (response *wire.ListRunningResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SetupServiceListRunningProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SetupService().ListRunning(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callBackupRecord(ctx context.Context, c *Client, request *wire.RecordBackupRequest) (response *wire.RecordBackupResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.BackupServiceRecordProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.BackupService().Record(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

@@ -37,7 +37,8 @@ type HistoryFilter struct {
 // History returns finished and unfinished jobs, newest first, and whether the limit truncated the list.
 func (c *Client) History(ctx context.Context, f HistoryFilter) (jobs []*core.Job, truncated bool, err error) {
 	request := &wire.HistoryRequest{
-		Ids: rpc.FromJobIDs(f.IDs), Users: f.Users, States: convertAll(f.States, wire.FromState), Stale: f.Stale,
+		External: true,
+		Ids:      rpc.FromJobIDs(f.IDs), Users: f.Users, States: convertAll(f.States, wire.FromState), Stale: f.Stale,
 		Since: wire.FromTime(f.Since), Until: wire.FromTime(f.Until), Limit: uint32(max(f.Limit, 0)),
 		Accounts: f.Accounts, Partitions: f.Partitions, Names: f.Names, Qos: f.QOS, Nodes: f.Nodes,
 		Attempts: f.Attempts, Archive: f.Archive, SubmittedBefore: wire.FromTime(f.SubmittedBefore), Paged: f.Complete,

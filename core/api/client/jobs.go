@@ -98,7 +98,8 @@ type JobList struct {
 // ListJobs is [Client.Jobs], or with summary [Client.JobSummaries].
 func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list JobList, _ error) {
 	request := &wire.ListJobsRequest{
-		Stale: f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: convertAll(f.States, wire.FromState), Summary: summary,
+		External: true,
+		Stale:    f.Stale, Users: f.Users, All: f.All, Ids: rpc.FromJobIDs(f.IDs), States: convertAll(f.States, wire.FromState), Summary: summary,
 		OmitHidden: f.OmitHidden,
 	}
 	response, err := callJobList(ctx, c, request)
@@ -116,7 +117,7 @@ func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list 
 // Job returns the records that ref names (several for an array). While any of them is unfinished, it also returns
 // their script or command.
 func (c *Client) Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error) {
-	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale, OwnScript: true}
+	request := &wire.GetJobRequest{Ref: wire.FromJobRef(ref), Stale: stale, OwnScript: true, External: true}
 	response, err := callJobGet(ctx, c, request)
 	if err != nil {
 		return nil, nil, err

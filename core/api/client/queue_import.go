@@ -26,6 +26,16 @@ func (c *Client) ExternalJobs(ctx context.Context) (jobs []core.ExternalJob, ski
 	return jobs, skipped, nil
 }
 
+// ImportLease returns how long the last report of those jobs holds, or nil if the cluster's feature level has no leases.
+func (c *Client) ImportLease(ctx context.Context) (*core.ImportLease, error) {
+	page, err := callQueueImportList(ctx, c, &wire.ListExternalJobsRequest{From: core.MaxNextJob})
+	if !page.GetLeases() {
+		return nil, err
+	}
+	lease, err := wire.ToImportLease(page.GetLease())
+	return &lease, err
+}
+
 // LockImport gives holder the lease on importing jobs for two minutes, if it is free or held by holder or by replaces.
 // An empty holder frees it. The result is the holder afterwards.
 func (c *Client) LockImport(ctx context.Context, holder, replaces string) (current string, err error) {

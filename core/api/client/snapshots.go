@@ -60,13 +60,14 @@ func receiveSnapshot(from *connect.ServerStreamForClient[wire.SaveSnapshotRespon
 type RestoreOptions struct {
 	Foreign bool       // accept a snapshot of another cluster
 	NextJob core.JobID // the next job gets this ID or a higher one
+	Rerun   bool       // with Foreign: the saved jobs run again, even if they are known to have finished since
 }
 
 // RestoreSnapshot replaces the cluster's state with a snapshot. If progress is not nil, it receives the number of
 // bytes sent, starting again on a retry.
 func (c *Client) RestoreSnapshot(ctx context.Context, snapshot []byte, o RestoreOptions, progress func(int)) (core.Restored, error) {
 	var restored core.Restored
-	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
+	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob), Rerun: o.Rerun}
 	err := attemptCall(ctx, c, wireconnect.SnapshotServiceRestoreProcedure, func(ctx context.Context, e *endpoint) error {
 		response, err := rpc.SnapshotUpload.Send(e.SnapshotService().Restore(ctx), header, snapshot, progress)
 		if err != nil {
@@ -87,7 +88,7 @@ type RestorePreview struct {
 
 // PreviewRestore returns what [Client.RestoreSnapshot] would do or refuse, and changes nothing.
 func (c *Client) PreviewRestore(ctx context.Context, snapshot []byte, o RestoreOptions) (preview RestorePreview, err error) {
-	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob)}
+	header := &wire.RestoreSnapshotHeader{Foreign: o.Foreign, NextJob: uint64(o.NextJob), Rerun: o.Rerun}
 	err = call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		m, err := rpc.PreviewUpload.Send(e.BackupService().Preview(ctx), header, snapshot, nil)
 		preview = RestorePreview{Restored: wire.ToRestored(m.GetRestored()), Omitted: m.GetOmitted()}
@@ -116,6 +117,14 @@ func (c *Client) SaveHistory(ctx context.Context, index uint64, stale bool, begi
 		}
 		return cmp.Or(err, needsBackups(from.Err()))
 	})
+}
+
+// RecordBackup stores the outcome of a scheduled backup, so that the cluster can warn of a failure or of a missing one.
+func (c *Client) RecordBackup(ctx context.Context, outcome core.RecordBackup) error {
+	_, err := callBackupRecord(ctx, c, &wire.RecordBackupRequest{Backup: &wire.RecordBackup{
+		Host: outcome.Host, IntervalNanoseconds: int64(outcome.Interval), Records: outcome.Records, Failure: wire.ValidText(outcome.Failure),
+	}})
+	return err
 }
 
 func needsBackups(err error) error {

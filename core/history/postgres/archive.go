@@ -83,7 +83,7 @@ func (a *Archive) Mark(ctx context.Context, clusterID string) (history.Mark, err
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	var mark []byte
-	err := a.pool.QueryRow(ctx, "SELECT mark FROM rowel_marks WHERE cluster_id = $1", clusterID).Scan(&mark)
+	err := a.pool.QueryRow(ctx, jobMark, clusterID).Scan(&mark)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}

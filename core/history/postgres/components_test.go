@@ -21,7 +21,7 @@ func TestFirstComponentMigratesAndLeadersFindAllTheirs(t *testing.T) {
 	}
 	store := func(version int, jobs ...*core.Job) {
 		t.Helper()
-		if err := a.write(ctx, "c0ffee", jobs, history.Mark("1")); err != nil {
+		if err := a.write(ctx, "c0ffee", jobs, nil, history.Mark("1")); err != nil {
 			t.Fatal(err)
 		}
 		var got int

@@ -19,6 +19,9 @@ const (
 	// copyEvery is how often the history is looked at for what is new.
 	copyEvery = time.Second
 
+	// checkEvery is how often an idle cluster asks whether the database has lost rows.
+	checkEvery = 10 * time.Second
+
 	// batchRows is how many rows one transaction writes.
 	batchRows = 500
 
@@ -70,8 +73,15 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 	if err != nil {
 		return err
 	}
-	imports := newImportCopier(a, clusterID, source)
+	imports, stored := newImportCopier(a, clusterID, source), mark
+	checked := time.Now()
 	for {
+		if time.Since(checked) >= checkEvery {
+			if err := a.checkMarks(ctx, clusterID, stored, steps.mark); err != nil {
+				return err
+			}
+			checked = time.Now()
+		}
 		jobs, next, err := source.After(mark, batchRows)
 		if err != nil {
 			return err
@@ -81,9 +91,10 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 			return err
 		}
 		if len(jobs) > 0 {
-			if err := within(ctx, func(ctx context.Context) error { return a.write(ctx, clusterID, jobs, next) }); err != nil {
+			if err := within(ctx, func(ctx context.Context) error { return a.write(ctx, clusterID, jobs, stored, next) }); err != nil {
 				return err
 			}
+			stored = next
 		}
 		busy := len(jobs) == batchRows
 		if !busy {
@@ -109,14 +120,17 @@ ON CONFLICT (cluster, job, attempt, submitted_at) DO UPDATE SET state = excluded
 	nodes = excluded.nodes, cpus = excluded.cpus, memory_mib = excluded.memory_mib, gpus = excluded.gpus, cpu_seconds = excluded.cpu_seconds,
 	max_rss_bytes = excluded.max_rss_bytes, record = excluded.record`
 
+// upsertPresumed is for an end that no node has reported. A cluster that was restored may know less than the database.
+const upsertPresumed = upsert + ` WHERE rowel_jobs.state = excluded.state AND rowel_jobs.ended_at <= excluded.ended_at`
+
 // A leader that has just lost its office may still write: its mark must not take back that
 // of the next one.
 const moveMark = `INSERT INTO rowel_marks (cluster_id, cluster, mark, written_at) VALUES ($1, $2, $3, now())
 ON CONFLICT (cluster_id) DO UPDATE SET mark = greatest(rowel_marks.mark, excluded.mark), written_at = excluded.written_at`
 
 // write puts rows and the mark that they lead to into the database, all or nothing. Rows that
-// are there already are replaced.
-func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job, mark history.Mark) error {
+// are there already are replaced. from is the mark that the database had last.
+func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job, from, mark history.Mark) error {
 	if err := a.prepareComponents(ctx, jobs); err != nil {
 		return err
 	}
@@ -125,8 +139,7 @@ func (a *Archive) write(ctx context.Context, clusterID string, jobs []*core.Job,
 		return err
 	}
 	batch.Queue(moveMark, clusterID, a.cluster, []byte(mark))
-	err := pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, batch).Close() })
-	if err != nil {
+	if err := a.sendAfter(ctx, jobMark, clusterID, from, batch); err != nil {
 		return fmt.Errorf("write %d rows: %w", len(jobs), err)
 	}
 	return nil
@@ -138,7 +151,11 @@ func (a *Archive) queueJobs(batch *pgx.Batch, jobs []*core.Job) error {
 		if err != nil {
 			return err
 		}
-		batch.Queue(upsert, row...)
+		if job.PresumedEnd() && job.Imported() == "" {
+			batch.Queue(upsertPresumed, row...)
+		} else {
+			batch.Queue(upsert, row...)
+		}
 		if leader := job.HetLeader(); leader != 0 {
 			batch.Queue(insertComponent, a.cluster, int64(job.ID), job.SubmittedAt, int64(leader), int64(job.Spec.On().HetOffset))
 		}

@@ -40,6 +40,9 @@ func (a *Archive) read(ctx context.Context, filter history.Filter, limit string,
 	}
 	conditions, values := where(a.cluster, filter, components)
 	rows, err := a.pool.Query(ctx, "SELECT record FROM rowel_jobs WHERE "+conditions+" ORDER BY ended_at DESC, job DESC, attempt DESC"+limit, values)
+	if isUndefinedTable(err) { // no job has been archived yet
+		return nil
+	}
 	if err != nil {
 		return core.Errorf(core.Unavailable, "query the database for jobs: %w", err)
 	}

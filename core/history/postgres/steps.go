@@ -39,8 +39,7 @@ func (a *Archive) newStepCopier(ctx context.Context, clusterID string, source So
 	c := &stepCopier{Archive: a, clusterID: clusterID}
 	c.source, _ = source.(stepSource)
 	err := within(ctx, func(ctx context.Context) error {
-		const query = "SELECT mark FROM rowel_step_marks WHERE cluster_id = $1"
-		return a.pool.QueryRow(ctx, query, clusterID).Scan((*[]byte)(&c.mark))
+		return a.pool.QueryRow(ctx, stepMark, clusterID).Scan((*[]byte)(&c.mark))
 	})
 	if err != nil && !errors.Is(err, pgx.ErrNoRows) && !isUndefinedTable(err) {
 		return nil, fmt.Errorf("read the position of the step archive: %w", err)
@@ -78,7 +77,7 @@ func (c *stepCopier) write(ctx context.Context, batches []core.StepBatch, mark h
 		}
 	}
 	rows.Queue(moveStepMark, c.clusterID, []byte(mark))
-	return pgx.BeginFunc(ctx, c.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, rows).Close() })
+	return c.sendAfter(ctx, stepMark, c.clusterID, c.mark, rows)
 }
 
 func (a *Archive) queueSteps(rows *pgx.Batch, steps []core.Step) error {

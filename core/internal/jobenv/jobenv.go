@@ -45,7 +45,7 @@ func Of(job *core.Job, cluster string) (v Variables) {
 	v.Set("JOB_CONSTRAINTS", on.Constraint)
 	v.Set("JOB_LICENSES", on.Licenses)
 	v.Set("JOB_NTASKS", spec.Tasks)
-	v.Set("JOB_RESTART_COUNT", core.RestartCount(job.Attempt))
+	v.Set("JOB_RESTART_COUNT", job.Restarts())
 	v.Set("JOB_WORK_DIR", spec.WorkDir)
 	if !job.Interactive {
 		for _, file := range [][2]string{{"STDIN", cmp.Or(on.Input, os.DevNull)}, {"STDOUT", spec.Output}, {"STDERR", spec.Error}} {

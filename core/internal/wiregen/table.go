@@ -56,7 +56,7 @@ var (
 	// omittedIfZero are the messages that are nil for a zero struct.
 	omittedIfZero = []string{
 		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
-		"Counters", "TaskCount",
+		"Counters", "TaskCount", "Rebuild", "BackupStatus", "ImportLease", "ExternalRequest",
 	}
 
 	// wrapped are the messages whose public functions are hand-written, and call the generated encodeNAME and decodeNAME.

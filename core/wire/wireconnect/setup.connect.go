@@ -37,12 +37,17 @@ const (
 const (
 	// SetupServiceGetSetupProcedure is the fully-qualified name of the SetupService's GetSetup RPC.
 	SetupServiceGetSetupProcedure = "/rowel.v1.SetupService/GetSetup"
+	// SetupServiceListRunningProcedure is the fully-qualified name of the SetupService's ListRunning
+	// RPC.
+	SetupServiceListRunningProcedure = "/rowel.v1.SetupService/ListRunning"
 )
 
 // SetupServiceClient is a client for the rowel.v1.SetupService service.
 type SetupServiceClient interface {
 	// Tells an enrolled machine what "rowel join" needs to set it up.
 	GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error)
+	// Tells which of some machines are running members, and so need no join token.
+	ListRunning(context.Context, *connect.Request[wire.ListRunningRequest]) (*connect.Response[wire.ListRunningResponse], error)
 }
 
 // NewSetupServiceClient constructs a client for the rowel.v1.SetupService service. By default, it
@@ -62,12 +67,19 @@ func NewSetupServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(setupServiceMethods.ByName("GetSetup")),
 			connect.WithClientOptions(opts...),
 		),
+		listRunning: connect.NewClient[wire.ListRunningRequest, wire.ListRunningResponse](
+			httpClient,
+			baseURL+SetupServiceListRunningProcedure,
+			connect.WithSchema(setupServiceMethods.ByName("ListRunning")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // setupServiceClient implements SetupServiceClient.
 type setupServiceClient struct {
-	getSetup *connect.Client[wire.GetSetupRequest, wire.GetSetupResponse]
+	getSetup    *connect.Client[wire.GetSetupRequest, wire.GetSetupResponse]
+	listRunning *connect.Client[wire.ListRunningRequest, wire.ListRunningResponse]
 }
 
 // GetSetup calls rowel.v1.SetupService.GetSetup.
@@ -75,10 +87,17 @@ func (c *setupServiceClient) GetSetup(ctx context.Context, req *connect.Request[
 	return c.getSetup.CallUnary(ctx, req)
 }
 
+// ListRunning calls rowel.v1.SetupService.ListRunning.
+func (c *setupServiceClient) ListRunning(ctx context.Context, req *connect.Request[wire.ListRunningRequest]) (*connect.Response[wire.ListRunningResponse], error) {
+	return c.listRunning.CallUnary(ctx, req)
+}
+
 // SetupServiceHandler is an implementation of the rowel.v1.SetupService service.
 type SetupServiceHandler interface {
 	// Tells an enrolled machine what "rowel join" needs to set it up.
 	GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error)
+	// Tells which of some machines are running members, and so need no join token.
+	ListRunning(context.Context, *connect.Request[wire.ListRunningRequest]) (*connect.Response[wire.ListRunningResponse], error)
 }
 
 // NewSetupServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -94,10 +113,18 @@ func NewSetupServiceHandler(svc SetupServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(setupServiceMethods.ByName("GetSetup")),
 		connect.WithHandlerOptions(opts...),
 	)
+	setupServiceListRunningHandler := connect.NewUnaryHandler(
+		SetupServiceListRunningProcedure,
+		svc.ListRunning,
+		connect.WithSchema(setupServiceMethods.ByName("ListRunning")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.SetupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case SetupServiceGetSetupProcedure:
 			setupServiceGetSetupHandler.ServeHTTP(w, r)
+		case SetupServiceListRunningProcedure:
+			setupServiceListRunningHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -109,4 +136,8 @@ type UnimplementedSetupServiceHandler struct{}
 
 func (UnimplementedSetupServiceHandler) GetSetup(context.Context, *connect.Request[wire.GetSetupRequest]) (*connect.Response[wire.GetSetupResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SetupService.GetSetup is not implemented"))
+}
+
+func (UnimplementedSetupServiceHandler) ListRunning(context.Context, *connect.Request[wire.ListRunningRequest]) (*connect.Response[wire.ListRunningResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SetupService.ListRunning is not implemented"))
 }

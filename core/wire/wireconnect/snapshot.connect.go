@@ -45,6 +45,8 @@ const (
 	BackupServiceHistoryProcedure = "/rowel.v1.BackupService/History"
 	// BackupServicePreviewProcedure is the fully-qualified name of the BackupService's Preview RPC.
 	BackupServicePreviewProcedure = "/rowel.v1.BackupService/Preview"
+	// BackupServiceRecordProcedure is the fully-qualified name of the BackupService's Record RPC.
+	BackupServiceRecordProcedure = "/rowel.v1.BackupService/Record"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -158,6 +160,8 @@ type BackupServiceClient interface {
 	History(context.Context, *connect.Request[wire.BackupHistoryRequest]) (*connect.ServerStreamForClient[wire.ImportBatch], error)
 	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
 	Preview(context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
+	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
+	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
 }
 
 // NewBackupServiceClient constructs a client for the rowel.v1.BackupService service. By default, it
@@ -183,6 +187,12 @@ func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(backupServiceMethods.ByName("Preview")),
 			connect.WithClientOptions(opts...),
 		),
+		record: connect.NewClient[wire.RecordBackupRequest, wire.RecordBackupResponse](
+			httpClient,
+			baseURL+BackupServiceRecordProcedure,
+			connect.WithSchema(backupServiceMethods.ByName("Record")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -190,6 +200,7 @@ func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 type backupServiceClient struct {
 	history *connect.Client[wire.BackupHistoryRequest, wire.ImportBatch]
 	preview *connect.Client[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
+	record  *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
 }
 
 // History calls rowel.v1.BackupService.History.
@@ -202,6 +213,11 @@ func (c *backupServiceClient) Preview(ctx context.Context) *connect.ClientStream
 	return c.preview.CallClientStream(ctx)
 }
 
+// Record calls rowel.v1.BackupService.Record.
+func (c *backupServiceClient) Record(ctx context.Context, req *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return c.record.CallUnary(ctx, req)
+}
+
 // BackupServiceHandler is an implementation of the rowel.v1.BackupService service.
 type BackupServiceHandler interface {
 	// History streams the leader's job history as it was at a log index, with steps, stored scripts and imported jobs;
@@ -209,6 +225,8 @@ type BackupServiceHandler interface {
 	History(context.Context, *connect.Request[wire.BackupHistoryRequest], *connect.ServerStream[wire.ImportBatch]) error
 	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
 	Preview(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.PreviewRestoreResponse], error)
+	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
+	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
 }
 
 // NewBackupServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -230,12 +248,20 @@ func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(backupServiceMethods.ByName("Preview")),
 		connect.WithHandlerOptions(opts...),
 	)
+	backupServiceRecordHandler := connect.NewUnaryHandler(
+		BackupServiceRecordProcedure,
+		svc.Record,
+		connect.WithSchema(backupServiceMethods.ByName("Record")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.BackupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case BackupServiceHistoryProcedure:
 			backupServiceHistoryHandler.ServeHTTP(w, r)
 		case BackupServicePreviewProcedure:
 			backupServicePreviewHandler.ServeHTTP(w, r)
+		case BackupServiceRecordProcedure:
+			backupServiceRecordHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -251,4 +277,8 @@ func (UnimplementedBackupServiceHandler) History(context.Context, *connect.Reque
 
 func (UnimplementedBackupServiceHandler) Preview(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.PreviewRestoreResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.Preview is not implemented"))
+}
+
+func (UnimplementedBackupServiceHandler) Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.Record is not implemented"))
 }

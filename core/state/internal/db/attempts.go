@@ -95,3 +95,11 @@ func (t Tables) RecordOf(index uint64, event *core.AutomationEvent) *core.Job {
 
 // Seconds rounds down, and returns 0 for a negative duration.
 func Seconds(d time.Duration) uint64 { return uint64(max(d, 0) / time.Second) }
+
+// HighestAttempt returns the highest attempt number of any job.
+func (t Tables) HighestAttempt() (highest uint32) {
+	for job := range Records(t.Jobs.ByID) {
+		highest = max(highest, job.Attempt)
+	}
+	return highest
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
 
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
@@ -86,6 +87,16 @@ func (v *State) Digest() core.Digest {
 	}
 	if v.UpgradedFrom > 0 {
 		b = binary.LittleEndian.AppendUint32(b, v.UpgradedFrom)
+	}
+	if r := v.Rebuild; r != (core.Rebuild{}) {
+		b = fmt.Appendf(b, "%q %d %t %d", r.ClusterID, UnixNano(r.SavedAt), r.Rerun, UnixNano(r.WaitUntil))
+	}
+	if s := v.Backup; s != (core.BackupStatus{}) {
+		b = fmt.Appendf(b, "%d %d %d %d %q %q %d %d", s.Interval, UnixNano(s.SavedAt), s.Records,
+			UnixNano(s.FailedAt), s.FailedOn, s.Failure, UnixNano(s.ShrunkAt), s.ShrunkFrom)
+	}
+	if lease := v.ImportLease; lease != (core.ImportLease{}) {
+		b = fmt.Appendf(b, "%d %t", UnixNano(lease.Until), lease.Cancels)
 	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))

@@ -1,7 +1,9 @@
 package db
 
 import (
+	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/hashicorp/go-memdb"
 
@@ -17,7 +19,7 @@ func Holders(txn *memdb.Txn, jobs jobTable) iter.Seq[*core.Job] {
 				return
 			}
 		}
-		for x := range ExternalJobs.AllBy(txn, IndexName, nil) { // the index has the unfinished ones
+		for x := range UnfinishedExternal(txn) {
 			for _, job := range ExternalHolders(x) {
 				if !yield(job) {
 					return
@@ -45,4 +47,76 @@ func ExternalHolders(x *core.ExternalJob) (jobs []*core.Job) {
 		jobs = append(jobs, &core.Job{ID: x.ID, Spec: spec, State: core.JobRunning, StartedAt: u.StartedAt, Placements: on})
 	}
 	return jobs
+}
+
+// UnfinishedExternal yields the jobs of which the other system has pending or running elements.
+func UnfinishedExternal(txn *memdb.Txn) iter.Seq[*core.ExternalJob] {
+	return ExternalJobs.AllBy(txn, IndexName, nil)
+}
+
+// ExternalRecords returns the records that stand for a job in listings: one for each running element, and one for the
+// pending ones. A job that an older import has reported has none.
+func ExternalRecords(x *core.ExternalJob) []*core.Job {
+	if x.Request.User == "" {
+		return nil
+	}
+	jobs := ExternalHolders(x)
+	for i, job := range jobs {
+		job.ID, job.ArrayIndex, job.Attempt = cmp.Or(x.Usage[i].ID, x.ID), x.Usage[i].Index, 1
+		spreadCPUs(job)
+	}
+	if !x.Pending.Empty() {
+		r := x.Request
+		spec := &core.JobSpec{User: r.User, Partition: r.Partition, Account: r.Account, QOS: r.QOS, Nodes: 1, Tasks: 1}
+		job := &core.Job{ID: x.ID, Spec: spec, State: core.JobPending}
+		if x.Array {
+			job.ArrayPending = x.Pending
+		}
+		jobs = append(jobs, job)
+	}
+	for _, job := range jobs {
+		job.Spec.Name, job.Spec.UID, job.Spec.CPUsPerTask = x.Name, x.UID, 1
+		job.SubmittedAt, job.Placed = x.Request.SubmittedAt, &core.Placer{Policy: core.ExternalPolicy}
+		if x.Array {
+			job.ArrayID, job.Spec.Array = x.ID, &core.ArraySpec{Indices: Union(x.Pending, x.Running)}
+		}
+		why := core.NewMessage("external_job")
+		if x.Cancelled.Contains(job.ArrayIndex) && !job.ArrayMaster() {
+			why = core.NewMessage("external_job_cancelled")
+			if job.State == core.JobRunning {
+				job.State = core.JobCompleting
+			}
+		}
+		job.Message, job.Spec.Comment = why.String(), why.String()
+	}
+	return jobs
+}
+
+// spreadCPUs divides the CPUs, which the report has for all nodes together, evenly.
+func spreadCPUs(job *core.Job) {
+	nodes, cpus := uint32(len(job.Placements)), job.Placements[0].CPUs
+	job.Spec.Nodes, job.Spec.Tasks = nodes, max(cpus, nodes)
+	for i := range nodes {
+		job.Placements[i].CPUs = (cpus + nodes - 1 - i) / nodes
+	}
+}
+
+// Union returns the indices of both sets.
+func Union(a, b core.IndexSet) core.IndexSet {
+	return IndexSetOf(slices.AppendSeq(slices.Collect(a.All()), b.All()))
+}
+
+// IndexSetOf sorts indices, and returns their set.
+func IndexSetOf(indices []uint32) core.IndexSet {
+	slices.Sort(indices)
+	var ranges []core.IndexRange
+	for _, index := range slices.Compact(indices) {
+		if last := len(ranges) - 1; last >= 0 && ranges[last].Last+1 == index {
+			ranges[last].Last = index
+		} else {
+			ranges = append(ranges, core.IndexRange{First: index, Last: index, Step: 1})
+		}
+	}
+	set, _ := core.NewIndexSet(ranges) // they are sorted
+	return set
 }

@@ -63,6 +63,10 @@ type Head struct {
 
 	SavedAt time.Time // of the snapshot that was restored last; set from feature.RestoredResults
 
+	Rebuild     core.Rebuild
+	Backup      core.BackupStatus
+	ImportLease core.ImportLease
+
 	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
 }
 

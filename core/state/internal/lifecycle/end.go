@@ -41,6 +41,8 @@ type Ending struct {
 	why    core.Message // replaces the report's Message
 	source endSource
 
+	replaced bool // see Replaced
+
 	Requeue bool // the job is pending again; EndAttempt decides that, unless the source is byDecision
 }
 
@@ -53,10 +55,20 @@ func Decided(state core.JobState, reason core.Reason, why core.Message) Ending {
 	return Ending{JobReport: core.JobReport{State: state, Reason: reason}, why: why, source: byDecision}
 }
 
+// Replaced returns the end of a record that the caller then overwrites with one in the given state.
+func Replaced(by core.JobState) Ending {
+	end := Decided(core.JobCancelled, core.ReasonNone, core.Message{}) // every unfinished job can take this state
+	end.replaced = by != core.JobCancelled && by != core.JobDeadline
+	return end
+}
+
 // EndAttempt is the only way to end or requeue a staged record. It settles the job's resources, limits and bill. Its
 // dependents, components, events and history follow from the record when the entry commits.
 func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	succeeded := false
+	if j.lostWithCluster(job, end) {
+		end.EndedAt = j.Rebuild.SavedAt
+	}
 	switch end.source {
 	case byReport:
 		end, succeeded = j.ReportedEnd(job, end)
@@ -74,7 +86,8 @@ func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 		j.awaitTableTime(job)
 		return
 	}
-	if end.State == core.JobCancelled || end.State == core.JobDeadline || job.Spec.NoRequeue {
+	forGood := (end.State == core.JobCancelled && !end.replaced) || end.State == core.JobDeadline
+	if forGood || job.Spec.NoRequeue {
 		j.disableTableEntry(job)
 	}
 	j.makeFinal(job, end.State, end.EndedAt)

@@ -113,7 +113,7 @@ func (j *Jobs) replaceEnd(lost *core.Job, result core.Job) bool {
 	if own || waits {
 		job := j.EditJob(lost.ID)
 		if waits {
-			j.EndAttempt(job, Decided(core.JobCancelled, core.ReasonNone, core.Message{})) // the result replaces it
+			j.EndAttempt(job, Replaced(result.State))
 		}
 		result.RequeuedBy, result.Priority, result.ArrayFailed = "", job.Priority, job.ArrayFailed
 		*job, event.Kind = result, core.EventEnded

@@ -17,6 +17,9 @@ import (
 // for it, and the next start is another attempt; this one ended as end says.
 func (j *Jobs) requeue(job *core.Job, end Ending) {
 	backoff, next := j.backoffAfter(job, cmp.Or(end.EndedAt, j.At)), job.Paused().Next
+	if !job.SubmittedAt.After(j.Rebuild.SavedAt) {
+		backoff.Until = db.Later(backoff.Until, j.Rebuild.WaitUntil)
+	}
 	j.keepAttempt(job, end)
 	j.free(job)
 	j.Transition(job, core.JobPending)

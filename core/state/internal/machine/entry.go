@@ -76,6 +76,7 @@ func (e *Entry) Commit() db.State {
 	}
 	e.Jobs.SettleComponents()
 	e.Flush()
+	e.Jobs.EndWaitForNodes()
 	e.Plans.ResumeSuspended()
 	e.Dependencies.Settle()
 	for e.Jobs.HasUnsettled() { // a dependency may have ended a component

@@ -75,6 +75,10 @@ func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 	ap.limitByDeadline(job)
 	job.Attempt = max(job.Attempt, ap.Restores*core.AttemptsBetweenRestores) + 1
 	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle, JobsPerCPU: ap.Rules.JobsPerCPU(job.Spec)}
+	restarts := job.Attempt - 1 - ap.Restores*core.AttemptsBetweenRestores
+	if restarts >= core.AttemptsBetweenRestores && ap.Has(feature.Rebuilds) {
+		job.Placed.Restarts = restarts
+	}
 	job.StartedAt = ap.At
 	job.Placements = ap.placements(job.Spec, start)
 	held := cluster.Held(job.Spec, job.Placements)

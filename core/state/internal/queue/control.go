@@ -4,17 +4,22 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // Cancel ends jobs, whatever they are doing.
 func (q *Queue) Cancel(c core.CancelJobs) (core.Controlled, error) {
 	by := db.Shorten(c.By, core.MaxNameBytes)
-	return q.controlJobs(c.JobSelection, by, control{
+	done, err := q.controlJobs(c.JobSelection, by, control{
 		refuse: func(*core.Job) error { return nil },
 		whole:  func(job *core.Job) bool { return job.State == core.JobPending },
 		change: func(job *core.Job) bool { return q.Jobs.Cancel(job, by) },
 	})
+	if err == nil && q.Has(feature.ImportLeases) {
+		q.cancelExternal(&c.JobSelection, by, &done)
+	}
+	return done, err
 }
 
 // Requeue has running jobs ended and queued again, and finished ones queued at once.

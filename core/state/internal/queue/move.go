@@ -18,6 +18,12 @@ func (q *Queue) Move(c core.MoveJobs) (done core.Controlled) {
 		q.Flush()
 	}
 	q.Flush()
+	if c.Lease > 0 {
+		q.ImportLease = core.ImportLease{Until: q.At.Add(c.Lease), Cancels: c.Cancels}
+	}
+	if c.Expire && !q.ImportLease.Until.IsZero() && !q.ImportLease.Until.After(q.At) {
+		q.expireExternal()
+	}
 	for _, x := range c.Report {
 		if q.IsSkipped(x.ID) {
 			q.reportExternal(x)
@@ -37,6 +43,8 @@ func (q *Queue) Move(c core.MoveJobs) (done core.Controlled) {
 func (q *Queue) reportExternal(x core.ExternalJob) {
 	old := q.Dependencies.External(x.ID)
 	x.Moved, x.SubmittedAt = old.Moved, old.SubmittedAt
+	finished := func(index uint32) bool { return !x.Pending.Contains(index) && !x.Running.Contains(index) }
+	x.Cancelled = db.IndexSetOf(slices.DeleteFunc(slices.Collect(old.Cancelled.All()), finished))
 	q.putExternal(x)
 	if master := q.Job(x.ID); master != nil && master.ArrayMaster() && !master.State.Terminal() {
 		q.EditJob(x.ID).ArrayRunning += x.Running.Len() - old.Running.Len()

@@ -26,6 +26,9 @@ type sinceSave struct {
 	savedAt time.Time
 	foreign bool
 	known   bool // now descends from the snapshot, so it has seen all that has happened; only from feature.RestoredResults
+
+	recovers  bool   // history has all that has ended since the save, and the jobs take these results
+	recovered uint64 // how many they have taken
 }
 
 // Unsettled reports whether the history may know more of a saved job: it had not ended, or its end was presumed.
@@ -112,7 +115,9 @@ func (e *entry) catchUp(since *sinceSave) {
 			continue
 		}
 		same, last := since.recordsOf(saved)
+		continues := last != nil && last.State.Allocated() && last.Attempt == saved.Attempt
 		switch {
+		case since.recovers && !saved.State.Terminal() && !continues: // see below
 		case saved.State.Allocated():
 			e.catchUpStarted(e.EditJob(saved.ID), same, last, since.known)
 		case saved.State == core.JobPending && last != nil && last.State.Terminal() && !last.QueuedAgain():
@@ -123,6 +128,9 @@ func (e *entry) catchUp(since *sinceSave) {
 		}
 	}
 	e.Dependencies.ReopenAll(corrected)
+	if since.recovers {
+		since.recovered = e.recoverAll(since.endedAttempts())
+	}
 }
 
 func (e *entry) catchUpStarted(job, same, last *core.Job, known bool) {
@@ -137,11 +145,8 @@ func (e *entry) catchUpStarted(job, same, last *core.Job, known bool) {
 	case last.State.Terminal() && !last.QueuedAgain():
 		e.endAs(job, last)
 	default: // it was requeued, and is pending or in a later attempt, which the restore ends
-		end := lifecycle.Decided(core.JobRequeued, core.ReasonNone, core.NewMessage("ended_by_restore"))
-		end.EndedAt, end.Requeue = cmp.Or(cmp.Or(same, job).EndedAt, e.SavedAt), true
-		job.RequeuedBy, job.CancelledBy, job.Held = db.RequeuedByController, "", last.Held
-		job.Result, job.ExitCode, job.Signal = 0, 0, 0
-		e.Jobs.EndAttempt(job, end)
+		job.Held = last.Held
+		e.requeueAsOf(job, cmp.Or(cmp.Or(same, job).EndedAt, e.SavedAt), core.JobRequeued)
 		if same != nil && same.State.Terminal() {
 			e.putRenewed(same)
 		}
@@ -160,7 +165,7 @@ func (e *entry) putRenewed(ended *core.Job) {
 
 // endAs ends a staged record as its job has ended since the save.
 func (e *entry) endAs(job, ended *core.Job) {
-	end := lifecycle.Decided(core.JobCancelled, core.ReasonNone, core.Message{})
+	end := lifecycle.Replaced(ended.State)
 	if job.State.Allocated() {
 		end.EndedAt = ended.EndedAt
 	}

@@ -39,6 +39,11 @@ func Preview(present *machine.Entry, upload []byte, c core.RestoreState) (core.R
 			note(core.RestoreReruns, part)
 		}
 	}
+	for job := range db.Records(next.Tables.Jobs.ByID) {
+		if c.Foreign && job.State.Terminal() && job.EndedAt.After(next.SavedAt) && now.sameJob(job.ID, job) == nil {
+			note(core.RestoreEnds, job)
+		}
+	}
 	return restored, effects, cmp.Or(now.Broken, next.Broken)
 }
 

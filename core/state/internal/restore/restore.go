@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -65,6 +66,8 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	savedTables, presentTables := db.JobTables.List(next.Txn, nil), db.JobTables.List(e.Txn, nil)
 	since := sinceSave{now: e, history: past, savedAt: saved.At, foreign: c.Foreign}
 	since.known = e.Has(feature.RestoredResults) && !c.Foreign && saved.Index < e.Index
+	next.Backup, next.Rebuild = e.Backup, rebuildAfter(e, c, saved.At)
+	since.recovers = c.Foreign && c.ClusterID != "" && !c.Rerun
 	next.mergePresent(&since)
 	replayed := len(next.Events)
 	if recorded {
@@ -79,6 +82,9 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 		next.keepUsage(e, killed)
 	}
 	next.JobTables.Merge(savedTables, presentTables, c.Foreign)
+	if since.recovers {
+		next.Jobs.AwaitNodes()
+	}
 	dropped := uint64(0)
 	for token := range db.Tokens.All(saved.Read(), nil) {
 		if e.Credentials.Token(token.ID) == nil && token.ExpiresAt.After(e.At) {
@@ -87,6 +93,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	}
 	return next, core.Restored{
 		Jobs: next.Counts.Total(), NextJob: next.NextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
+		Recovered: since.recovered,
 	}, nil
 }
 
@@ -97,6 +104,9 @@ func (e *entry) mergePresent(since *sinceSave) {
 	e.NextJob = max(e.NextJob, now.NextJob)
 	e.Seeded, e.SlotsEdition = e.Seeded || now.Seeded, new(db.Edition)
 	e.Restored, e.Restores = e.Index, max(e.Restores, now.Restores)+1
+	if e.Has(feature.Rebuilds) {
+		e.skipUsedAttempts(since)
+	}
 	for _, u := range db.Uploads.List(e.Txn, nil) {
 		e.Plugins.DropUpload(u.Name) // its sender is gone
 	}
@@ -118,6 +128,29 @@ func (e *entry) mergePresent(since *sinceSave) {
 	e.keepNodes(now, since.known)
 	e.Nodes.ForgetChecks() // the saved state may have other ones at work
 	e.Flush()
+}
+
+// skipUsedAttempts raises the next attempt number of every job above all that it may have reached. A job is taken to
+// have started at most once a second since the save.
+func (e *entry) skipUsedAttempts(since *sinceSave) {
+	const maxAge = 366 * 24 * time.Hour // a wrong clock must not exhaust the numbers
+	highest := max(e.Tables.HighestAttempt(), (e.Restores-1)*core.AttemptsBetweenRestores)
+	highest += uint32(min(max(e.At.Sub(since.savedAt), 0), maxAge) / time.Second)
+	highest = max(highest, since.now.Tables.HighestAttempt())
+	e.Restores = highest/core.AttemptsBetweenRestores + 1
+}
+
+// rebuildAfter returns what is known of a lost cluster after a restore.
+func rebuildAfter(now *entry, c core.RestoreState, savedAt time.Time) core.Rebuild {
+	if c.Foreign {
+		if c.ClusterID == "" {
+			return core.Rebuild{}
+		}
+		return core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun}
+	}
+	earlier := now.Rebuild
+	earlier.WaitUntil = time.Time{}
+	return earlier
 }
 
 // keepNodes takes over what the nodes are: they are machines, and no saved state says

@@ -171,6 +171,13 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
 	b.UpgradedFrom = h.GetUpgradedFrom()
+	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())
+	backup, badBackup := wire.ToBackupStatus(h.GetBackup())
+	lease, badLease := wire.ToImportLease(h.GetImportLease())
+	if err := errors.Join(badRebuild, badBackup, badLease); err != nil {
+		return err
+	}
+	b.Rebuild, b.Backup, b.ImportLease = rebuild, backup, lease
 	position, _ := slices.BinarySearch(snapshotVersions[:], h.GetVersion())
 	b.level = uint32(position) + 1
 	return nil

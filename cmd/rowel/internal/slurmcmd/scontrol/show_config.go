@@ -84,7 +84,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
 		"GresTypes":     orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
 		"AccountingStoreFlags":     "job_comment" + either(rules.StoreEnvironments, ",job_env", "") + either(rules.StoreScripts, ",job_script", ""),
-		"AccountingStorageEnforce": either(len(spec.Users) > 0, "associations,limits,qos", "none"),
+		"AccountingStorageEnforce": either(len(spec.Users) > 0 && !spec.Slurm.OptionalAssociations, "associations,limits,qos", "none"),
 		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),
 		"LaunchParameters":         either(spec.Slurm.UseInteractiveStep, "use_interactive_step", null),
 		"MpiDefault":               cmp.Or(spec.Slurm.MPIDefault, core.MPIPMIx),

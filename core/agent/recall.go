@@ -1,0 +1,31 @@
+package agent
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// recallTimeouts extends the wait for the welcome, while the leader stores the results of all its nodes.
+const recallTimeouts = 6
+
+// deliver sends the end of an attempt to the leader, and keeps it for a cluster that is rebuilt from a backup.
+func (a *Agent) deliver(report core.JobReport) {
+	a.outbox.add(report)
+	a.noteUnkept(spool.Reported(report), a.spool.KeepResult(report))
+}
+
+func (a *Agent) noteUnkept(attempt spool.Attempt, err error) {
+	if err != nil {
+		a.logger.Debug("job not kept for a rebuild", "job", attempt.Job, "attempt", attempt.Number, "error", err)
+	}
+}
+
+// recalled answers a Recall. A spool that cannot be read must not keep the node out of the cluster.
+func (a *Agent) recalled() *wire.AgentMessage {
+	results, err := a.spool.KeptResults()
+	if err != nil {
+		a.logger.Warn("results for the rebuilt cluster are incomplete", "error", err)
+	}
+	return &wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: &wire.Recalled{Results: results}}}
+}

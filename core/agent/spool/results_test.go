@@ -1,0 +1,73 @@
+package spool
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+func kept(t *testing.T, s *Spool) (list string) {
+	t.Helper()
+	results, err := s.KeptResults()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range results {
+		list += fmt.Sprintf("%d.%d:%t ", r.GetReport().GetJob(), r.GetReport().GetAttempt(), r.GetJob() != nil)
+	}
+	return list
+}
+
+func TestKeptResultsSurviveATornWriteAndARepetition(t *testing.T) {
+	s := At(t.TempDir())
+	end := func(job core.JobID, attempt uint32) {
+		_ = s.KeepResult(core.JobReport{Job: job, Attempt: attempt, State: core.JobCompleted})
+	}
+	for job := range uint64(3) {
+		_ = s.KeepLaunch(&wire.Job{Id: job + 1, Attempt: 1})
+	}
+	end(1, 1)
+	end(3, 1)
+	path := filepath.Join(s.dir, resultsName)
+	info, _ := os.Stat(path)
+	if err := os.Truncate(path, info.Size()-3); err != nil {
+		t.Fatal(err)
+	}
+	end(2, 1)
+	end(1, 1)
+	end(1, 2)
+	if got, want := kept(t, s), "1.1:true 2.1:true 1.2:false "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestKeptResultsAreBounded(t *testing.T) {
+	s := At(t.TempDir())
+	for job := range uint64(100) {
+		_ = s.KeepLaunch(&wire.Job{Id: job + 1, Attempt: 1, Message: strings.Repeat("x", maxResultBytes/20)})
+		_ = s.KeepResult(core.JobReport{Job: core.JobID(job + 1), Attempt: 1, State: core.JobCompleted})
+	}
+	got := kept(t, s)
+	if n := strings.Count(got, "true"); n < 14 || n > 30 || !strings.HasSuffix(got, " 100.1:true ") {
+		t.Errorf("got %s", got)
+	}
+}
+
+func FuzzKeptResults(f *testing.F) {
+	f.Add([]byte("\nEgQIARAB\n!"))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		s := At(t.TempDir())
+		if err := os.WriteFile(filepath.Join(s.dir, resultsName), text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_ = s.KeepResult(core.JobReport{Job: 77, Attempt: 5, State: core.JobCompleted})
+		if got := kept(t, s); !strings.Contains(got, "77.5:") {
+			t.Errorf("the last result is lost: %s", got)
+		}
+	})
+}

@@ -1,0 +1,108 @@
+package api
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// archivePage is the number of jobs or steps in one query of the archive.
+const archivePage = 5000
+
+// recovers reports whether a restore rebuilds a lost cluster with the results that it had after the save.
+func recovers(c core.RestoreState) bool { return c.ClusterID != "" && !c.Rerun }
+
+// recordsSince returns what is known of the jobs that had started in a snapshot. For a rebuild, it adds all attempts that
+// have ended since, and asks the archive too.
+func (s *Server) recordsSince(ctx context.Context, saved *state.View, c core.RestoreState) (later []*core.Job, _ error) {
+	view := s.config.View()
+	if s.config.Imports == nil || saved == nil || !view.Has(feature.RestoredResults) {
+		return nil, nil
+	}
+	own := s.config.Imports.History
+	if err := own.AwaitComplete(ctx, view.Index()); err != nil {
+		return nil, err
+	}
+	later, err := own.Since(saved)
+	if err != nil || !recovers(c) {
+		return later, err
+	}
+	add := func(job *core.Job) {
+		if job.Imported() == "" {
+			later = append(later, job)
+		}
+	}
+	ended := history.Filter{Since: saved.Time(), Attempts: true}
+	if err := own.Each(ended, add); err != nil || s.config.Archive == nil {
+		return later, err
+	}
+	filters := []history.Filter{ended}
+	var unsettled []core.JobID // an end that was reported after the save may lie before it
+	for job := range saved.Unsettled() {
+		unsettled = append(unsettled, job.ID)
+	}
+	for ids := range slices.Chunk(unsettled, archivePage) {
+		filters = append(filters, history.Filter{IDs: ids, Attempts: true})
+	}
+	for _, filter := range filters {
+		if err := s.config.Archive.Each(ctx, filter, add); err != nil {
+			return nil, core.Refuse(core.Conflict, "restore_archive_unavailable", err)
+		}
+	}
+	return later, nil
+}
+
+// restoreArchived gives the history of every controller what the state does not pass on: the steps of the jobs, and the
+// ends of those that were cancelled while they waited after a requeue.
+func (s *Server) restoreArchived(ctx context.Context, jobs []*core.Job) error {
+	var waited []*wire.ImportedJob
+	for _, job := range jobs {
+		if job.StartedAt.IsZero() && job.Attempt > 0 {
+			waited = append(waited, &wire.ImportedJob{Job: wire.FromJob(job)})
+		}
+	}
+	for some := range slices.Chunk(waited, archivePage/10) {
+		if _, err := (historyService{server: s}).storeEverywhere(ctx, s.config.Imports, &wire.ImportBatch{Own: some}); err != nil {
+			return err
+		}
+	}
+	return s.restoreArchivedSteps(ctx, jobs)
+}
+
+// restoreArchivedSteps adds the steps of some jobs from the archive to the history of every controller.
+func (s *Server) restoreArchivedSteps(ctx context.Context, jobs []*core.Job) error {
+	if s.config.Steps == nil || s.config.Steps.Archive == nil {
+		return nil
+	}
+	var all []core.JobID
+	for _, job := range jobs {
+		all = append(all, job.ID)
+	}
+	slices.Sort(all)
+	for ids := range slices.Chunk(slices.Compact(all), archivePage) {
+		for from, more := (core.StepKey{}), true; more; {
+			var steps []core.Step
+			var err error
+			if steps, more, err = s.config.Steps.Archive.Steps(ctx, ids, from, archivePage); err != nil {
+				return core.Refuse(core.Conflict, "restore_archive_unavailable", err)
+			}
+			if len(steps) == 0 {
+				break
+			}
+			batch := &wire.ImportBatch{}
+			for i := range steps {
+				batch.OwnSteps = append(batch.OwnSteps, wire.FromStep(&steps[i]))
+			}
+			if _, err := (historyService{server: s}).storeEverywhere(ctx, s.config.Imports, batch); err != nil {
+				return err
+			}
+			from = steps[len(steps)-1].StepKey // the next page repeats it
+		}
+	}
+	return nil
+}

@@ -1,0 +1,45 @@
+package core
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestBackupWarnings(t *testing.T) {
+	const day = 24 * time.Hour
+	saved := func(host string, records uint64) RecordBackup {
+		return RecordBackup{Host: host, Interval: day, Records: records}
+	}
+	failed := RecordBackup{Host: "a", Interval: day, Failure: "disk full"}
+	for name, c := range map[string]struct {
+		outcomes []RecordBackup // an hour apart
+		later    time.Duration
+		want     string // the second word of each warning
+	}{
+		"none expected":         {later: 99 * day},
+		"in time":               {outcomes: []RecordBackup{saved("a", 20)}, later: 2 * day},
+		"overdue":               {outcomes: []RecordBackup{saved("a", 20)}, later: 2*day + time.Second, want: "overdue:"},
+		"never saved":           {outcomes: []RecordBackup{failed}, later: 99 * day, want: "failed"},
+		"repaired":              {outcomes: []RecordBackup{failed, saved("a", 20)}},
+		"saved elsewhere":       {outcomes: []RecordBackup{failed, saved("b", 20)}, want: "failed"},
+		"that host is gone":     {outcomes: []RecordBackup{failed, saved("b", 20)}, later: 2 * day},
+		"no longer expected":    {outcomes: []RecordBackup{saved("a", 20), failed, {}}, later: 99 * day},
+		"history lost":          {outcomes: []RecordBackup{saved("a", 37), saved("a", 1), saved("a", 2)}, want: "history"},
+		"history back":          {outcomes: []RecordBackup{saved("a", 37), saved("a", 1), saved("a", 38)}},
+		"a little history aged": {outcomes: []RecordBackup{saved("a", 9), saved("a", 1)}},
+	} {
+		status, now := BackupStatus{}, time.Unix(1_800_000_000, 0)
+		for _, outcome := range c.outcomes {
+			now = now.Add(time.Hour)
+			status = status.After(outcome, now)
+		}
+		got := ""
+		for _, warning := range status.Warnings(now.Add(c.later)) {
+			got += strings.Fields(warning)[1]
+		}
+		if got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

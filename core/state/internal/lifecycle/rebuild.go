@@ -1,0 +1,66 @@
+package lifecycle
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+)
+
+// After a rebuild, a saved job may have finished on a node that has not reconnected yet. So the saved jobs do not start
+// until each node has registered, which follows its results, or is down.
+
+const (
+	maxRebuildWait = 5 * time.Minute
+	maxReleased    = 100_000 // jobs in one entry; the others wait until the time is over
+)
+
+// lostWithCluster reports whether an end is a node failure that nothing dates, on a node that this cluster has never heard.
+func (j *Jobs) lostWithCluster(job *core.Job, end Ending) bool {
+	undated := end.source == byInference || (end.source == byReport && end.State == core.JobNodeFail && end.Ran == 0)
+	return undated && j.Rebuild.ClusterID != "" && job.State.Allocated() && j.Rebuild.Unheard(j.Node(job.BatchHost()))
+}
+
+// AwaitNodes delays the pending jobs of a rebuilt cluster, unless no node is to be waited for.
+func (j *Jobs) AwaitNodes() {
+	j.Flush()
+	if !j.awaitsNode() {
+		return
+	}
+	j.Rebuild.WaitUntil = j.At.Add(maxRebuildWait)
+	for _, pending := range slices.Collect(j.Tables.Jobs.In(db.PhasePending)) {
+		job := j.EditJob(pending.ID)
+		pause := job.Paused()
+		pause.Backoff.Until = j.Rebuild.WaitUntil
+		job.SetPause(pause)
+		j.Dependencies.SetPendingReason(job)
+	}
+}
+
+// EndWaitForNodes ends that delay once it has no cause. Nothing is staged when it is called.
+func (j *Jobs) EndWaitForNodes() {
+	until := j.Rebuild.WaitUntil
+	if until.IsZero() || (until.After(j.At) && j.awaitsNode()) {
+		return
+	}
+	j.Rebuild.WaitUntil = time.Time{}
+	pending := slices.Collect(j.Tables.Jobs.In(db.PhasePending))
+	for _, waiting := range pending[:min(len(pending), maxReleased)] {
+		if waiting.Paused().Backoff.Until.Equal(until) {
+			job := j.EditJob(waiting.ID)
+			EndBackoff(job)
+			j.Dependencies.SetPendingReason(job)
+		}
+	}
+	j.Flush()
+}
+
+func (j *Jobs) awaitsNode() bool {
+	for node := range db.Records(j.Tables.Nodes.ByName) {
+		if j.Rebuild.Unheard(node) && !node.Down && !node.SetDown && !node.Power.Asleep() {
+			return true
+		}
+	}
+	return false
+}
