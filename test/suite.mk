@@ -9,12 +9,12 @@ test-rest: plugins ## after make test, run the rest of test-all
 		test-slow test-race test-kubernetes test-slurm test-chaos test-cluster test-timed
 
 test-cluster: plugins
-	@go $(GOTEST) -skip '^Test(Smoke|Timed|Chaos$$)' ./test
+	@go $(GOTEST) -skip '^Test(Smoke|Timed|Chaos(Disaster)?$$)' ./test
 
 CHAOS_SEEDS ?= $(ROWEL_SEEDS)
 
 test-chaos: plugins
-	@ROWEL_SEEDS='$(CHAOS_SEEDS)' go $(GOTEST) -run '^TestChaos$$' ./test
+	@ROWEL_SEEDS='$(CHAOS_SEEDS)' go $(GOTEST) -run '^TestChaos(Disaster)?$$' ./test
 
 # The race detector runs the core's packages that start goroutines.
 UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler/internal/% core/state \

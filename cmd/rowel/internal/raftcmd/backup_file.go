@@ -3,75 +3,154 @@ package raftcmd
 import (
 	"archive/zip"
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A backup is a zip archive with these files.
+// A backup is a zip archive with these files, and with recovery.EntryName if its machine has a recovery key.
 const (
-	stateName   = "state.snap"
-	historyName = "history.pb" // length-delimited wire.ImportBatch messages
+	manifestName = "backup.json"
+	stateName    = "state.snap"
+	historyName  = "history.pb" // length-delimited wire.ImportBatch messages
 )
+
+// backupFormat is raised for a change that an older reader must not ignore. Format 1 has no manifest.
+const backupFormat = 2
+
+type manifest struct {
+	Format int `json:"format"`
+}
 
 // backupContents describes a backup or a snapshot.
 type backupContents struct {
 	controller.SnapshotContents
 	history *int // records; nil in a snapshot
+	format  int  // of the backup; 0 in a snapshot
+	config  bool // it has the encrypted configuration
 }
 
-// addHistory turns the snapshot in the file into a backup.
-func (s *snapshotFile) addHistory(ctx context.Context, client *api.Client, stale bool) error {
-	snapshot, err := os.ReadFile(s.file.Name())
-	if err != nil {
-		return cannotCreate(err)
-	}
-	opened, err := consensus.OpenSnapshot(bytes.NewReader(snapshot))
-	if err != nil {
-		return err
-	}
-	var archive *zip.Writer
-	err = client.SaveHistory(ctx, opened.Header.Index, stale, func() (func(*wire.ImportBatch) error, error) {
-		to, err := s.begin(func(int) {})
-		if err == nil {
-			archive = zip.NewWriter(to)
-			to, err = archive.CreateHeader(&zip.FileHeader{Name: stateName, Method: zip.Store, Modified: opened.Header.At})
+// backupWriter writes a backup from its start to its end, so that the destination can be a pipe.
+type backupWriter struct {
+	archive *zip.Writer
+	history io.Writer
+	records int
+}
+
+// beginBackup writes all but the history. config may be nil.
+func beginBackup(to io.Writer, at time.Time, snapshot, config []byte) (*backupWriter, error) {
+	w := &backupWriter{archive: zip.NewWriter(to)}
+	described, err := json.Marshal(manifest{Format: backupFormat})
+	store := func(name string, contents []byte) {
+		var entry io.Writer
+		if err == nil && contents != nil {
+			entry, err = w.archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store, Modified: at})
 		}
-		if err == nil {
-			_, err = to.Write(snapshot)
+		if entry != nil {
+			_, err = entry.Write(contents)
 		}
-		if err == nil {
-			to, err = archive.CreateHeader(&zip.FileHeader{Name: historyName, Method: zip.Deflate, Modified: opened.Header.At})
-		}
-		return func(batch *wire.ImportBatch) error {
-			_, err := protodelim.MarshalTo(to, batch)
-			return err
-		}, err
-	})
-	if err != nil {
-		return err
 	}
-	return archive.Close()
+	store(manifestName, described)
+	store(stateName, snapshot)
+	store(recovery.EntryName, config)
+	if err == nil {
+		w.history, err = w.archive.CreateHeader(&zip.FileHeader{Name: historyName, Method: zip.Deflate, Modified: at})
+	}
+	return w, err
+}
+
+func (w *backupWriter) add(batch *wire.ImportBatch) error {
+	w.records += len(batch.GetOwn()) + len(batch.GetJobs())
+	_, err := protodelim.MarshalTo(w.history, batch)
+	return err
+}
+
+// openInput opens a backup or a snapshot; "-" is standard input. A pipe is copied to a temporary file without a name.
+func openInput(path string, stdin io.Reader) (*os.File, error) {
+	from := stdin
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, command.TrimPathError(err)
+		}
+		if info, err := file.Stat(); err != nil || info.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {
+			return file, nil
+		}
+		defer file.Close()
+		from = file
+	}
+	copied, err := os.CreateTemp("", "rowel-backup-")
+	if err != nil {
+		return nil, err
+	}
+	err = os.Remove(copied.Name())
+	if err == nil {
+		_, err = io.Copy(copied, from)
+	}
+	if err == nil {
+		_, err = copied.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		return nil, errors.Join(err, copied.Close())
+	}
+	return copied, nil
+}
+
+// readFormat returns the format of a backup, unless it is too new.
+func readFormat(archive *zip.Reader) (int, error) {
+	file, err := archive.Open(manifestName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return 1, nil
+	}
+	var m manifest
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(file, 1<<20)).Decode(&m)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("the backup's %s is corrupt: %w", manifestName, err)
+	}
+	if m.Format > backupFormat {
+		return 0, fmt.Errorf("the backup has format %d, and this version reads up to %d: use the version that saved it", m.Format, backupFormat)
+	}
+	return m.Format, nil
+}
+
+// checkConfig verifies the checksum of a backup's encrypted configuration, and reports whether it has one.
+func checkConfig(archive *zip.Reader) (bool, error) {
+	file, err := archive.Open(recovery.EntryName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	if err == nil {
+		_, err = io.Copy(io.Discard, file)
+	}
+	if err != nil {
+		return false, fmt.Errorf("the configuration in the backup is corrupt: %w", err)
+	}
+	return true, nil
 }
 
 // openBackup returns the archive in a file, or nil if the file is no backup.
 func openBackup(file *os.File) (*zip.Reader, error) {
 	magic := make([]byte, 4)
 	if _, err := file.ReadAt(magic, 0); err != nil || string(magic) != "PK\x03\x04" {
-		return nil, nil // a pipe can only have a snapshot
+		return nil, nil
 	}
 	info, err := file.Stat()
 	if err != nil {
@@ -89,7 +168,9 @@ func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, er
 	archive, err := openBackup(file)
 	var from io.Reader = file
 	if archive != nil {
-		from, err = archive.Open(stateName)
+		if contents.format, err = readFormat(archive); err == nil {
+			from, err = archive.Open(stateName)
+		}
 	}
 	if err != nil {
 		return contents, err
@@ -102,6 +183,9 @@ func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, er
 		_, err = io.Copy(snapshot, from)
 	}
 	if err != nil || archive == nil {
+		return contents, err
+	}
+	if contents.config, err = checkConfig(archive); err != nil {
 		return contents, err
 	}
 	contents.history = new(0)

@@ -5,23 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/signal"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 )
 
-const exitBadSnapshot = "65 the file is corrupt or is not a snapshot"
+const (
+	backupKind  = "backup"
+	exitBadFile = "65 the file is corrupt, or of another kind"
+)
 
 // extensions are those of the files in each command's examples.
 var extensions = map[string]string{"backup": ".backup", "snapshot": ".snap"}
@@ -37,91 +36,38 @@ func Snapshot() *cli.Command {
 	return backupCommand("snapshot", "back up and restore the cluster's state", `but not the job history, which "rowel backup save" includes`)
 }
 
-func backupCommand(name, usage, history string) *cli.Command {
-	save := &cli.Command{
-		Name:      "save",
-		Usage:     "back up the running cluster to a file",
-		ArgsUsage: "FILE",
-		Description: command.Manual(`Saves everything that was acknowledged before the command started: jobs with their
-scripts and environments, usage, nodes, the specification and plugins, `+history+`. FILE gets mode 0600,
-and replaces an existing file only after it has been synced and read back. Requires the admin role.`,
-			`rowel `+name+` save /backup/rowel-$(date +%F)`+extensions[name],
-			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable, command.ExitCannotCreate),
-		Flags: remote.Flags(
-			&cli.BoolFlag{
-				Name:  "stale",
-				Usage: "save the connected controller's replica, which may lag but needs no leader",
-			},
-			command.JSONFlag(),
-		),
-		Before: command.Args(1, 1),
-		Action: remote.Action(func(c *cli.Context, client *api.Client) error { return snapshotSave(c, client, name == "backup") }),
-	}
+func backupCommand(kind, usage, history string) *cli.Command {
 	return &cli.Command{
-		Name: name, Category: command.CategoryCluster, Usage: usage,
-		Subcommands: []*cli.Command{save, snapshotInspectCommand(name), snapshotRestoreCommand(name)},
+		Name: kind, Category: command.CategoryCluster, Usage: usage,
+		Subcommands: []*cli.Command{saveCommand(kind, history), snapshotInspectCommand(kind), snapshotRestoreCommand(kind)},
 	}
-}
-
-func snapshotSave(c *cli.Context, client *api.Client, withHistory bool) error {
-	path := c.Args().First()
-	file, err := newSnapshotFile(path)
-	if err != nil {
-		return err
-	}
-	defer file.discard()
-	ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM) // so that the temporary file is removed
-	defer stop()
-	bar := view.NewProgress(c.App.ErrWriter, 0)
-	err = client.SaveSnapshot(ctx, c.Bool("stale"), func(size int64) (io.Writer, error) {
-		bar.Finish()
-		bar = view.NewProgress(c.App.ErrWriter, int(size))
-		return file.begin(bar.Update)
-	})
-	bar.Finish()
-	if err == nil && withHistory {
-		err = file.addHistory(ctx, client, c.Bool("stale"))
-	}
-	if err != nil {
-		return err
-	}
-	contents, size, err := file.complete()
-	if err != nil {
-		return err
-	}
-	out, history := toSnapshotOutput(path, size, contents), ""
-	if withHistory {
-		history = fmt.Sprintf(", %d records of history", *out.History)
-	}
-	return command.Printf(c, out, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins%s; %s has %d bytes\n",
-		contents.ClusterID, out.Index, contents.Jobs.Total(), out.Nodes, out.Plugins, history, path, size)
 }
 
 func snapshotInspectCommand(name string) *cli.Command {
 	return &cli.Command{
 		Name:      "inspect",
-		Usage:     "verify a backup or a snapshot and summarize its contents",
+		Usage:     "verify a saved file and summarize its contents",
 		ArgsUsage: "FILE",
-		Description: command.Manual(`Reads all of FILE and verifies its checksums, without contacting a controller. FILE
-can also be a state.bin under raft/snapshots in a controller's data_dir.`,
+		Description: command.Manual(`Reads all of FILE and verifies its checksums, without contacting a controller; - is standard input.
+FILE can also be a state.bin in a controller's data_dir.`,
 			`rowel `+name+` inspect /backup/rowel-2026-12-01`+extensions[name],
-			"0 the file is intact", command.ExitUsage, exitBadSnapshot),
+			"0 the file is intact", command.ExitUsage, exitBadFile),
 		Flags:  []cli.Flag{command.JSONFlag()},
 		Before: command.Args(1, 1),
-		Action: snapshotInspect,
+		Action: func(c *cli.Context) error { return snapshotInspect(c, name) },
 	}
 }
 
-func snapshotInspect(c *cli.Context) error {
+func snapshotInspect(c *cli.Context, kind string) error {
 	path := c.Args().First()
-	file, err := os.Open(path)
+	file, err := openInput(path, c.App.Reader)
 	if err != nil {
-		return core.Errorf(core.Invalid, "read the snapshot: %w", command.TrimPathError(err))
+		return core.Errorf(core.Invalid, "read the %s: %w", kind, err)
 	}
 	defer file.Close()
 	info, err := file.Stat()
 	if err != nil {
-		return core.Errorf(core.Invalid, "read the snapshot: %w", err)
+		return core.Errorf(core.Invalid, "read the %s: %w", kind, err)
 	}
 	contents, damage := inspectFile(file, io.Discard)
 	out := toSnapshotOutput(path, info.Size(), contents)
@@ -155,6 +101,9 @@ type snapshotOutput struct {
 	Plugins   int               `json:"plugins"`    // number of installed plugins
 
 	History *int `json:"history,omitempty"` // number of records of finished jobs; only in a backup
+
+	BackupFormat int  `json:"backup_format,omitempty"` // version of the archive around the state; only in a backup
+	Config       bool `json:"config,omitempty"`        // the backup has the encrypted /etc/rowel
 }
 
 func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput {
@@ -164,7 +113,7 @@ func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput 
 		Index:   s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version),
 		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
-		History: s.history,
+		History: s.history, BackupFormat: s.format, Config: s.config,
 	}
 	for state := core.JobPending; state.Known(); state++ {
 		if n := s.Jobs.Of(state); n > 0 {
@@ -179,7 +128,7 @@ func snapshotText(s snapshotOutput) string {
 	fact := func(name, format string, args ...any) {
 		fmt.Fprintf(&b, "%-9s %s\n", name, view.Printable(fmt.Sprintf(format, args...)))
 	}
-	fact("File", "%s, %d bytes, format %d", s.File, s.Bytes, s.Format)
+	fact("File", "%s, %d bytes, format %d", s.File, s.Bytes, cmp.Or(s.BackupFormat, s.Format))
 	if s.Cluster != nil {
 		fact("Cluster", "%s (%s)", *s.Cluster, orZero(s.ClusterID))
 	} else {
@@ -207,6 +156,9 @@ func snapshotText(s snapshotOutput) string {
 	fact("Plugins", "%d", s.Plugins)
 	if s.History != nil {
 		fact("History", "%d records", *s.History)
+	}
+	if s.Config {
+		fact("Config", "%s, encrypted for the recovery key", recovery.Dir)
 	}
 	return b.String()
 }

@@ -1,0 +1,159 @@
+// Package recovery encrypts a controller's configuration directory, with its CA key, for a backup. Controllers have only
+// the public half of the recovery key. The format is a tar archive in age encryption, so the tools age and tar read it too.
+package recovery
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+const (
+	// Dir is the directory that "rowel init" sets up.
+	Dir = "/etc/rowel"
+	// PublicKeyName is the file in the controllers' join_dir that has the public half of the key.
+	PublicKeyName = "recovery.pub"
+	// EntryName is the file in a backup.
+	EntryName = "config.tar.age"
+	// FormerName is the directory to which "rowel reset" moves the files of an earlier cluster. No backup includes it.
+	FormerName = "former"
+
+	maxBytes = 64 << 20
+)
+
+// NewKey returns both halves of a new recovery key.
+func NewKey() (secret, public string, _ error) {
+	identity, err := age.GenerateX25519Identity()
+	if err != nil {
+		return "", "", err
+	}
+	return identity.String(), identity.Recipient().String(), nil
+}
+
+// File is one file of the directory.
+type File struct {
+	Path     string // relative
+	Mode     fs.FileMode
+	Owner    string
+	Group    string
+	Contents []byte
+}
+
+// Seal returns the encrypted files of a directory. A link counts as the file that it names.
+func Seal(dir, publicKeyFile string) ([]byte, error) {
+	text, err := inputfile.ReadSmall(publicKeyFile)
+	if err != nil {
+		return nil, err
+	}
+	recipients, err := age.ParseRecipients(bytes.NewReader(text))
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, `%s has no public key: %w; delete it, and repeat "rowel init"`, publicKeyFile, err)
+	}
+	var sealed bytes.Buffer
+	encrypted, err := age.Encrypt(&sealed, recipients...)
+	if err != nil {
+		return nil, err
+	}
+	archive, files := tar.NewWriter(encrypted), os.DirFS(dir)
+	err = fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, err error) error {
+		if path == FormerName {
+			return fs.SkipDir
+		}
+		info, missing := fs.Stat(files, path)
+		switch {
+		case err != nil || missing != nil || !info.Mode().IsRegular():
+			return err
+		case int64(sealed.Len())+info.Size() > maxBytes:
+			return core.Errorf(core.Invalid, "%s has more than %d MiB: move %s elsewhere", dir, maxBytes>>20, path)
+		}
+		return add(archive, files, path, info)
+	})
+	if err = errors.Join(err, archive.Close(), encrypted.Close()); err != nil {
+		return nil, fmt.Errorf("include %s: %w", dir, err)
+	}
+	return sealed.Bytes(), nil
+}
+
+func add(archive *tar.Writer, files fs.FS, path string, info fs.FileInfo) error {
+	contents, err := fs.ReadFile(files, path)
+	if err != nil {
+		return err
+	}
+	header, err := tar.FileInfoHeader(info, "")
+	if err != nil {
+		return err
+	}
+	header.Name, header.Size = path, int64(len(contents))
+	if err := archive.WriteHeader(header); err != nil {
+		return err
+	}
+	_, err = archive.Write(contents)
+	return err
+}
+
+// Unseal returns the files in a backup. It asks for the secret key only if there are any.
+func Unseal(backup string, secret func() (string, error)) ([]File, error) {
+	archive, err := zip.OpenReader(backup)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "read the backup %s: %w", backup, err)
+	}
+	defer archive.Close()
+	sealed, err := archive.Open(EntryName)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%s has no configuration: put your copy of %s back, and repeat", backup, Dir)
+	}
+	text, err := secret()
+	if err != nil {
+		return nil, err
+	}
+	identity, err := age.ParseX25519Identity(strings.TrimSpace(text))
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, `invalid recovery key: give the line AGE-SECRET-KEY-… that "rowel init" printed`)
+	}
+	plain, err := age.Decrypt(sealed, identity)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, core.Errorf(core.Denied, "wrong recovery key: %s was saved for another one", backup)
+	}
+	var files []File
+	if err == nil {
+		files, err = readFiles(tar.NewReader(io.LimitReader(plain, 2*maxBytes)))
+	}
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "the configuration in %s is corrupt: %w", backup, err)
+	}
+	return files, nil
+}
+
+func readFiles(archive *tar.Reader) (files []File, _ error) {
+	for {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			return files, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name) {
+			return nil, fmt.Errorf("%.80q is no file of %s", header.Name, Dir)
+		}
+		contents, err := io.ReadAll(archive)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, File{
+			Path: header.Name, Mode: header.FileInfo().Mode().Perm(), Owner: header.Uname, Group: header.Gname, Contents: contents,
+		})
+	}
+}
