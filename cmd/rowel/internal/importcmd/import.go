@@ -85,6 +85,10 @@ reservations and queue.`,
 				&cli.BoolFlag{Name: "history-rescan", Usage: "compare all finished jobs with Slurm's again, not only the recent ones"},
 				&cli.BoolFlag{Name: "follow", Usage: "repeat the import until Slurm's last running job has ended"},
 				&cli.DurationFlag{Name: "interval", Value: 10 * time.Second, Usage: "`TIME` pause between the passes of --follow (default: 10s)"},
+				&cli.DurationFlag{
+					Name: "lease", Value: 15 * time.Minute,
+					Usage: "`TIME` for which each system's jobs hold licenses and limits in the other after a pass; --follow adds --interval (default: 15m)",
+				},
 				&cli.BoolFlag{Name: "dry-run", Aliases: []string{"n"}, Usage: "print the changes of --live without making them"},
 				&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "import without asking for confirmation"},
 				command.JSONFlag(),
@@ -124,6 +128,9 @@ func checkFlags(c *cli.Context) error {
 	if c.Duration("interval") <= 0 {
 		return command.UsageErrorf("%s: --interval must be positive, such as 10s", command.Name(c))
 	}
+	if lease := c.Duration("lease"); lease < time.Second || lease > 30*24*time.Hour {
+		return command.UsageErrorf("%s: invalid --lease %v: give 1s to 720h", command.Name(c), lease)
+	}
 	for _, rule := range []struct {
 		broken         bool
 		flags, problem string
@@ -131,7 +138,7 @@ func checkFlags(c *cli.Context) error {
 		{c.Bool("verify"), "queue queue-assume queue-back cut-over back shared-nodes follow dry-run yes force accounts qos", "conflicts with --verify"},
 		{!c.Bool("live") && !c.Bool("verify"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
-		{!c.Bool("live"), "queue-assume queue-back cut-over back shared-nodes history-since history-rescan", "requires --live"},
+		{!c.Bool("live"), "queue-assume queue-back cut-over back shared-nodes history-since history-rescan lease", "requires --live"},
 		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
 		{c.Bool("back"), "only except queue queue-assume queue-back cut-over history-since history-rescan", "conflicts with --back"},
 		{c.Bool("cut-over"), "only queue-back", "conflicts with --cut-over"},

@@ -74,6 +74,11 @@ func importLive(c *cli.Context) error {
 	if im.base, err = newRun(c); err != nil {
 		return err
 	}
+	im.base.Writes = slices.ContainsFunc(selected, func(p part) bool { return p.name == "queue" })
+	im.base.Follows, im.base.Lease = follows(c), c.Duration("lease")
+	if im.base.Follows {
+		im.base.Lease += c.Duration("interval")
+	}
 	if usesCluster {
 		if im.base.Rowel, err = remote.NewClient(c); err != nil {
 			return err

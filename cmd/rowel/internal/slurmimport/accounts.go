@@ -156,6 +156,12 @@ func (im *importer) checkEnforcement(s *setting) {
 	switch root := im.accounts[rootAccount]; {
 	case root == nil && has("all associations limits qos safe wckeys 1 2"):
 		im.note(Restriction, s, "accounts, users and their limits are missing, so any user can submit: %s", needsDump)
+	case root != nil && !has("all associations limits qos safe wckeys 1 2"):
+		im.spec.Slurm.OptionalAssociations = true
+		if at := cmp.Or(s, root.at); at != nil {
+			im.note(Restriction, at, "as in Slurm, any user can submit with any account and QOS (slurm.optional_associations), "+
+				"but Rowel enforces the limits of the imported associations and QOS")
+		}
 	case root != nil && (!has("all limits safe 2") || !has("all qos")) && cmp.Or(s, root.at) != nil:
 		im.note(Changed, cmp.Or(s, root.at), "Rowel enforces the imported associations, limits and QOS lists; "+
 			"Slurm enforces all three only with AccountingStorageEnforce=limits,qos")

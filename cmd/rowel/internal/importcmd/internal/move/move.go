@@ -24,6 +24,10 @@ type Run struct {
 	Assume []string // of --queue-assume
 	Force  bool     // replace output files that were edited
 
+	Writes  bool          // the queue moves, in either direction; otherwise the pass changes nothing in Slurm
+	Follows bool          // further passes follow by themselves
+	Lease   time.Duration // for how long the pass holds licenses and limits in either system
+
 	Direction   Direction            // of all nodes
 	Exceptions  map[string]Direction // the nodes that jobs need elsewhere, as this pass has found them
 	SharedNodes bool                 // agents run beside slurmd

@@ -22,7 +22,11 @@ type Drain struct {
 	By     string    `json:"by"`
 	Since  time.Time `json:"since"`
 	Down   bool      `json:"down"`
+
+	silent bool // Slurm has appended notResponding to the reason, and may have changed its author and its time
 }
+
+const notResponding = "Not responding"
 
 // InSlurm returns a node's drain, or nil if it is in service.
 func InSlurm(node slurmlive.Record) *Drain {
@@ -32,14 +36,15 @@ func InSlurm(node slurmlive.Record) *Drain {
 		return nil
 	}
 	reason, by, since := node.Reason()
-	return &Drain{cmp.Or(reason, "out of service in Slurm"), cmp.Or(by, "slurm"), since, down}
+	reason, silent := strings.CutSuffix(reason, " : "+notResponding)
+	return &Drain{Reason: cmp.Or(reason, "out of service in Slurm"), By: cmp.Or(by, "slurm"), Since: since, Down: down, silent: silent}
 }
 
 // Moved reports whether the node was drained only to hand it over to Rowel.
 func (d *Drain) Moved() bool { return move.ForHandover(d.Reason) }
 
 // Unreachable reports whether Slurm only misses the node's slurmd, which says nothing about its agent.
-func (d *Drain) Unreachable() bool { return d.Reason == "Not responding" }
+func (d *Drain) Unreachable() bool { return d.Reason == notResponding }
 
 // comparedBytes is less than Rowel keeps of a long reason.
 const comparedBytes = 200
@@ -70,12 +75,12 @@ func Read(ctx context.Context, run *move.Run) (Both, error) {
 	nodes, drains := map[string]*core.Node{}, map[string]*Drain{}
 	for _, n := range list {
 		if nodes[n.Name] = n; n.Drain {
-			drains[n.Name] = &Drain{n.DrainReason, n.DrainedBy, n.ChangedAt, n.SetDown}
+			drains[n.Name] = &Drain{Reason: n.DrainReason, By: n.DrainedBy, Since: n.ChangedAt, Down: n.SetDown}
 		}
 	}
 	for _, o := range outages {
 		if o.End.IsZero() && nodes[o.Node] == nil {
-			drains[o.Node] = &Drain{o.Reason, o.By, o.Start, o.Down}
+			drains[o.Node] = &Drain{Reason: o.Reason, By: o.By, Since: o.Start, Down: o.Down}
 		}
 	}
 	return Both{records, busy, nodes, drains}, err
@@ -103,6 +108,8 @@ func decide(slurm, imported, rowel *Drain) action {
 	case slurm.Moved() || slurm.Unreachable(): // an earlier fault, whose reason this has replaced, still holds
 		return nothing
 	case slurm.SameReason(imported) && slurm.Since.Equal(imported.Since): // an operator may have resumed it in Rowel
+		return nothing
+	case slurm.silent && imported != nil && slurm.Reason == imported.Reason: // likewise
 		return nothing
 	case slurm.SameReason(rowel) && (rowel.Down || !slurm.Down):
 		return remember

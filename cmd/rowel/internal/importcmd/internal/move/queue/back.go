@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/scrontab"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -74,7 +75,7 @@ func (p *pass) moveBack(ctx context.Context) error {
 
 // awaitRowel has --back wait for Rowel's jobs, and exempts the nodes on which its pending ones can start.
 func (p *pass) awaitRowel(ctx context.Context) error {
-	jobs, unread := p.Rowel.Jobs(ctx, client.JobFilter{})
+	jobs, unread := p.ownJobs(ctx, client.JobFilter{})
 	list, unlisted := p.Rowel.Nodes(ctx, false)
 	spec, _, err := p.Spec(ctx)
 	if err := cmp.Or(err, unread, unlisted); err != nil {
@@ -89,6 +90,9 @@ func (p *pass) awaitRowel(ctx context.Context) error {
 		switch usable := slices.Collect(rules.Candidates(job.Spec, slices.Values(list))); {
 		case job.State != core.JobPending:
 			p.Unfinished("jobs are running in Rowel")
+		case scrontab.IsEntry(job):
+			p.report("scrontab of "+job.Spec.User, `tables do not return: install the output of Rowel's "scrontab -l" in Slurm, `+
+				`and run Rowel's "scrontab -r"`, true)
 		case stuck || len(usable) == 0 || rules.Infeasible(*job.Spec, slices.Values(usable)) != "":
 			p.report("job "+job.DisplayID(), "it can neither return nor start in Rowel: cancel it, and have its user submit it to Slurm", true)
 		default:
@@ -110,7 +114,7 @@ func indicesOf(job *core.Job) []uint32 {
 
 // unstarted returns the adopted jobs that are pending in Rowel and whose copies Slurm still has.
 func (p *pass) unstarted(ctx context.Context) (jobs []*returning, _ error) {
-	pending, err := p.rowel.Jobs(ctx, client.JobFilter{States: []core.JobState{core.JobPending}})
+	pending, err := p.ownJobs(ctx, client.JobFilter{States: []core.JobState{core.JobPending}})
 	byID := map[core.JobID]*returning{}
 	missing := map[core.JobID]map[uint32]bool{}
 	for _, job := range pending {

@@ -155,13 +155,13 @@ func (c *converter) readOptions(r *record) (err error) {
 }
 
 // settleArguments takes the script's path and arguments from slurmctld's state, and reports whether they are certain.
-// If the state is unreadable, the script's file and text decide.
+// If the state is unreadable, only a single word is.
 func (c *converter) settleArguments(r *record) bool {
 	if c.saved == nil {
 		if c.line.script != r.get("Command") {
 			c.line.extendScript(r.get("Name"))
 		}
-		return takesAsWords(c.script, len(c.line.arguments))
+		return len(c.line.arguments) < 2
 	}
 	if len(c.line.arguments) == 0 || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
 		return len(c.line.arguments) < 2

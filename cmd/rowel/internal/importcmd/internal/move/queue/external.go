@@ -61,6 +61,9 @@ func (p *pass) reportJobs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := p.renewLease(ctx); err != nil {
+		return err
+	}
 	var changed []core.ExternalJob
 	for _, id := range slices.Sorted(maps.Keys(outlines)) {
 		x, old := outlines[id].job(), p.external[id]
@@ -87,6 +90,19 @@ func (p *pass) reportJobs(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// renewLease comes before the report, which would otherwise expire at once. It spares the log a renewal in each pass.
+func (p *pass) renewLease(ctx context.Context) error {
+	cancels := p.Writes && p.Follows
+	switch {
+	case p.lease == nil || p.DryRun:
+		return nil
+	case time.Until(p.lease.Until) > p.Lease*2/3 && (p.lease.Cancels || !cancels): // a single pass does not disturb --cut-over
+		return nil
+	}
+	_, err := p.rowel.MoveJobs(ctx, core.MoveJobs{Lease: p.Lease, Cancels: cancels}, false)
+	return err
 }
 
 // outlines returns the jobs that Slurm lists, those that were unfinished in the last pass, and those that pending jobs
@@ -117,6 +133,15 @@ func (p *pass) outlines(ctx context.Context) (map[core.JobID]*outline, error) {
 		o.add(r.indices, jobState(r.get("State")), slurmlive.ParseTime(r.get("StartTime")))
 		if jobState(r.get("State")) == core.JobRunning && r.get("NodeList") != "" {
 			o.Usage = append(o.Usage, r.usage())
+			if u := &o.Usage[len(o.Usage)-1]; p.lease != nil {
+				u.ID, u.Index = r.raw(), r.indices[0]
+			}
+		}
+		if p.lease != nil {
+			o.Request = core.ExternalRequest{
+				User: r.get("UserName"), Partition: r.get("Partition"), Account: r.get("Account"), QOS: r.get("QOS"),
+				SubmittedAt: slurmlive.ParseTime(r.get("SubmitTime")),
+			}
 		}
 		for _, index := range r.indices {
 			listed[o.ID][index] = true

@@ -96,7 +96,7 @@ func (s *site) pass(do func(*pass, context.Context) error) error {
 	s.items, s.waits = nil, nil
 	run := &move.Run{
 		Report: func(item move.Item) { s.items = append(s.items, item) }, Unfinished: func(why string) { s.waits = append(s.waits, why) },
-		DryRun: s.dryRun, Planned: s.planned,
+		DryRun: s.dryRun, Planned: s.planned, Writes: true, Follows: true, Lease: time.Hour,
 	}
 	p := &pass{Run: run, reader: reader{run: s.run}, rowel: s, cluster: "c1"}
 	if err := p.refresh(s.t.Context()); err != nil {
@@ -123,6 +123,12 @@ func (s *site) run(_ context.Context, stdin string, out io.Writer, name string, 
 		s.squeue(out, option("--Format="))
 	case name == "sacct":
 		s.sacct(out, strings.Split(option("--jobs="), ","), option("--format="), option("--delimiter="))
+	case name == "scancel":
+		for _, e := range s.elements {
+			if slices.Contains(args, e.name()) || slices.Contains(args, fmt.Sprintf("%d_[%d]", e.id, e.index)) {
+				e.state = "CANCELLED"
+			}
+		}
 	case len(args) > 0:
 		s.scontrol(out, args)
 	}
@@ -219,6 +225,10 @@ func (s *site) ExternalJobs(context.Context) (jobs []core.ExternalJob, _ []core.
 		jobs = append(jobs, *x)
 	}
 	return jobs, s.state.View().SkippedIDs(), errors.Join(s.step(), s.before("ExternalJobs"))
+}
+
+func (s *site) ImportLease(context.Context) (*core.ImportLease, error) {
+	return new(s.state.View().ImportLease()), nil
 }
 
 func (s *site) MoveJobs(_ context.Context, command core.MoveJobs, testOnly bool) ([]error, error) {

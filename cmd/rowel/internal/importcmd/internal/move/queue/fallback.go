@@ -63,21 +63,3 @@ func (c *commandLine) extendScript(jobName string) {
 		}
 	}
 }
-
-var (
-	shellScript    = regexp.MustCompile(`^#![^\n]*[/ ](ba|da|k|z)?sh\b`)
-	parameter      = regexp.MustCompile(`\$\{?([1-9])`)
-	countingScript = regexp.MustCompile(`(?m)^[^#\n]*("[^"\n]*\$\{?@|\$#|\$\{[#!]\}|\$\{[1-9]\d|\bshift\b|\bgetopts\b|\bfor \w+ *(;|$))`)
-)
-
-// takesAsWords reports whether a script shows that each of n words is one argument, or that it makes no difference.
-func takesAsWords(script string, n int) bool {
-	if n < 2 {
-		return true
-	}
-	highest := 0
-	for _, found := range parameter.FindAllStringSubmatch(script, -1) {
-		highest = max(highest, int(number(found[1])))
-	}
-	return shellScript.MatchString(script) && !countingScript.MatchString(script) && (highest == 0 || n <= highest)
-}

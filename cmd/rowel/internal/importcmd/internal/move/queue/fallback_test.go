@@ -50,21 +50,18 @@ func TestArgumentsWithoutSavedState(t *testing.T) {
 	dir := t.TempDir()
 	expect(t, "a directory", os.Mkdir(dir+"/my", 0o755), nil)
 	expect(t, "a script", os.WriteFile(dir+"/my file", nil, 0o644), nil)
-	const moves, stays = `/w/s.sh ["a" "b"] <nil>`, "split-args"
 	for _, test := range [][4]string{ // sbatch's arguments, the job's Command, its script, and the result
-		{"s.sh a b", "/w/s.sh", "#!/bin/sh\ncp $1 ${2}", moves},
-		{"s.sh a b", "/w/s.sh a b", "#!/usr/bin/env bash\necho $* $@", moves},
-		{"s.sh a b", "/w/s.sh", "#!/bin/sh\necho \"$1\"", stays},
-		{"s.sh a b", "/w/s.sh", "#!/bin/bash\nrun $2 \"$@\"", stays},
-		{"s.sh a b", "/w/s.sh", "#!/bin/sh\necho $2; shift", stays},
-		{"s.sh a b", "/w/s.sh", "#!/usr/bin/python3\n", stays},
+		{"s.sh a", "/w/s.sh", "#!/bin/sh\ncp $1 ${2}", `/w/s.sh ["a"] <nil>`},
+		{"s.sh a b", "/w/s.sh", "#!/bin/sh\ncp $1 ${2}", "split-args"},
+		{"s.sh a b", "/w/s.sh a b", "#!/usr/bin/env bash\necho $* $@", "split-args"},
+		{"-o a -n 2.log s.sh", "/w/s.sh", "#!/bin/sh\n", `/w/s.sh [] <nil>`},
 		{"my file x", dir + "/my file x", "#!/usr/bin/python3\n", `/my file ["x"] <nil>`},
 		{"a b.sh", "/w/a b.sh", "#!/bin/sh\n", `/w/a b.sh [] <nil>`},
 		{"a b.sh", "/w/a", "#!/bin/sh\n", `/w/a ["b.sh"] <nil>`},
 	} {
 		c := plainConverter("")
 		c.stored.line, c.script = "sbatch "+test[0], test[2]
-		err := c.readOptions(plainRecord("Command", test[1], "Name", "a b.sh"))
+		err := c.readOptions(plainRecord("Command", test[1], "Name", "a b.sh", "StdOut", "/w/a -n 2.log"))
 		says(t, fmt.Sprintf("%q", test[:3]), fmt.Sprintf("%s %q %v", c.line.script, c.line.arguments, err), test[3])
 	}
 }

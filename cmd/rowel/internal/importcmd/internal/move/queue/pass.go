@@ -25,6 +25,7 @@ import (
 type rowel interface {
 	ExternalJobs(context.Context) ([]core.ExternalJob, []core.IDRange, error)
 	MoveJobs(ctx context.Context, command core.MoveJobs, testOnly bool) ([]error, error)
+	ImportLease(context.Context) (*core.ImportLease, error)
 	LockImport(ctx context.Context, holder, replaces string) (string, error)
 	Job(ctx context.Context, ref core.JobRef, stale bool) ([]*core.Job, *core.Payload, error)
 	Jobs(context.Context, client.JobFilter) ([]*core.Job, error)
@@ -41,6 +42,7 @@ type pass struct {
 	records  []*record // Slurm's, as last read
 	external map[core.JobID]core.ExternalJob
 	skipped  []core.IDRange
+	lease    *core.ImportLease // nil: the cluster has none, and stores no requests
 }
 
 // runPart runs a part under the lease, once both systems agree on cancellations and licenses.
@@ -60,14 +62,23 @@ func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, con
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
-	jobs, err := run.Rowel.Jobs(ctx, client.JobFilter{All: true})
+	jobs, err := p.ownJobs(ctx, client.JobFilter{All: true})
+	if err == nil {
+		err = p.cancelInRowel(ctx, jobs)
+	}
+	if err == nil && run.Writes {
+		err = cmp.Or(p.cancelInSlurm(ctx), p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs))
+	}
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(p.cancelInRowel(ctx, jobs), p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs)); err != nil {
-		return err
-	}
 	return do(p, ctx)
+}
+
+// ownJobs lists Rowel's jobs, without those that it shows for Slurm.
+func (p *pass) ownJobs(ctx context.Context, filter client.JobFilter) ([]*core.Job, error) {
+	jobs, err := p.rowel.Jobs(ctx, filter)
+	return slices.DeleteFunc(jobs, (*core.Job).External), err
 }
 
 func holder() string {
@@ -117,6 +128,9 @@ func (p *pass) refresh(ctx context.Context) (err error) {
 		return err
 	}
 	if err := p.renew(ctx); err != nil {
+		return err
+	}
+	if p.lease, err = p.rowel.ImportLease(ctx); err != nil {
 		return err
 	}
 	jobs, skipped, err := p.rowel.ExternalJobs(ctx)

@@ -94,8 +94,11 @@ func readOption(text string, known map[string]string) (s batch.Setting, length i
 		start++
 		s.Value, _, _ = strings.Cut(text[start:], " ")
 	}
-	if whole := known[o.Name]; len(whole) > len(s.Value) && strings.HasPrefix(text[start:]+" ", whole+" ") {
-		s.Value = whole
+	for whole, more := known[o.Name], true; more; _, whole, more = strings.Cut(whole, "/") { // Slurm makes paths absolute
+		if len(whole) > len(s.Value) && strings.HasPrefix(text[start:]+" ", whole+" ") {
+			s.Value = whole
+			break
+		}
 	}
 	return s, start + len(s.Value), nil
 }

@@ -219,22 +219,40 @@ func (r ranking) addMoved(ctx context.Context, run *move.Run, spec *core.Cluster
 }
 
 // compareOrder lists the jobs that Rowel puts ahead of one that Slurm puts first, unless both systems nearly tie them.
+// A job that several others pass gets one line.
 func compareOrder(places []place, tolerance uint32) (all []Difference) {
 	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(b.slurm, a.slurm), cmp.Compare(a.id, b.id)) })
-	var last place // of those so far, in Rowel's order
+	var last place      // of those so far, in Rowel's order
+	var passing []place // those that are ahead of it
 	for i, p := range places {
 		switch ahead := cmp.Or(cmp.Compare(last.rowel, p.rowel), cmp.Compare(p.id, last.id)) < 0; {
 		case i == 0 || !ahead:
-			last = p
+			all = append(all, describePassing(last, passing)...)
+			last, passing = p, nil
 		case last.slurm-p.slurm > tolerance || p.rowel-last.rowel > tolerance:
-			all = append(all, Difference{
-				fmt.Sprint("job ", p.id), "order",
-				fmt.Sprintf("after job %d (priority %d and %d)", last.id, p.slurm, last.slurm),
-				fmt.Sprintf("before it (%d and %d)", int64(p.rowel)-core.BasePriority, int64(last.rowel)-core.BasePriority),
-			})
+			passing = append(passing, p)
 		}
 	}
-	return all
+	return append(all, describePassing(last, passing)...)
+}
+
+func describePassing(passed place, passing []place) []Difference {
+	if len(passing) == 0 {
+		return nil
+	}
+	p, shown := passing[0], func(priority uint32) int64 { return int64(priority) - core.BasePriority }
+	if len(passing) == 1 {
+		return []Difference{{
+			Subject: fmt.Sprint("job ", p.id), Key: "order",
+			Slurm: fmt.Sprintf("after job %d (priority %d and %d)", passed.id, p.slurm, passed.slurm),
+			Rowel: fmt.Sprintf("before it (%d and %d)", shown(p.rowel), shown(passed.rowel)),
+		}}
+	}
+	return []Difference{{
+		Subject: fmt.Sprint("job ", passed.id), Key: "order",
+		Slurm: fmt.Sprintf("before %d jobs, such as %d (priority %d and %d)", len(passing), p.id, passed.slurm, p.slurm),
+		Rowel: fmt.Sprintf("after them (%d and %d)", shown(passed.rowel), shown(p.rowel)),
+	}}
 }
 
 // independent returns a submission without its other components and its dependencies, which name jobs that Rowel may not know.
@@ -252,7 +270,8 @@ func compareRefusals(ctx context.Context, run *move.Run, jobs []*queue.Job, show
 		refusal := ""
 		for _, part := range job.Adoption.Parts {
 			submission := independent(part)
-			key, _ := json.Marshal(submission.Spec) // it always encodes
+			submission.Payload = job.Adoption.Parts[0].Payload // only the first component has the script
+			key, _ := json.Marshal(submission.Spec)            // it always encodes
 			if _, known := verdicts[string(key)]; !known {
 				verdict, err := whyRefused(ctx, run, submission)
 				if err != nil {

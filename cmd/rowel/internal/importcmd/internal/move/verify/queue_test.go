@@ -19,7 +19,7 @@ func TestOnlyClearInversionsOfTheOrderCount(t *testing.T) {
 		"reversed":           {[]place{{1, 900, base + 100}, {2, 500, base + 500}}, "job 2"},
 		"only Slurm ranks":   {[]place{{1, 100, base}, {2, 900, base}}, "job 1"},
 		"only Rowel ranks":   {[]place{{1, 100, base}, {2, 100, base + 900}}, "job 2"},
-		"one falls far back": {[]place{{1, 900, base}, {2, 500, base + 500}, {3, 400, base + 400}}, "job 2job 3"},
+		"one falls far back": {[]place{{1, 900, base}, {2, 500, base + 500}, {3, 400, base + 400}}, "job 1"},
 	} {
 		got := ""
 		for _, d := range compareOrder(c.places, 5) {

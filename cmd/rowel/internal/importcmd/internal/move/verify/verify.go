@@ -43,7 +43,18 @@ func Config(ctx context.Context, run *move.Run) ([]Difference, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(compareSpecs(decisive(result.Spec), decisive(spec)), lostLimits(result.Notes)...), nil
+	return slices.Concat(compareSpecs(decisive(result.Spec), decisive(spec)), lostLimits(result.Notes), inactiveScript(result.Notes, spec)), nil
+}
+
+// inactiveScript reports a job_submit.lua that Slurm runs, unless Rowel has the admission rule lua.
+func inactiveScript(notes []slurmimport.Note, spec *core.ClusterSpec) []Difference {
+	runs := slices.ContainsFunc(notes, func(n slurmimport.Note) bool {
+		return strings.EqualFold(n.Key, "JobSubmitPlugins") && strings.Contains(strings.ToLower(n.Value), "lua")
+	})
+	if !runs || slices.ContainsFunc(spec.Plugins, func(use core.PluginUse) bool { return use.Name == "lua" }) {
+		return nil
+	}
+	return []Difference{{Subject: "job_submit.lua", Slurm: "active", Rowel: `not active: run "rowel plugin activate lua --file FILE"`}}
 }
 
 // decisive returns the parts of a specification that decide about jobs in both systems. Nodes compares the members of partitions.
@@ -52,7 +63,7 @@ func decisive(spec *core.ClusterSpec) *core.ClusterSpec {
 		Partitions: slices.Clone(spec.Partitions), QOS: spec.QOS, Accounts: spec.Accounts, Users: spec.Users,
 		Licenses: spec.Licenses, Priority: spec.Priority, Jobs: spec.Jobs, FallbackQOS: spec.FallbackQOS,
 	}
-	part.Slurm.Strict = spec.Slurm.Strict
+	part.Slurm.Strict, part.Slurm.OptionalAssociations = spec.Slurm.Strict, spec.Slurm.OptionalAssociations
 	for i := range part.Partitions {
 		p := &part.Partitions[i]
 		p.Nodes, p.Select, p.Plugins = "", "", nil
