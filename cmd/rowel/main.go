@@ -113,6 +113,7 @@ func newApp(now command.Clock) *cli.App {
 		authcmd.Token(),
 		authcmd.JoinToken(),
 		authcmd.Init(),
+		authcmd.Reset(),
 		authcmd.Join(),
 		authcmd.Audit(now),
 

@@ -7,6 +7,7 @@
 #   n[001:002]
 #   [rowel_login_nodes]
 #   login1
+# The first run saves the key for "rowel init --restore" as CLUSTER-recovery.key beside that file.
 # It removes no machine and no package, so it fails where Slurm's commands are installed. After it has installed a newer
 # version, restart the daemons as docs/upgrading.md describes.
 - name: Install Rowel
@@ -49,7 +50,7 @@
         disable_gpg_check: true
       when: format == 'rpm'
 
-    # On a new or reinstalled controller, init would create a second cluster.
+    # On a new or reinstalled controller, init refuses to run beside the others.
     - name: Find the controllers that are in the cluster
       ansible.builtin.stat:
         path: /etc/rowel/tls/own.pem
@@ -70,6 +71,17 @@
           run_once: true
           register: init
           changed_when: init.rc == 0 and (init.stdout | from_json).changed
+          no_log: true
+
+        - name: Save the recovery key, which is printed only once
+          ansible.builtin.copy:
+            content: "{{ (init.stdout | from_json).recovery_key }}\n"
+            dest: "{{ rowel_recovery_key_file | default(inventory_dir + '/' + rowel_cluster + '-recovery.key') }}"
+            mode: "0600"
+          when: "'recovery_key' in (init.stdout | from_json)"
+          delegate_to: localhost
+          become: false
+          run_once: true
           no_log: true
 
         - name: Run rowel join

@@ -131,7 +131,7 @@ func described(job *core.Job, rank int, peers []string) []corev1.EnvVar {
 	set("NTASKS", strconv.FormatUint(uint64(job.Spec.Tasks), 10))
 	set("CPUS_PER_TASK", strconv.FormatUint(uint64(job.Spec.CPUsPerTask), 10))
 	set("CPUS_ON_NODE", strconv.FormatUint(uint64(job.Placements[rank].CPUs), 10))
-	set("RESTART_COUNT", strconv.FormatUint(uint64(core.RestartCount(job.Attempt)), 10))
+	set("RESTART_COUNT", strconv.FormatUint(uint64(job.Restarts()), 10))
 	if job.ArrayID != 0 {
 		set("ARRAY_JOB_ID", job.ArrayID.String())
 		set("ARRAY_TASK_ID", strconv.FormatUint(uint64(job.ArrayIndex), 10))

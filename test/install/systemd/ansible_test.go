@@ -51,8 +51,11 @@ func TestJourneyAnsible(t *testing.T) {
 		logs += m.output(t, "journalctl --output export")
 	}
 	token := regexp.MustCompile(`rowel_[\w.-]{60,}`)
-	if !token.MatchString(s.machines["ctl-1"].output(t, "rowel init --nodes n001")) {
+	if !token.MatchString(s.machines["ctl-1"].output(t, "rowel init --nodes n003")) {
 		t.Errorf("%s matches no token", token)
+	}
+	if key := s.login.output(t, "cat prod-recovery.key"); strings.Contains(logs, strings.TrimSpace(key)) {
+		t.Errorf("a log has the recovery key %q", key)
 	}
 	if found := token.FindString(logs + repeated); found != "" {
 		t.Errorf("a log has the token %s", found)

@@ -27,11 +27,11 @@ func (s site) installPackages(t *testing.T, names ...string) {
 func (m *machine) invite(t *testing.T, script string) map[string]string {
 	t.Helper()
 	commands, out := map[string]string{}, m.output(t, script)
-	for _, match := range regexp.MustCompile(`# On (\S+):\n(.*)`).FindAllStringSubmatch(out, -1) {
+	for _, match := range regexp.MustCompile(`On (\S+):\n  (.*)\n  Token: (.*)`).FindAllStringSubmatch(out, -1) {
 		names, err := core.ExpandHosts(match[1])
 		must(t, err)
 		for _, name := range names {
-			commands[name] = match[2]
+			commands[name] = "echo " + match[3] + " | " + match[2] // as if it were pasted
 		}
 	}
 	if len(commands) == 0 {
@@ -65,11 +65,13 @@ func TestNewCluster(t *testing.T) {
 	s.awaitHealthy(t)
 	s.each(t, agents, "test ! -e /etc/rowel/tls/ca.key; ! systemctl is-enabled rowel-controller rowel-backup.timer")
 	s.each(t, siteHosts, asUser("! find /etc/rowel -name '*.key' -readable | grep ."))
-	s.each(t, controllers, "systemctl is-active rowel-backup.timer; systemctl start rowel-backup; rowel backup inspect /var/backups/rowel/*")
+	s.each(t, controllers, `systemctl is-active rowel-backup.timer; systemctl start rowel-backup
+		cd /var/backups/rowel; rowel backup inspect $(ls | tail -n 1)`, "encrypted for the recovery key")
+	s.login.sh(t, asUser("srun -M prod printenv SLURM_CLUSTER_NAME"), "prod\n")
 
 	const unchanged = " --json | jq -e '.changed == false'"
 	s.each(t, siteHosts, "("+setupState+") >before")
-	s.each(t, controllers, initialize+unchanged)
+	s.each(t, controllers, initialize+` --json | jq -e '.changed == false and all(.joins[]; .token == "") and .recovery_key == null'`)
 	for name, command := range commands {
 		_, withoutToken, _ := strings.Cut(command, "| ")
 		s.machines[name].sh(t, command+unchanged+"\n"+withoutToken+unchanged)

@@ -22,6 +22,7 @@ func TestJourneyJoin(t *testing.T) {
 		{"closed ports", closedPorts},
 		{"differing UID", differingUID},
 		{"several roles", severalRoles},
+		{"reset", reset},
 		{"renewal", renewal},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, s, commands) })
@@ -70,6 +71,26 @@ func severalRoles(t *testing.T, s site, commands map[string]string) {
 	// A node's certificate makes no controller either.
 	s.machines["n001"].fails(t, 1, strings.Replace(commands["n001"], "--as node", "--as controller,node", 1))
 	s.machines["n001"].sh(t, "test ! -e /etc/rowel/tls/ca.key")
+}
+
+// reset takes a node and the first controller out, and brings them back.
+func reset(t *testing.T, s site, _ map[string]string) {
+	const initialize = "rowel init prod --controllers 'ctl-[1-3]' --nodes 'ctl-[1-2],n[001-002]' --login-nodes login1,n002,ctl-3"
+	first, node := s.machines["ctl-1"], s.machines["n001"]
+	spare := s.machines["ctl-2"].invite(t, "rowel init --controllers ctl-4")["ctl-4"]
+	s.login.sh(t, asUser("sbatch --no-requeue -w n001 --wrap 'sleep 600'"))
+	s.login.until(t, "squeue -h -o %T", "RUNNING")
+	node.fails(t, 1, "rowel reset </dev/null", "--yes")
+	node.fails(t, 1, "rowel reset --yes", "--kill-jobs")
+	node.sh(t, "systemctl is-active rowel-agent; rowel reset --yes --kill-jobs; ! pgrep -x sleep")
+	first.sh(t, "echo y | rowel reset; test ! -e /etc/rowel/tls; ! systemctl is-enabled rowel-controller; ls /etc/rowel/former/*/tls/ca.key")
+	first.fails(t, 1, initialize, "already runs a controller of cluster prod", "rowel join")
+	first.fails(t, 1, spare, "--name")
+	first.sh(t, "test ! -e /etc/rowel/tls/ca.key")
+	s.machines["ctl-2"].until(t, initialize, "On n001:", "On ctl-1:")
+	s.join(t, s.machines["ctl-2"].invite(t, initialize), "ctl-1", "n001")
+	s.awaitHealthy(t)
+	s.runJobs(t)
 }
 
 // renewal lets the joined controllers issue short certificates, and waits until each machine has outlived one of them.

@@ -78,6 +78,12 @@ func (s site) moveToRowel(t *testing.T) {
 	moving := controller.start(t, block(t, cutOver, "--cut-over --yes"))
 	s.login.until(t, "squeue -h -o '%i %j %T'", "3 arguments PENDING", "4 dependent PENDING", "6 cancelled PENDING", "during PENDING")
 	controller.sh(t, asUser("/usr/bin/scancel 6")) // Slurm's
+	s.login.sh(t, asUser("squeue -h -j 1 -o '%j %T %N'; sacct -XnP -j 2 -o jobname,state; scontrol show job 1"),
+		"long RUNNING n001", "short|RUNNING", "JobName=long")
+	controller.sh(t, asUser("/usr/bin/sbatch -J waiting --wait --hold --wrap true >/dev/null 2>&1 &"))
+	s.login.until(t, "squeue -h -n waiting -o %k", "still in Slurm")
+	s.login.sh(t, asUser("scancel -n waiting"))
+	controller.until(t, "/usr/bin/sacct -aXnP --name waiting -S now-1hour -o state", "CANCELLED")
 	s.machines["n002"].sh(t, "rm /home/ada/short")
 	s.login.until(t, asUser("sacct -X -P -o jobname,state -j 3,4,6"), "arguments|COMPLETED", "dependent|PENDING", "cancelled|CANCELLED")
 	s.machines["n001"].sh(t, "rm /home/ada/long")

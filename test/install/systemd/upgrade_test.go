@@ -48,7 +48,7 @@ func TestJourneyUpgrade(t *testing.T) {
 		s.machines[name].until(t, "test -e /home/ada/attempts")
 	}
 
-	controller.sh(t, "mkdir /backup; "+span(t, "upgrading.md", "rowel snapshot save /"))
+	controller.sh(t, "mkdir /backup; "+span(t, "upgrading.md", "rowel backup save /"))
 	for _, name := range controllers {
 		s.machines[name].upgrade(t, "rowel-controller")
 		controller.until(t, `rowel member list; rowel member list --json | jq -e 'all(.members[]; .health == "ok")'`)

@@ -2,6 +2,7 @@ package authcmd
 
 import (
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -17,6 +18,8 @@ type initOutput struct {
 	Name    string             `json:"name"`    // of this controller
 	Changed bool               `json:"changed"` // a file or the specification was changed
 	Joins   []setup.Invitation `json:"joins"`   // the commands for the other machines
+
+	RecoveryKey string `json:"recovery_key,omitempty"` // the secret that decrypts the configuration in backups; only when it is created
 }
 
 // Init returns the command "rowel init".
@@ -28,7 +31,8 @@ func Init() *cli.Command {
 		ArgsUsage: "[CLUSTER]",
 		Description: command.Manual(`Creates the CA, completes /etc/rowel/config.hcl, and starts the controller and its daily backup. Then
 prints a "rowel join" command for the machines in the lists. A machine can be in several, this one too.
-Repeat it on any controller to add machines or to get new tokens. Requires root, systemd and the package.`,
+Repeat it on any controller to add machines or to get new tokens. Requires root, systemd and the package.
+After the loss of all controllers, add --restore: it asks for the recovery key that the first run has printed.`,
 			`rowel init prod --controllers 'ctl-[1-3]' --nodes 'n[001-002]' --login-nodes login1`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 a name or an imported file is invalid",
 			"69 a port is in use, or a unit is not ready", "73 a file cannot be written", "78 invalid configuration"),
@@ -40,6 +44,8 @@ Repeat it on any controller to add machines or to get new tokens. Requires root,
 			&cli.IntFlag{Name: "port", Usage: "`PORT` API port of the controllers (default: 6817)"},
 			&cli.DurationFlag{Name: "for", Value: time.Hour, Usage: "`TIME` until the tokens expire, at most 168h (default: 1h)"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of this controller (default: the host name)"},
+			&cli.StringFlag{Name: "restore", Usage: "`FILE` rebuild a lost cluster from this backup (default: found a new one)"},
+			&cli.BoolFlag{Name: "metrics", Usage: "serve the controllers' metrics on all interfaces, without authentication (default: on loopback)"},
 			advertiseFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(0, 1),
@@ -58,7 +64,13 @@ func machineOf(c *cli.Context) *setup.Machine {
 
 func runInit(c *cli.Context) (err error) {
 	plan := setup.Plan{Cluster: c.Args().First(), From: c.String("from"), TokenLife: c.Duration("for"), Hosts: map[string][]string{}}
+	plan.OpenMetrics = c.Bool("metrics")
+	if c.IsSet("restore") {
+		plan.Rebuild = rebuildOf(c)
+	}
 	switch port := c.Int("port"); {
+	case c.IsSet("restore") && c.IsSet("from"):
+		return command.UsageErrorf("init: --restore conflicts with --from: the backup has the imported settings")
 	case plan.TokenLife < time.Second || plan.TokenLife > core.MaxEnrolmentLife:
 		return command.UsageErrorf("init: invalid --for %v: give 1s to 168h", plan.TokenLife)
 	case c.IsSet("port") && (port < 1024 || port > 65535):
@@ -80,13 +92,47 @@ func runInit(c *cli.Context) (err error) {
 	if plan.From != "" {
 		text += fmt.Sprintf("Next, here: rowel import slurm --live --output %s\nOr without a running Slurm: rowel apply %[1]s/spec.hcl\n", plan.From)
 	}
+	if m.RecoveryKey != "" {
+		text += fmt.Sprintf("\nStore this recovery key outside the cluster; it is shown only once. With it and a backup from /var/backups/rowel,\n"+
+			"which you must copy to another machine, \"rowel init --restore\" rebuilds the cluster. See docs/backup.md.\n%s\n\n", m.RecoveryKey)
+	}
+	out := initOutput{Cluster: m.Holder.Cluster, Name: m.Holder.Name, Changed: m.Changed, Joins: joins, RecoveryKey: m.RecoveryKey}
+	return command.Printf(c, out, "%s%s", text, joinsText(joins, plan.TokenLife))
+}
+
+// joinsText prints each token apart from its command, so that it stays out of the shell's history.
+func joinsText(joins []setup.Invitation, life time.Duration) string {
 	if len(joins) == 0 {
-		text += "To add machines: rowel init --controllers NAMES --nodes NAMES --login-nodes NAMES\n"
-	} else {
-		text += fmt.Sprintf("Run these commands as root within %v. Keep their tokens secret.\n", core.Duration(plan.TokenLife))
+		return "To add machines: rowel init --controllers NAMES --nodes NAMES --login-nodes NAMES\n"
 	}
+	var invited, members string
 	for _, join := range joins {
-		text += fmt.Sprintf("\n# On %s:\n%s\n", core.FoldHosts(join.Hosts), join.Command)
+		if join.Running {
+			members += fmt.Sprintf("Already running: %s. To update its roles or files, run there: %s\n", core.FoldHosts(join.Hosts), join.Command)
+		} else {
+			invited += fmt.Sprintf("\nOn %s:\n  %s\n  Token: %s\n", core.FoldHosts(join.Hosts), join.Command, join.Token)
+		}
 	}
-	return command.Printf(c, initOutput{m.Holder.Cluster, m.Holder.Name, m.Changed, joins}, "%s", text)
+	if invited != "" {
+		invited = fmt.Sprintf("Run these commands as root within %v, and paste the secret token when they ask.\n%s", core.Duration(life), invited)
+	}
+	return members + invited
+}
+
+// skippedJobs is more than most clusters are given between two backups, so that no job overwrites the output of another.
+const skippedJobs = "100000"
+
+func rebuildOf(c *cli.Context) *setup.Rebuild {
+	backup := c.String("restore")
+	return &setup.Rebuild{
+		Backup: backup,
+		Key:    func() (string, error) { return readSecret(c, "Recovery key") },
+		Restore: func(address string) error {
+			defer func(stdout io.Writer) { c.App.Writer = stdout }(c.App.Writer)
+			if c.Bool("json") {
+				c.App.Writer = c.App.ErrWriter
+			}
+			return command.Execute(c.App, []string{"backup", "restore", "--foreign", "--skip-jobs", skippedJobs, "--address", address, "--", backup})
+		},
+	}
 }

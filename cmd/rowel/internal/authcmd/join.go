@@ -1,6 +1,7 @@
 package authcmd
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,8 +35,8 @@ func Join() *cli.Command {
 		Category:  command.CategoryDaemons,
 		Usage:     "set up this machine as a controller, node or login node",
 		ArgsUsage: "ADDRESSES",
-		Description: command.Manual(`Reads a join token from standard input, creates a private key, and has a controller at ADDRESSES sign a
-certificate for it. The key never leaves this machine. "rowel init" prints the whole command.
+		Description: command.Manual(`Asks for a join token, or reads it from standard input. It creates a private key, and has a controller at ADDRESSES sign a
+certificate for it. The key never leaves this machine. "rowel init" prints the command and the token.
 
 With --as, it then checks ports, the clock and UIDs, completes /etc/rowel/config.hcl, and starts the units. That
 requires root, systemd and the package. It can be repeated without a token.
@@ -121,10 +122,13 @@ func joinAs(c *cli.Context, cluster setup.Cluster, roles []string) error {
 		return err
 	}
 	availability := "high availability needs 3"
-	if controllers >= 3 {
+	switch {
+	case controllers.Reachable < controllers.All:
+		availability = fmt.Sprintf(`only %d can be reached: see "rowel member list"`, controllers.Reachable)
+	case controllers.All >= 3:
 		availability = "it is highly available"
 	}
 	out := joinOutput{string(m.Holder.Role), m.Holder.Name, m.Holder.Cluster, m.Files.CA, m.Files.Cert, m.Files.Key, m.Changed}
 	return command.Printf(c, out, "%s has joined cluster %s as %s. Controllers: %d; %s.\nNext, as a user on a login node: rowel run -- hostname\n",
-		out.Name, out.Cluster, strings.Join(roles, ","), controllers, availability)
+		out.Name, out.Cluster, strings.Join(roles, ","), controllers.All, availability)
 }

@@ -64,6 +64,24 @@ func (d draft) set(kind, key string, value any, replace bool) {
 	}
 }
 
+// forgetMachine removes the keys that belong to one controller, or to its cluster's members.
+func (d draft) forgetMachine() {
+	d.Body().RemoveAttribute("name")
+	for _, block := range d.Body().Blocks() {
+		for _, key := range map[string][]string{"api": {"advertise"}, "raft": {"advertise", "peers", "join_only"}}[block.Type()] {
+			block.Body().RemoveAttribute(key)
+		}
+	}
+}
+
+func (d draft) removeBlocks(kinds ...string) {
+	for _, block := range d.Body().Blocks() {
+		if slices.Contains(kinds, block.Type()) {
+			d.Body().RemoveBlock(block)
+		}
+	}
+}
+
 // merge adds the blocks of an imported file, except for addresses and certificates. It returns the keys that keep another value.
 func (d draft) merge(from draft) (kept []string) {
 	text := func(a *hclwrite.Attribute) string {

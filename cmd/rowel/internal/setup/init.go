@@ -3,18 +3,17 @@ package setup
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"crypto/tls"
 	"maps"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
@@ -23,21 +22,17 @@ import (
 // CADays is the default lifetime of a CA.
 const CADays = 3650
 
+// besideSlurmPort is the API port that the manual gives for a machine that runs slurmctld.
+const besideSlurmPort = "7817"
+
 // Plan is what "rowel init" was asked for. Empty values come from the import, or else from the configuration.
 type Plan struct {
 	Cluster, Port string
 	From          string              // the directory of an import
 	Hosts         map[string][]string // by role
 	TokenLife     time.Duration
-}
-
-// Invitation is the command for some machines.
-type Invitation struct {
-	Hosts   []string `json:"hosts"`   // names of the machines
-	As      string   `json:"as"`      // their comma-separated roles
-	Address string   `json:"address"` // of this controller
-	Token   string   `json:"token"`   // the secret join token
-	Command string   `json:"command"` // to run on each of them as root
+	OpenMetrics   bool     // the controllers serve their metrics on all interfaces
+	Rebuild       *Rebuild // nil: a new cluster
 }
 
 // readImport completes the plan.
@@ -76,6 +71,14 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	if err := m.open(); err != nil {
 		return nil, err
 	}
+	if err := m.checkNoneRuns(ctx, p.Hosts[Controller], p.Port); err != nil {
+		return nil, err
+	}
+	if p.Rebuild != nil {
+		if err := m.unpack(ctx, p); err != nil {
+			return nil, err
+		}
+	}
 	var s settings
 	if dir := cmp.Or(m.config.JoinDir, joinDir); p.From != "" {
 		s, err = p.readImport()
@@ -85,28 +88,41 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	if err != nil {
 		return nil, err
 	}
+	if p.From != "" { // the import may name another port
+		if err := m.checkNoneRuns(ctx, p.Hosts[Controller], p.Port); err != nil {
+			return nil, err
+		}
+	}
+	if s, err = m.shareSettings(p, s); err != nil {
+		return nil, err
+	}
 	roles := p.roles()
 	if roles[m.config.Name] != nil { // the lists have its domain
 		slices.Reverse(m.names)
 	}
 	m.Roles = append(roles[m.names[0]], Controller)
-	if err := m.certify(p.Cluster); err != nil {
+	if err := m.certify(p); err != nil {
 		return nil, err
 	}
 	delete(roles, m.Holder.Name)
 	if err := m.found(ctx, p, s); err != nil {
 		return nil, err
 	}
-	return m.invite(ctx, p, roles)
+	invitations, err := m.invite(ctx, p, roles)
+	if err == nil {
+		err = m.createRecoveryKey(ctx) // last, so that no error keeps its secret from being printed
+	}
+	return invitations, err
 }
 
 // certify creates the CA and the controller's certificate, on a machine that has no TLS yet.
-func (m *Machine) certify(cluster string) error {
+func (m *Machine) certify(p Plan) error {
+	cluster := p.Cluster
 	if m.hasData && cmp.Or(cluster, m.config.Cluster) != m.config.Cluster {
 		return core.Errorf(core.Conflict, "this machine has the data of cluster %s in %s: give that name", m.config.Cluster, m.config.DataDir)
 	}
-	if !m.config.TLS.Enabled() {
-		m.draft.set("tls", "ca_key", tlsDir+"ca.key", true)
+	if !m.config.TLS.Enabled() || (p.Rebuild != nil && !exists(m.Files.Cert)) {
+		m.draft.set("tls", "ca_key", m.caKeyFile(), true)
 		if err := m.issue(pki.Holder{Cluster: cmp.Or(cluster, m.config.Cluster), Role: pki.Controller, Name: m.names[0]}); err != nil {
 			return err
 		}
@@ -127,13 +143,13 @@ func (m *Machine) issue(holder pki.Holder) error {
 	if !exists(m.Files.CA) {
 		cert, key, err := pki.NewAuthority(holder.Cluster, time.Now(), CADays*24*time.Hour)
 		if err == nil {
-			err = m.writeKeyPair(m.Files.CA, tlsDir+"ca.key", cert, key)
+			err = m.writeKeyPair(m.Files.CA, m.caKeyFile(), cert, key)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	ca, err := pki.OpenAuthority(m.Files.CA, tlsDir+"ca.key")
+	ca, err := pki.OpenAuthority(m.Files.CA, m.caKeyFile())
 	signer, key, noKey := pki.NewKey()
 	if err := cmp.Or(err, noKey); err != nil {
 		return err
@@ -151,8 +167,9 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 		if err := m.start(ctx); err != nil {
 			return err
 		}
-		return m.awaitController(ctx, "If all controllers have lost their data, see docs/backup.md.")
+		return m.awaitController(ctx, `If all controllers have lost their data, run "rowel reset" and "rowel init --restore BACKUP".`)
 	}
+	m.founded = !m.hasData
 	host, _ := os.Hostname()
 	port := cmp.Or(p.Port, portOf(m.config.ListenAPI()))
 	if m.hasData && m.config.TLS.Enabled() && port != portOf(m.config.ListenAPI()) {
@@ -164,6 +181,11 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 	}
 	if err := start(); err != nil {
 		return err
+	}
+	if p.Rebuild != nil {
+		if err := m.restore(ctx, p.Rebuild); err != nil {
+			return err
+		}
 	}
 	peers := []string{m.config.AdvertiseRaft()}
 	for _, name := range p.Hosts[Controller] {
@@ -182,44 +204,52 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 	return m.awaitAgent(ctx)
 }
 
-// invite trusts the login nodes, and creates a token for each controller and for each set of other roles.
-func (m *Machine) invite(ctx context.Context, p Plan, roles map[string][]string) ([]Invitation, error) {
-	local, err := m.local()
-	if err != nil {
-		return nil, err
-	}
-	defer local.Close()
-	_, err = local.EditSpec(ctx, client.SpecFilter{}, func(spec *core.ClusterSpec) error {
-		known, _ := core.ExpandHosts(spec.Rights.LoginNodes) // it may be empty
-		if added := slices.DeleteFunc(slices.Clone(p.Hosts[Login]), func(name string) bool { return slices.Contains(known, name) }); len(added) > 0 {
-			spec.Rights.LoginNodes = core.FoldHosts(append(known, added...))
-			m.Changed = true
-		}
+// checkNoneRuns refuses to found a cluster while one of the hosts runs a controller. They may have ports.
+func (m *Machine) checkNoneRuns(ctx context.Context, hosts []string, port string) error {
+	if m.hasData {
 		return nil
-	})
-	if err != nil {
-		return nil, err
 	}
-	all := []Invitation{}
-	for _, host := range slices.Sorted(maps.Keys(roles)) {
-		as := strings.Join(roles[host], ",")
-		if i := slices.IndexFunc(all, func(v Invitation) bool { return v.As == as }); i >= 0 && roles[host][0] != Controller {
-			all[i].Hosts = append(all[i].Hosts, host)
-		} else {
-			all = append(all, Invitation{Hosts: []string{host}, As: as, Address: m.config.AdvertiseAPI()})
+	var addresses []string
+	for _, host := range hosts {
+		if portOf(host) != "" {
+			addresses = append(addresses, host)
+			continue
+		}
+		for _, port := range []string{port, portOf(m.config.ListenAPI()), besideSlurmPort} {
+			if address := net.JoinHostPort(host, port); port != "" && !slices.Contains(addresses, address) {
+				addresses = append(addresses, address)
+			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Invitation) int { return cmp.Compare(a.As, b.As) })
-	for i := range all {
-		v := &all[i]
-		token := client.TokenRequest{Role: string(pki.Agent), Name: core.FoldHosts(v.Hosts), Life: p.TokenLife, Comment: "rowel init"}
-		if strings.HasPrefix(v.As, Controller) {
-			token.Role = string(pki.Controller)
-		}
-		if _, v.Token, err = local.CreateToken(ctx, token); err != nil {
-			return nil, err
-		}
-		v.Command = fmt.Sprintf("echo %s | rowel join %s --as %s", v.Token, v.Address, v.As)
+	holders := make([]pki.Holder, len(addresses))
+	var probes sync.WaitGroup
+	for i, address := range addresses {
+		probes.Go(func() { holders[i] = holderAt(ctx, address) })
 	}
-	return all, nil
+	probes.Wait()
+	at := slices.IndexFunc(holders, func(h pki.Holder) bool { return h.Role == pki.Controller })
+	if at < 0 {
+		return nil
+	}
+	return core.Errorf(core.Conflict, "%s already runs a controller of cluster %s, and nothing was changed. To add this machine, "+
+		"repeat this command there, and run the \"rowel join %s --as controller\" that it prints here. "+
+		"To found a new cluster, run \"rowel reset\" there first", holders[at].Name, holders[at].Cluster, addresses[at])
+}
+
+// holderAt returns whom the certificate of a server names, or nobody. It sends nothing, and trusts it for nothing else.
+func holderAt(ctx context.Context, address string) pki.Holder {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	var holder pki.Holder
+	dialer := tls.Dialer{Config: &tls.Config{
+		InsecureSkipVerify: true, NextProtos: []string{"h2"},
+		VerifyConnection: func(state tls.ConnectionState) (err error) {
+			holder, err = pki.HolderOf(state.PeerCertificates[0])
+			return err
+		},
+	}}
+	if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
+		_ = conn.Close()
+	}
+	return holder
 }

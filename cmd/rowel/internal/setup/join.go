@@ -56,24 +56,26 @@ func (c Cluster) Enrol(ctx context.Context, q *wire.EnrolRequest) (key []byte, _
 	return key, enrolled, err
 }
 
-// Join makes the machine a member of a cluster, and returns the number of its controllers. It calls token only if the
+// Controllers counts those of a cluster.
+type Controllers struct{ All, Reachable int }
+
+// Join makes the machine a member of a cluster, and counts its controllers. It calls token only if the
 // cluster accepts no certificate that the machine has.
-func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (string, error)) (controllers int, _ error) {
+func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (string, error)) (Controllers, error) {
 	m.cluster = cluster
 	if err := m.open(); err != nil {
-		return 0, err
+		return Controllers{}, err
 	}
 	if m.hasData && !m.config.TLS.Enabled() {
-		return 0, core.Errorf(core.Conflict, `this machine has a cluster of its own: stop both units, move %s away, `+
-			`and run "rowel agent --reset -f %s"`, m.config.DataDir, configFile)
+		return Controllers{}, core.Errorf(core.Conflict, `this machine has a cluster of its own in %s: run "rowel reset" first`, m.config.DataDir)
 	}
 	if closed := closedPorts(ctx, cluster.Addresses); len(closed) == len(cluster.Addresses) {
-		return 0, errors.Join(closed...)
+		return Controllers{}, errors.Join(closed...)
 	}
 	setup, err := m.ask(ctx)
 	if err != nil && core.KindOf(err) != core.Conflict {
 		if err := m.enrol(ctx, token); err != nil {
-			return 0, err
+			return Controllers{}, err
 		}
 		setup, err = m.ask(ctx)
 	}
@@ -99,7 +101,11 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 	if err == nil {
 		setup, err = m.ask(ctx)
 	}
-	return len(setup.GetRaftAddresses()), err
+	if err != nil {
+		return Controllers{}, err
+	}
+	addresses := setup.GetApiAddresses()
+	return Controllers{All: len(setup.GetRaftAddresses()), Reachable: len(addresses) - len(closedPorts(ctx, addresses))}, nil
 }
 
 // ask calls a controller with the machine's certificate.
@@ -131,7 +137,7 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 	roots, _ := pki.ReadCertificates(text) // a new machine has none
 	if len(roots) > 0 && !slices.ContainsFunc(roots, func(c *x509.Certificate) bool { return strings.HasPrefix(pki.Fingerprint(c), pin) }) {
 		return core.Errorf(core.Conflict, "the token is not from the CA in %s, so this machine belongs to another cluster: "+
-			"see docs/deployment.md to move it", m.Files.CA)
+			"check which one you mean to keep, and run \"rowel reset\" on the machines of the other", m.Files.CA)
 	}
 	q := &wire.EnrolRequest{Secret: secret, Role: string(pki.Agent)}
 	if m.has(Controller) || m.hasData {
@@ -211,7 +217,7 @@ func (m *Machine) joinControllers(setup *wire.GetSetupResponse) error {
 	current := slices.ContainsFunc(m.config.Raft.Peers, func(peer string) bool { return slices.Contains(peers, peer) })
 	m.draft.set("raft", "peers", peers, !current)
 	m.draft.set("raft", "join_only", true, !current)
-	keyFile := cmp.Or(m.config.TLS.CAKey, tlsDir+"ca.key")
+	keyFile := m.caKeyFile()
 	if len(setup.GetCaKey()) == 0 {
 		m.Warn("that controller has no join_dir, and so shares no CA key: set tls.ca_key here, or no certificate is renewed while this one leads")
 		return nil

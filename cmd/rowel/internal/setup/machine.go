@@ -46,16 +46,21 @@ type Machine struct {
 	Files   pki.Files
 	Changed bool // a file was written
 
+	RecoveryKey string // the secret, if Init has just created it
+
 	config  *config.Config // as last saved
 	draft   draft
 	cluster Cluster
 	names   []string // that it may have
 	hasData bool     // a controller has run here
+	founded bool     // this run has started a cluster
 	owner   int      // the UID of the controller's unit
 	unread  bool     // running daemons have not read the new certificate
 }
 
 func (m *Machine) has(role string) bool { return slices.Contains(m.Roles, role) }
+
+func (m *Machine) caKeyFile() string { return cmp.Or(m.config.TLS.CAKey, tlsDir+"ca.key") }
 
 // open reads the present state, and changes nothing.
 func (m *Machine) open() error {

@@ -40,7 +40,7 @@ func (s settings) byNode() (map[string]string, error) {
 	var dynamic []string
 	for _, file := range slices.Sorted(maps.Keys(s)) {
 		nodes := slurmimport.NodesOf(s[file])
-		if len(nodes) == 0 && file != slurmimport.ControllerFile {
+		if len(nodes) == 0 && strings.HasPrefix(file, "agent-") {
 			dynamic = append(dynamic, file)
 		}
 		for _, node := range nodes {
@@ -73,6 +73,34 @@ func (m *Machine) store(s settings) error {
 	return err
 }
 
+// shareSettings adds what a plan means for all controllers to the file that they get.
+func (m *Machine) shareSettings(p Plan, s settings) (settings, error) {
+	if !p.OpenMetrics && p.Rebuild == nil {
+		return s, nil
+	}
+	text := s[slurmimport.ControllerFile]
+	if p.Rebuild != nil { // the others have lost their own
+		text = m.draft.Bytes()
+	}
+	shared, _, err := parseDraft(slurmimport.ControllerFile, text)
+	if err != nil {
+		return nil, err
+	}
+	if p.Rebuild != nil {
+		shared.forgetMachine()
+		shared.removeBlocks("agent", "tls")
+	}
+	if p.OpenMetrics {
+		address := ":" + portOf(m.config.Metrics.Listen)
+		shared.set("metrics", "listen", address, true)
+		m.draft.set("metrics", "listen", address, true)
+	}
+	all := settings{}
+	maps.Copy(all, s)
+	all[slurmimport.ControllerFile] = shared.Bytes()
+	return all, nil
+}
+
 // configure drafts the settings of the machine's roles. port is that of a controller's API.
 func (m *Machine) configure(s settings, controllers []string, port string) error {
 	d, first := m.draft, !m.config.TLS.Enabled()
@@ -100,7 +128,7 @@ func (m *Machine) configure(s settings, controllers []string, port string) error
 		d.set("api", "listen", ":"+port, port != portOf(m.config.ListenAPI()))
 		err = cmp.Or(err, m.merge(s, slurmimport.ControllerFile))
 	}
-	if m.has(Node) && len(s) > 0 {
+	if m.has(Node) && len(files) > 0 {
 		file := cmp.Or(files[m.Holder.Name], files[""])
 		if file == "" {
 			m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, configFile))
@@ -124,4 +152,9 @@ func (m *Machine) merge(s settings, file string) error {
 func portOf(address string) string {
 	_, port, _ := net.SplitHostPort(address)
 	return port
+}
+
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address)
+	return host
 }

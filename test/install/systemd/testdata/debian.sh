@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # debian.sh [slurm]: prints the path of an archive with a minimal Debian, which it builds once. It has no compiler.
-# With "slurm" it is Debian 13, with that release's Slurm 24.11 and Ansible.
+# With "slurm" it is Debian 13, with that release's Slurm 24.11, PostgreSQL and Ansible.
 set -euo pipefail
 # shellcheck source=test/tools.sh
 . test/tools.sh
@@ -11,7 +11,7 @@ if [[ ${1:-} == slurm ]]; then
 	suite=trixie
 	# Without updates, so that Slurm is that of install_slurm.
 	sources=("deb http://deb.debian.org/debian $suite main")
-	packages+=,slurmctld,slurmd,slurmdbd,mariadb-server,ansible-core,python3-apt
+	packages+=,slurmctld,slurmd,slurmdbd,mariadb-server,postgresql,ansible-core,python3-apt
 else
 	# shellcheck source=/dev/null
 	suite=$(. /etc/os-release && echo "$VERSION_CODENAME")

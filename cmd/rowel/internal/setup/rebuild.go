@@ -1,0 +1,142 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/controller"
+)
+
+// Rebuild has Init replace a lost cluster by its backup.
+type Rebuild struct {
+	Backup  string                 // the file
+	Key     func() (string, error) // asks for the recovery key
+	Restore func(address string) error
+}
+
+// createRecoveryKey gives a controller that has none the public half of a key, and starts the first backup.
+func (m *Machine) createRecoveryKey(ctx context.Context) error {
+	path := filepath.Join(cmp.Or(m.config.JoinDir, joinDir), recovery.PublicKeyName)
+	if !exists(path) {
+		secret, public, err := recovery.NewKey()
+		if err == nil {
+			err = m.write(path, []byte(public+"\n"), 0o600)
+		}
+		if err != nil {
+			return err
+		}
+		m.RecoveryKey = secret
+	}
+	if m.RecoveryKey != "" || m.founded {
+		if err := systemctl(ctx, "start", "--no-block", "rowel-backup.service"); err != nil {
+			m.Warn(err.Error())
+		}
+	}
+	return nil
+}
+
+// unpack puts the lost controller's configuration in place, without what named that machine and its peers. Where the CA
+// key is present, the administrator has put the directory back, or an earlier run has.
+func (m *Machine) unpack(ctx context.Context, p Plan) error {
+	if m.hasData {
+		return nil
+	}
+	var files []recovery.File
+	saved := m.config
+	if !exists(m.caKeyFile()) {
+		var err error
+		if files, err = recovery.Unseal(p.Rebuild.Backup, p.Rebuild.Key); err != nil {
+			return err
+		}
+		at := slices.IndexFunc(files, func(f recovery.File) bool { return f.Path == filepath.Base(configFile) })
+		if at < 0 {
+			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, configFile)
+		}
+		if saved, err = config.Parse(configFile, files[at].Contents); err != nil {
+			return core.Errorf(core.Invalid, "the configuration in %s is invalid:\n%w", p.Rebuild.Backup, err)
+		}
+	}
+	others := slices.Concat(p.Hosts[Controller], saved.Agent.Controllers)
+	for _, peer := range saved.Raft.Peers {
+		others = append(others, hostOf(peer))
+	}
+	if err := m.checkNoneRuns(ctx, others, portOf(saved.ListenAPI())); err != nil {
+		return err
+	}
+	isKey := map[bool]int{true: 1} // the CA key goes last: it marks the directory as complete
+	slices.SortStableFunc(files, func(a, b recovery.File) int {
+		return isKey[filepath.Join(recovery.Dir, a.Path) == saved.TLS.CAKey] - isKey[filepath.Join(recovery.Dir, b.Path) == saved.TLS.CAKey]
+	})
+	for _, file := range files {
+		if err := m.restoreFile(file); err != nil {
+			return err
+		}
+	}
+	if err := m.open(); err != nil {
+		return err
+	}
+	if !exists(m.caKeyFile()) {
+		return core.Errorf(core.Conflict, "the CA key %s is not in the backup: put it back, and repeat", m.caKeyFile())
+	}
+	m.draft.forgetMachine()
+	if err := os.Remove(m.Files.Cert); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be another controller's, or expired
+		return err
+	}
+	if err := m.writeConfig(m.draft.Bytes()); err != nil {
+		return err
+	}
+	return m.open()
+}
+
+func (m *Machine) restoreFile(file recovery.File) error {
+	path := filepath.Join(recovery.Dir, file.Path)
+	if err := m.write(path, file.Contents, file.Mode); err != nil {
+		return err
+	}
+	uid, gid := 0, 0 // for a name that this machine lacks
+	if owner, err := user.Lookup(file.Owner); err == nil {
+		uid, _ = strconv.Atoi(owner.Uid)
+	}
+	if group, err := user.LookupGroup(file.Group); err == nil {
+		gid, _ = strconv.Atoi(group.Gid)
+	}
+	return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, file.Mode))
+}
+
+// restore gives the new controller the backup, unless it has a cluster's nodes or jobs already.
+func (m *Machine) restore(ctx context.Context, r *Rebuild) error {
+	address := "unix:" + filepath.Join(m.config.DataDir, controller.SocketName)
+	if !m.founded {
+		local, err := m.local()
+		if err != nil {
+			return err
+		}
+		defer local.Close()
+		nodes, err := local.Nodes(ctx, false)
+		jobs, unlisted := local.Jobs(ctx, client.JobFilter{All: true})
+		if err := cmp.Or(err, unlisted); err != nil {
+			return err
+		}
+		nodes = slices.DeleteFunc(nodes, func(n *core.Node) bool { return n.Name == m.Holder.Name })
+		if len(nodes)+len(jobs) > 0 {
+			return core.Errorf(core.Conflict, `this controller's cluster is in use, and nothing was restored: omit --restore, or use "rowel backup restore"`)
+		}
+	}
+	if err := r.Restore(address); err != nil {
+		return fmt.Errorf("%w\nThe controller runs without the backup. Repeat this command, or use \"rowel backup restore --foreign\" "+
+			"and repeat it without --restore", err)
+	}
+	return nil
+}
