@@ -35,13 +35,16 @@ func (s *Server) connected(node *core.Node) bool {
 }
 
 // agentAlive reports whether a name may belong to a running agent. A new leader assumes so until the agent has had
-// time to find it.
+// time to find it, unless it has just rebuilt the cluster: then the machine may be lost too.
 func (s *Server) agentAlive(name string) bool {
 	var leading time.Time
 	if s.config.Fleet.Streams != nil {
 		if leading = s.config.Fleet.Streams.LeadingSince(); leading.IsZero() {
 			leading = time.Now()
 		}
+	}
+	if rebuilt := s.rebuiltAt.Load(); rebuilt != nil && rebuilt.After(leading) {
+		leading = time.Time{}
 	}
 	view := s.config.View()
 	node := view.Node(name)
@@ -54,7 +57,7 @@ func (s *Server) agentAlive(name string) bool {
 	switch {
 	case s.connected(node):
 		return true
-	case node.Down:
+	case node.Down, view.Rebuild().Unheard(node):
 		return false
 	case node.RegisteredAt.Before(leading):
 		return time.Since(leading) < reconnectWindow

@@ -182,9 +182,10 @@ type Server struct {
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	accounts    accounts
 	descriptors fdlimit.Budget
-	installs    chan struct{} // a token for each module that is being taken in
-	updates     chan struct{} // a token for the job update that is being judged and applied
-	restores    chan struct{} // a token for the snapshot that is being taken in
+	installs    chan struct{}             // a token for each module that is being taken in
+	updates     chan struct{}             // a token for the job update that is being judged and applied
+	restores    chan struct{}             // a token for the snapshot that is being taken in
+	rebuiltAt   atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
 }
 
 // NewServer returns a server; Serve runs it.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -97,6 +98,9 @@ func (s *Server) restore(
 	result, err := s.config.Replica.Propose(ctx, command)
 	if err != nil {
 		return nil, err
+	}
+	if command.ClusterID != "" {
+		s.rebuiltAt.Store(new(time.Now()))
 	}
 	restored := result.(core.Restored)
 	s.log.Warn("state restored from a snapshot", "user", command.By, "jobs", restored.Jobs, "stopped", restored.Stopped, "next_job", restored.NextJob)

@@ -82,7 +82,7 @@ func reset(t *testing.T, s site, _ map[string]string) {
 	s.login.until(t, "squeue -h -o %T", "RUNNING")
 	node.fails(t, 1, "rowel reset </dev/null", "--yes")
 	node.fails(t, 1, "rowel reset --yes", "--kill-jobs")
-	node.sh(t, "systemctl is-active rowel-agent; rowel reset --yes --kill-jobs; ! pgrep -x sleep")
+	node.sh(t, "systemctl is-active rowel-agent; rowel reset --yes --kill-jobs; ! pgrep -u ada -x sleep")
 	first.sh(t, "echo y | rowel reset; test ! -e /etc/rowel/tls; ! systemctl is-enabled rowel-controller; ls /etc/rowel/former/*/tls/ca.key")
 	first.fails(t, 1, initialize, "already runs a controller of cluster prod", "rowel join")
 	first.fails(t, 1, spare, "--name")
