@@ -50,6 +50,9 @@ type ImportLease struct {
 // ExternalPolicy is the Placer.Policy of a record that stands for a job of the other system in a listing.
 const ExternalPolicy = "(slurm)"
 
+// ReasonInSlurm is the reason of such a record while its job is pending.
+const ReasonInSlurm Reason = "InSlurm"
+
 // External reports whether a record stands for a job of the other system.
 func (j *Job) External() bool { return j.PlacedBy().Policy == ExternalPolicy }
 

@@ -159,7 +159,7 @@ func (im *importer) checkEnforcement(s *setting) {
 	case root != nil && !has("all associations limits qos safe wckeys 1 2"):
 		im.spec.Slurm.OptionalAssociations = true
 		if at := cmp.Or(s, root.at); at != nil {
-			im.note(Restriction, at, "as in Slurm, any user can submit with any account and QOS (slurm.optional_associations), "+
+			im.note(Changed, at, "as in Slurm, any user can submit with any account and QOS (slurm.optional_associations), "+
 				"but Rowel enforces the limits of the imported associations and QOS")
 		}
 	case root != nil && (!has("all limits safe 2") || !has("all qos")) && cmp.Or(s, root.at) != nil:

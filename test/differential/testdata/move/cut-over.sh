@@ -41,6 +41,8 @@ ran "$licensed" slurm
 second=$(submit -J second -w n2 -L matlab:3 job.sh)
 words=$(submit -H job.sh 'a b' c '')
 twin=$(submit -H -J twin job.sh a 'b c' '')
+quoted=$(submit -H job.sh $'a\nb' $'c\td' "e'f" 'g"h')
+dashes=$(submit -H -o 'a -n 2.log' job.sh -- x : y)
 tasks=$(submit -p down --gpus=2 --ntasks-per-gpu=2 job.sh)
 array=$(submit -H -a 1-4 job.sh x 'y z')
 components=$(submit -H -n1 : -H -n1 job.sh 'h i')
@@ -62,20 +64,25 @@ moving=$!
 eventually prints none sinfo -h -p main -n n2 -o %E
 exits 1 rowel import slurm --live --back --yes 2>>refused.log
 eventually prints Licenses squeue -h -j "$second" -o %r
+prints "licensed RUNNING n1" squeue -h -j "$licensed" -o '%j %T %N'
+rowel status | grep -q 'hold the licenses matlab:3'
 prints 4 squeue -h -j "$tasks" -O NumTasks:0
 rm work/licensed.block
 ran "$second" rowel
 eventually prints Reserved=3 reserved
+slurm scontrol show reservation rowel-licenses | grep -q ' Duration=00:1'
 
 as ann slurm scancel "$dropped" "${array}_1"
 as ann scancel "${array}_2" "$components" "$tasks"
 for system in slurm env; do
 	eventually prints "${array}_3"$'\n'"${array}_4" $system squeue -h -r -j "$dropped,$array,$components,$tasks" -t PD -S i -o %i
 done
-as ann scontrol release "$words" "$twin" "${array}_3"
+as ann scontrol release "$words" "$twin" "${array}_3" "$quoted" "$dashes"
 for job in "$words" "$twin" "${array}_3"; do ran "$job" rowel; done
 eventually prints 'a b|c|||' cat "work/slurm-$words.out"
 eventually prints 'a|b c|||' cat "work/slurm-$twin.out"
+eventually prints $'a\nb|c\td|e\'f|g"h||' cat "work/slurm-$quoted.out"
+eventually prints '--|x|:|y||' cat 'work/a -n 2.log'
 eventually prints 'x|y z||' cat "work/slurm-${array}_3.out"
 
 # The workflow's child needs the only node with a GPU, on which a job of Rowel runs.
