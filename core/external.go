@@ -38,6 +38,8 @@ type ExternalJob struct {
 type ExternalRequest struct {
 	User, Partition, Account, QOS string
 	SubmittedAt                   time.Time
+	Nodes                         uint32
+	TimeLimit                     time.Duration
 }
 
 // ImportLease bounds how long the last report of the other system's jobs holds. Once it has expired and is zero, they

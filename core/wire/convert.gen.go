@@ -1659,6 +1659,10 @@ func decodeExternalRequest(v *core.ExternalRequest, m *ExternalRequest) (err err
 	if v.SubmittedAt, err = ToTime(m.SubmittedAt); err != nil {
 		return err
 	}
+	v.Nodes = m.Nodes
+	if v.TimeLimit, err = toTimeLimit(m.TimeLimitSeconds); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -4006,6 +4010,8 @@ func encodeExternalRequest(m *ExternalRequest, v *core.ExternalRequest) {
 	m.Account = v.Account
 	m.Qos = v.QOS
 	m.SubmittedAt = FromTime(v.SubmittedAt)
+	m.Nodes = v.Nodes
+	m.TimeLimitSeconds = fromTimeLimit(v.TimeLimit)
 }
 
 func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {

@@ -2031,14 +2031,16 @@ func (x *ExternalJob) GetCancelled() []*IndexRange {
 
 // What the listings show of a job of the other system.
 type ExternalRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
-	Partition     string                 `protobuf:"bytes,2,opt,name=partition,proto3" json:"partition,omitempty"`
-	Account       string                 `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
-	Qos           string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`
-	SubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	User             string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Partition        string                 `protobuf:"bytes,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Account          string                 `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
+	Qos              string                 `protobuf:"bytes,4,opt,name=qos,proto3" json:"qos,omitempty"`
+	SubmittedAt      *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"`
+	Nodes            uint32                 `protobuf:"varint,6,opt,name=nodes,proto3" json:"nodes,omitempty"`
+	TimeLimitSeconds uint64                 `protobuf:"varint,7,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: none
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ExternalRequest) Reset() {
@@ -2104,6 +2106,20 @@ func (x *ExternalRequest) GetSubmittedAt() *timestamppb.Timestamp {
 		return x.SubmittedAt
 	}
 	return nil
+}
+
+func (x *ExternalRequest) GetNodes() uint32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return 0
+}
+
+func (x *ExternalRequest) GetTimeLimitSeconds() uint64 {
+	if x != nil {
+		return x.TimeLimitSeconds
+	}
+	return 0
 }
 
 // How long the last report of the other system's jobs holds.
@@ -7015,13 +7031,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fsubmitted_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\x12-\n" +
 	"\x05usage\x18\f \x03(\v2\x17.rowel.v1.ExternalUsageR\x05usage\x123\n" +
 	"\arequest\x18\r \x01(\v2\x19.rowel.v1.ExternalRequestR\arequest\x122\n" +
-	"\tcancelled\x18\x0e \x03(\v2\x14.rowel.v1.IndexRangeR\tcancelled\"\xae\x01\n" +
+	"\tcancelled\x18\x0e \x03(\v2\x14.rowel.v1.IndexRangeR\tcancelled\"\xf2\x01\n" +
 	"\x0fExternalRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\tR\tpartition\x12\x18\n" +
 	"\aaccount\x18\x03 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03qos\x18\x04 \x01(\tR\x03qos\x12=\n" +
-	"\fsubmitted_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"Y\n" +
+	"\fsubmitted_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\x12\x14\n" +
+	"\x05nodes\x18\x06 \x01(\rR\x05nodes\x12,\n" +
+	"\x12time_limit_seconds\x18\a \x01(\x04R\x10timeLimitSeconds\"Y\n" +
 	"\vImportLease\x120\n" +
 	"\x05until\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x18\n" +
 	"\acancels\x18\x02 \x01(\bR\acancels\"\xfc\x02\n" +

@@ -67,7 +67,8 @@ func ExternalRecords(x *core.ExternalJob) []*core.Job {
 	}
 	if !x.Pending.Empty() {
 		r := x.Request
-		spec := &core.JobSpec{User: r.User, Partition: r.Partition, Account: r.Account, QOS: r.QOS, Nodes: 1, Tasks: 1}
+		spec := &core.JobSpec{User: r.User, Partition: r.Partition, Account: r.Account, QOS: r.QOS, TimeLimit: r.TimeLimit}
+		spec.Nodes, spec.Tasks = max(r.Nodes, 1), max(r.Nodes, 1)
 		job := &core.Job{ID: x.ID, Spec: spec, State: core.JobPending, Reason: core.ReasonInSlurm}
 		if x.Array {
 			job.ArrayPending = x.Pending

@@ -115,7 +115,7 @@ prints 2 grep -cx "$(uname -r)" steps.log
 
 step '## The way back'
 touch /etc/profile.d/rowel.sh
-prints '' squeue -h
+prints "$later InSlurm" squeue -h -o '%i %r'
 slurm scontrol update JobId="$later" StartTime=now
 eventually grep -qx "$later" work/ran
 submit ann --wait >/dev/null

@@ -82,7 +82,7 @@ for job in "$words" "$twin" "${array}_3"; do ran "$job" rowel; done
 eventually prints 'a b|c|||' cat "work/slurm-$words.out"
 eventually prints 'a|b c|||' cat "work/slurm-$twin.out"
 eventually prints $'a\nb|c\td|e\'f|g"h||' cat "work/slurm-$quoted.out"
-eventually prints '--|x|:|y||' cat 'work/a -n 2.log'
+eventually prints '--|x|y||' cat 'work/a -n 2.log'
 eventually prints 'x|y z||' cat "work/slurm-${array}_3.out"
 
 # The workflow's child needs the only node with a GPU, on which a job of Rowel runs.

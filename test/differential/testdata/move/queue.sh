@@ -54,13 +54,14 @@ exits 1 import --only queue >first.log
 grep -q "job $stays: not imported: .*login-env" first.log
 grep -q "job $pinned: not imported: job $stays stays" first.log
 prints 2 grep -c 'job.*not imported' first.log
-diff -u <(grep -v "^$pinned\|^$stays" before.txt) <(queue squeue) >&2
+diff -u before.txt <(queue squeue | sed 's/it is still in Slurm.*/(null)/') >&2
+prints InSlurm squeue -h -j "$stays" -o %r
 prints "afterok:$slow(unfulfilled),afterok:$array(unfulfilled)" squeue -h -j "$chain" -o %E
 prints "JobHeldUser" squeue -h -j "$held" -o %r
 if as ann slurm scontrol release "$held" 2>/dev/null; then false; fi
 
 import --queue-back >back.log
-prints "" squeue -h -t all
+prints 'it is still in Slurm, as of the last import' sh -c 'squeue -h -t all -o %k | sort -u'
 prints "JobHeldUser" slurm squeue -h -j "$held" -o %r
 prints 'an "old" text' slurm squeue -h -j "$begins" -O admin_comment:0
 prints "${partly}_1" sh -c 'slurm squeue -h -r -o "%i %Q" | sed -n "s/_1 0$/_1/p"'
@@ -86,7 +87,7 @@ rm work/block
 exits 1 import --only dependencies,queue --follow --interval 1s >follow.log 2>&1
 as ann scontrol release "$held"
 scontrol release "${partly}_1"
-left() { prints "$never"$'\n'"$begins" squeue -h -S i -o %i; }
+left() { prints "$(printf '%s\n' "$never" "$begins" "$pinned" "$stays")" squeue -h -S i -o %i; }
 eventually left
 prints DependencyNeverSatisfied squeue -h -j "$never" -o %r
 diff -u <(sort work/ran) <(

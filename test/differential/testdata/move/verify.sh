@@ -57,7 +57,7 @@ rowel apply --yes faithful.hcl >/dev/null 2>&1
 rowel import slurm --verify
 
 rowel export | sed '/fair_share/d' | rowel apply --yes - >/dev/null 2>&1
-finds "queue: job [0-9]*: order: Slurm: after job"
+finds "queue: job [0-9]*: order: Slurm: before 2 jobs"
 rowel apply --yes faithful.hcl >/dev/null 2>&1
 order=$(factors slurm sprio)
 rowel import slurm --live --yes --only queue >>import.log

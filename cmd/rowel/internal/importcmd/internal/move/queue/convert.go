@@ -166,7 +166,13 @@ func (c *converter) settleArguments(r *record) bool {
 	if len(c.line.arguments) == 0 || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
 		return len(c.line.arguments) < 2
 	}
-	argv := c.saved.Argv(r.whole(), c.stored.line, c.line.script+" "+strings.Join(c.line.arguments, " "))
+	find := func(arguments []string) []string {
+		return c.saved.Argv(r.whole(), c.stored.line, strings.Join(append([]string{c.line.script}, arguments...), " "))
+	}
+	argv := find(c.line.arguments)
+	if argv == nil { // sbatch drops each argument that is a colon
+		argv = find(slices.DeleteFunc(slices.Clone(c.line.arguments), func(word string) bool { return word == ":" }))
+	}
 	if argv != nil {
 		c.line.script, c.line.arguments = argv[0], argv[1:]
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -140,8 +141,9 @@ func (p *pass) outlines(ctx context.Context) (map[core.JobID]*outline, error) {
 		if p.lease != nil {
 			o.Request = core.ExternalRequest{
 				User: r.get("UserName"), Partition: r.get("Partition"), Account: r.get("Account"), QOS: r.get("QOS"),
-				SubmittedAt: slurmlive.ParseTime(r.get("SubmitTime")),
+				SubmittedAt: slurmlive.ParseTime(r.get("SubmitTime")), Nodes: uint32(r.number("NumNodes")),
 			}
+			o.Request.TimeLimit, _ = notation.ParseTimeLimit(r.get("TimeLimit")) // such as Partition_Limit: shown as none
 		}
 		for _, index := range r.indices {
 			listed[o.ID][index] = true

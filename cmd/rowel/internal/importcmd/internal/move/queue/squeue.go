@@ -20,7 +20,7 @@ type runner = slurmlive.Runner
 // columns are those of squeue --Format that every version from 20.11 has. They include all of a job's free text.
 var columns = strings.Fields(`ArrayTaskID JobID ArrayJobID HetJobID State UserID UserName GroupID Name Comment admin_comment WCKey
 	Command WorkDir StdOut StdErr StdIn Dependency Reason PriorityLong SubmitTime AccrueTime StartTime BatchFlag
-	Partition Account QOS NodeList tres-alloc Licenses EndTime AllocNodes`)
+	Partition Account QOS NodeList tres-alloc Licenses EndTime AllocNodes TimeLimit NumNodes`)
 
 // record is a job, a component, an array element, or the elements of an array that Slurm has not split off.
 type record struct {
