@@ -83,7 +83,7 @@ func (s site) moveToRowel(t *testing.T) {
 	controller.sh(t, asUser("/usr/bin/sbatch -J waiting --wait --hold --wrap true >/dev/null 2>&1 &"))
 	s.login.until(t, "squeue -h -n waiting -o %k", "still in Slurm")
 	s.login.sh(t, asUser("scancel -n waiting"))
-	controller.until(t, "/usr/bin/sacct -aXnP --name waiting -S now-1hour -o state", "CANCELLED")
+	controller.until(t, "/usr/bin/squeue -h -t all -n waiting -o %T", "CANCELLED")
 	s.machines["n002"].sh(t, "rm /home/ada/short")
 	s.login.until(t, asUser("sacct -X -P -o jobname,state -j 3,4,6"), "arguments|COMPLETED", "dependent|PENDING", "cancelled|CANCELLED")
 	s.machines["n001"].sh(t, "rm /home/ada/long")

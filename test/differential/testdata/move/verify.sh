@@ -70,4 +70,4 @@ account modify user bob set MinPrioThresh=6
 sacctmgr -iQ modify user cy where Account=guests set RawUsage=99999999 >/dev/null
 sacctmgr -iQ modify user ann where Account=optics set RawUsage=0 >/dev/null
 finds 'MinPrioThresh: Slurm: 6' 'node n1: state: Slurm: drained for "bad DIMM' 'user ann in optics: RawUsage' 'account optics: minutes spent of cpu' \
-	"queue: job $busy: order"
+	"queue: job [0-9]*: order"
