@@ -76,7 +76,7 @@ func TestOldBackupRestoresIntoTheSameClusterAndANewOne(t *testing.T) {
 	awaitQueue(c, "ok notok")
 	running, pending := submit("running", "touch running; sleep 300"), submit("pending", "true", "-H")
 	c.waitForFile("running")
-	want := fmt.Sprintf("kill  job %s of %[4]s (running)\ndrop  job %[2]s of %[4]s (pending)\nrerun job %[3]s of %[4]s (again)\nNothing was changed",
+	want := fmt.Sprintf("kill  job %s of %[4]s (running)\ndrop  job %[2]s of %[4]s (pending)\nrerun job %[3]s of %[4]s (again)\nThe history would",
 		running, pending, again, me.Username)
 	if got := c.rowel("backup", "restore", "--dry-run", nightly); !strings.HasPrefix(got, want) {
 		t.Errorf("the dry run prints\n%s\nwant\n%s", got, want)

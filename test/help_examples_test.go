@@ -96,7 +96,8 @@ var exampleSteps = []exampleStep{
 	{command: "join", before: `rowel join-token agent n128 > token; exec < token`, replace: []string{
 		"ssh ctl-1 ", "", "| rowel join ", "| rowel join --dir joined ",
 	}},
-	{command: "init", replace: []string{"rowel init ", "rowel init --help "}}, // it would set up this machine; see test/install/systemd
+	{command: "init", replace: []string{"rowel init ", "rowel init --help "}},    // it would set up this machine; see test/install/systemd
+	{command: "reset", replace: []string{"rowel reset ", "rowel reset --help "}}, // likewise
 	{command: "tls init"},
 	{command: "tls issue"},
 	{command: "tls renew"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -70,14 +71,23 @@ type snapshots struct{ *Controller }
 
 var _ api.Snapshots = snapshots{}
 
-// TakeSnapshot returns a snapshot of what is applied here.
-func (s snapshots) TakeSnapshot(context.Context) (io.ReadCloser, int64, error) {
+// TakeSnapshot returns a snapshot of what is applied here. If the disk has room, Raft stores one too, so that this
+// controller has a recent state to save if it has to start without the others.
+func (s snapshots) TakeSnapshot(ctx context.Context) (io.ReadCloser, int64, error) {
 	taken, err := s.store.Snapshot()
 	if err != nil {
 		return nil, 0, err
 	}
 	file, err := s.member.EncodeSnapshot(taken, taken.Index(), taken.Time())
-	return io.NopCloser(bytes.NewReader(file)), int64(len(file)), err
+	if err != nil {
+		return nil, 0, err
+	}
+	if s.space.hasRoomFor(2 * config.Size(len(file))) {
+		if stored, _, err := s.member.TakeSnapshot(ctx); err == nil { // the caller needs only the file
+			_ = stored.Close()
+		}
+	}
+	return io.NopCloser(bytes.NewReader(file)), int64(len(file)), nil
 }
 
 // UnpackSnapshot reads a whole snapshot, as restoring it will.

@@ -66,6 +66,8 @@ func (s *space) size() config.Size { return config.Size(s.free.Load()) }
 
 func (s *space) low() bool { return s.size() < s.reserve }
 
+func (s *space) hasRoomFor(size config.Size) bool { return s.size()-size >= s.reserve }
+
 // warning says what is wrong in a sentence, for people.
 func (s *space) warning() string {
 	return fmt.Sprintf("the disk of this controller is nearly full (%d MiB free, %s reserved): submissions are rejected until space is freed under %s",

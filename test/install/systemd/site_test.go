@@ -92,7 +92,8 @@ func (s site) logOnFailure(t *testing.T) {
 func (s site) awaitHealthy(t *testing.T) {
 	t.Helper()
 	for _, name := range controllers {
-		s.machines[name].until(t, `rowel status; rowel status --json | jq -e '.controller.ready == "ok" and (.warnings | length) == 0'
+		s.machines[name].until(t, `rowel status; rowel status --json |
+			jq -e '.controller.ready == "ok" and (.warnings | all(contains("root_tokens_act_for_others")))' # the import sets that key
 			rowel member list --json | jq -e '[.members[] | select(.voter)] | length == 3'`)
 	}
 }

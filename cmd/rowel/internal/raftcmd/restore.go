@@ -246,7 +246,7 @@ func (r *restorer) writePreview(preview client.RestorePreview, withHistory bool)
 	}
 	b.WriteString(r.specChanges())
 	if withHistory && *r.contents.history > 0 {
-		fmt.Fprintf(&b, "The history would gain those of %d records that it lacks\n", *r.contents.history)
+		fmt.Fprintf(&b, "The history would gain the records that it lacks, of %d in the backup\n", *r.contents.history)
 	}
 	if r.out.Recovered > 0 {
 		fmt.Fprintf(&b, "The results of %d attempts that have ended since the save would be taken\n", r.out.Recovered)
