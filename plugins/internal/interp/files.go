@@ -101,7 +101,7 @@ func compile(name, source string) (*lua.FunctionProto, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	fixAssignments(reflect.ValueOf(chunk))
+	correct(reflect.ValueOf(chunk))
 	proto, err := lua.Compile(chunk, name)
 	if failure, ok := errors.AsType[*lua.CompileError](err); ok {
 		return nil, fmt.Errorf("%s:%d: %s", name, failure.Line, failure.Message)
@@ -109,26 +109,46 @@ func compile(name, source string) (*lua.FunctionProto, error) {
 	return proto, err
 }
 
-// fixAssignments passes the values of each multiple assignment through a call. gopher-lua otherwise assigns to
-// locals while it evaluates, so that "a, b = b, a" does not swap.
-func fixAssignments(node reflect.Value) {
+// correct rewrites the parts of a syntax tree that gopher-lua would run differently from Lua.
+func correct(node reflect.Value) {
 	switch node.Kind() {
 	case reflect.Slice:
 		for i := range node.Len() {
-			fixAssignments(node.Index(i))
+			correct(node.Index(i))
 		}
 	case reflect.Struct:
 		for i := range node.NumField() {
-			fixAssignments(node.Field(i))
+			correct(node.Field(i))
 		}
-	case reflect.Interface, reflect.Pointer:
-		fixAssignments(node.Elem())
-		if assign, ok := node.Interface().(*ast.AssignStmt); ok && len(assign.Rhs) > 1 {
-			call := &ast.FuncCallExpr{Func: &ast.AttrGetExpr{Object: &ast.StringExpr{}, Key: &ast.StringExpr{Value: "__values"}}, Args: assign.Rhs}
-			call.SetLine(assign.Line())
-			assign.Rhs = []ast.Expr{call}
+	case reflect.Interface:
+		correct(node.Elem())
+	case reflect.Pointer:
+		correct(node.Elem())
+		switch n := node.Interface().(type) {
+		case *ast.AssignStmt: // it assigns to locals while it evaluates, so that "a, b = b, a" would not swap
+			if len(n.Rhs) > 1 {
+				n.Rhs = []ast.Expr{callOperator("__values", n.Line(), n.Rhs...)}
+			}
+		case *ast.StringConcatOpExpr:
+			n.Lhs, n.Rhs = asText(n.Lhs), asText(n.Rhs)
 		}
 	}
+}
+
+// asText makes an operand of ".." a string if it is a number.
+func asText(operand ast.Expr) ast.Expr {
+	switch operand.(type) {
+	case *ast.StringExpr, *ast.StringConcatOpExpr:
+		return operand
+	}
+	return callOperator("__text", operand.Line(), operand)
+}
+
+// callOperator returns a call of one of the operators.
+func callOperator(name string, line int, arguments ...ast.Expr) ast.Expr {
+	call := &ast.FuncCallExpr{Func: &ast.AttrGetExpr{Object: &ast.StringExpr{}, Key: &ast.StringExpr{Value: name}}, Args: arguments}
+	call.SetLine(line)
+	return call
 }
 
 func (s *State) exists(l *lua.LState) int {

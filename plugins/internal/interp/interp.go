@@ -19,7 +19,8 @@ var prelude string
 
 const (
 	preludeName = "[builtin]"
-	maxDepth    = 200       // of nested calls
+	maxDepth    = 2000      // of nested calls
+	maxPcalls   = 200       // nested ones, each of which has a stack of its own
 	maxSteps    = 3_000_000 // instructions and pattern steps; ends a loop before the plugin's deadline does
 )
 
@@ -64,6 +65,7 @@ func New(files *Files, host Host) *State {
 		"find": s.find, "match": s.match, "gmatch": s.gmatch, "gsub": s.gsub,
 		"format": func(l *lua.LState) int { return Return(l, lua.LString(Format(l, 1))) },
 	})
+	convertLikeLua(s.LState)
 	limitResults(s.LState)
 	s.RegisterModule("os", map[string]lua.LGFunction{"time": s.time, "date": s.date})
 	s.Push(s.NewFunctionFromProto(files.prelude))
@@ -86,13 +88,22 @@ func (s *State) Run(function string, args ...lua.LValue) (lua.LValue, error) {
 
 // Invoke is Run for a function value.
 func (s *State) Invoke(function lua.LValue, args ...lua.LValue) (lua.LValue, error) {
-	err := s.CallByParam(lua.P{Fn: function, NRet: 1, Protect: true}, args...)
-	if failure, ok := errors.AsType[*lua.ApiError](err); ok {
-		return nil, errors.New(s.locate(failure))
-	}
-	defer s.Pop(1)
-	return s.Get(-1), nil
+	result, _, err := s.InvokeForTwo(function, args...)
+	return result, err
 }
+
+// InvokeForTwo is Invoke with the second result too.
+func (s *State) InvokeForTwo(function lua.LValue, args ...lua.LValue) (first, second lua.LValue, _ error) {
+	err := s.CallByParam(lua.P{Fn: function, NRet: 2, Protect: true}, args...)
+	if failure, ok := errors.AsType[*lua.ApiError](err); ok {
+		return nil, nil, errors.New(s.locate(failure))
+	}
+	defer s.Pop(2)
+	return s.Get(-2), s.Get(-1), nil
+}
+
+// Exhausted reports whether the script has reached its limit of instructions or memory.
+func (s *State) Exhausted() bool { return s.budget.Err() != nil }
 
 // locate returns an error's message, starting with the innermost position in a script.
 func (s *State) locate(failure *lua.ApiError) string {
@@ -133,7 +144,7 @@ func Return(l *lua.LState, values ...lua.LValue) int {
 // pcall uses a new thread, because an error makes gopher-lua detach the captured locals of its whole thread.
 func (s *State) pcall(l *lua.LState) int {
 	l.CheckAny(1)
-	if s.depth == maxDepth {
+	if s.depth == maxPcalls {
 		l.RaiseError("stack overflow")
 	}
 	thread, _ := l.NewThread() // its context is replaced, so there is nothing to cancel

@@ -113,7 +113,7 @@ func replacement(l *lua.LState, whole string, captures []lua.LValue) string {
 	if lua.LVIsFalse(value) {
 		return whole
 	}
-	return value.String()
+	return textIfNumber(value).String()
 }
 
 // expand replaces each percent sign and the character after it.
@@ -159,7 +159,7 @@ func formatValue(l *lua.LState, flags, verb string, value lua.LValue) string {
 	case verb == "q":
 		return strconv.Quote(value.String())
 	case verb == "s":
-		return fmt.Sprintf(flags+verb, l.ToStringMeta(value).String())
+		return fmt.Sprintf(flags+verb, l.ToStringMeta(textIfNumber(value)).String())
 	case !numeric:
 		return value.String()
 	case verb == "c":
@@ -172,31 +172,4 @@ func formatValue(l *lua.LState, flags, verb string, value lua.LValue) string {
 		flags += ".6"
 	}
 	return fmt.Sprintf(flags+verb, float64(n))
-}
-
-// ToNumber converts a number or a numeric string.
-func ToNumber(value lua.LValue) (lua.LNumber, bool) {
-	text, isString := value.(lua.LString)
-	if !isString {
-		n, ok := value.(lua.LNumber)
-		return n, ok
-	}
-	digits := strings.ToLower(strings.TrimSpace(string(text)))
-	if strings.Contains(digits, "x") && !strings.Contains(digits, "p") {
-		digits += "p0"
-	}
-	n, err := strconv.ParseFloat(digits, 64)
-	return lua.LNumber(n), err == nil && !strings.ContainsAny(digits, "n_") // not inf or nan
-}
-
-func tonumber(l *lua.LState) int {
-	n, ok := ToNumber(l.Get(1))
-	if base := l.OptInt(2, 10); base != 10 {
-		whole, err := strconv.ParseInt(strings.TrimSpace(l.CheckString(1)), base, 64)
-		n, ok = lua.LNumber(whole), err == nil
-	}
-	if !ok {
-		return Return(l, lua.LNil)
-	}
-	return Return(l, n)
 }

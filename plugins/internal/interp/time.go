@@ -48,7 +48,7 @@ func (s *State) date(l *lua.LState) int {
 	for i, name := range []string{"year", "month", "day", "hour", "min", "sec", "wday", "yday"} {
 		date.RawSetString(name, lua.LNumber(values[i]))
 	}
-	date.RawSetString("isdst", lua.LFalse)
+	date.RawSetString("isdst", lua.LBool(t.IsDST()))
 	return Return(l, date)
 }
 

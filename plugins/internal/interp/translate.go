@@ -31,14 +31,15 @@ var operators = map[string]lua.LGFunction{
 	"__shl":  bitwise(func(a, b uint64) uint64 { return a<<b | a>>-b }), // a negative count reverses the direction
 	"__shr":  bitwise(func(a, b uint64) uint64 { return a>>b | a<<-b }),
 	"__idiv": func(l *lua.LState) int {
-		return Return(l, lua.LNumber(math.Floor(float64(l.CheckNumber(1)/l.CheckNumber(2)))))
+		return Return(l, lua.LNumber(math.Floor(float64(checkNumber(l, 1)/checkNumber(l, 2)))))
 	},
 	"__values": (*lua.LState).GetTop,
+	"__text":   func(l *lua.LState) int { return Return(l, textIfNumber(l.Get(1))) },
 }
 
 func bitwise(op func(a, b uint64) uint64) lua.LGFunction {
 	return func(l *lua.LState) int {
-		return Return(l, lua.LNumber(int64(op(toBits(l.CheckNumber(1)), toBits(l.CheckNumber(2))))))
+		return Return(l, lua.LNumber(int64(op(toBits(checkNumber(l, 1)), toBits(checkNumber(l, 2))))))
 	}
 }
 
@@ -84,6 +85,8 @@ func (t *translator) replaceTokens() {
 			if n, err := strconv.ParseUint(next.text, 0, 64); err == nil {
 				next.text = strconv.FormatUint(n, 10)
 			}
+		case len(next.text) > 1 && next.text[0] == '0' && strings.Trim(next.text, "0123456789") == "":
+			next.text += ".0" // gopher-lua would read it as octal
 		case next.text == ">" && i > 1 && t.tokens[i-2].text == "<" && (t.tokens[i-1].text == "const" || t.tokens[i-1].text == "close"):
 			t.tokens[i-2].text, t.tokens[i-1].text, next.text = " ", " ", " "
 		}

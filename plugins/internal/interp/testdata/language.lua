@@ -55,3 +55,15 @@ is("true", "a" .. "b" .. "c" .. "d" .. 1 + 2 .. "e" == "abcd3e")
 is("123", "" .. "" .. 1 .. 2 .. 3 | 0)
 local joins = setmetatable({}, {__concat = function(a) return "<" .. a .. ">" end})
 is("abcd<e>", "a" .. "b" .. "c" .. "d" .. "e" .. joins)
+
+-- Conversions between numbers and strings.
+assert(("n010"):match("%d+") + 0 == 10 and 0017 == 17 and 009 == 9 and 0x10 == 16 and 00.5 == 0.5)
+assert("010" * "010" == 100 and 20 - "010" == 10 and -"010" == -10 and "010" / 4 == 2.5 and "017" % 10 == 7 and "010" ^ 2 == 100)
+assert("010" // 3 == 3 and math.floor("010") == 10 and math.max("010", 9) == 10 and " 0x10 " + 0 == 16)
+assert(not pcall(function() return "0b11" + 0 end) and not pcall(function() return "1_0" + 0 end))
+assert("a" + setmetatable({}, { __add = function(a) return a end }) == "a")
+assert(tostring(10 / 3) == "3.3333333333333" and "" .. 10 / 3 == "3.3333333333333" and 0.1 + 0.2 .. "" == "0.3")
+assert(("%s"):format(1e100) == "1e+100" and table.concat({ 1 / 3, 2 }, " ") == "0.33333333333333 2")
+assert(tostring(1 / 0) == "inf" and tostring(-1 / 0) == "-inf" and 1 .. 2 == "12")
+local function depth(n) return n == 0 and 0 or 1 + depth(n - 1) end
+assert(depth(1000) == 1000)
