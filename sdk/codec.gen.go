@@ -318,6 +318,10 @@ func appendAction(out []byte, v *abi.Action) []byte {
 		out = json.AppendField(out, "with_previous")
 		out = strconv.AppendBool(out, v.WithPrevious)
 	}
+	if v.Reservation != "" {
+		out = json.AppendField(out, "reservation")
+		out = json.AppendString(out, v.Reservation)
+	}
 	return append(out, '}')
 }
 
@@ -644,6 +648,10 @@ func appendDeferral(out []byte, v *abi.Deferral) []byte {
 		out = json.AppendField(out, "allow")
 		out = strconv.AppendUint(out, uint64(v.Allow), 10)
 	}
+	if v.Until != 0 {
+		out = json.AppendField(out, "until")
+		out = strconv.AppendInt(out, v.Until, 10)
+	}
 	return append(out, '}')
 }
 
@@ -707,6 +715,66 @@ func appendGateAnswer(out []byte, v *abi.GateAnswer) []byte {
 		}
 		out = append(out, ']')
 	}
+	if len(v.Errors) > 0 {
+		out = json.AppendField(out, "errors")
+		out = append(out, '[')
+		for i := range v.Errors {
+			out = separate(out, i)
+			out = appendJobError(out, &v.Errors[i])
+		}
+		out = append(out, ']')
+	}
+	if len(v.Counted) > 0 {
+		out = json.AppendField(out, "counted")
+		out = append(out, '[')
+		for i := range v.Counted {
+			out = separate(out, i)
+			out = appendJobAmount(out, &v.Counted[i])
+		}
+		out = append(out, ']')
+	}
+	if v.Review != nil {
+		out = json.AppendField(out, "review")
+		out = appendStartReview(out, v.Review)
+	}
+	return append(out, '}')
+}
+
+func appendJobAmount(out []byte, v *abi.JobAmount) []byte {
+	out = append(out, '{')
+	if v.Index != 0 {
+		out = json.AppendField(out, "index")
+		out = strconv.AppendUint(out, uint64(v.Index), 10)
+	}
+	if v.Key != "" {
+		out = json.AppendField(out, "key")
+		out = json.AppendString(out, v.Key)
+	}
+	if v.Amount != 0 {
+		out = json.AppendField(out, "amount")
+		out = strconv.AppendFloat(out, v.Amount, 'g', -1, 64)
+	}
+	return append(out, '}')
+}
+
+func appendJobError(out []byte, v *abi.JobError) []byte {
+	out = append(out, '{')
+	if v.Index != 0 {
+		out = json.AppendField(out, "index")
+		out = strconv.AppendUint(out, uint64(v.Index), 10)
+	}
+	if v.Function != "" {
+		out = json.AppendField(out, "function")
+		out = json.AppendString(out, v.Function)
+	}
+	if v.Reason != "" {
+		out = json.AppendField(out, "reason")
+		out = json.AppendString(out, cut(v.Reason))
+	}
+	if v.Mistake {
+		out = json.AppendField(out, "mistake")
+		out = strconv.AppendBool(out, v.Mistake)
+	}
 	return append(out, '}')
 }
 
@@ -768,6 +836,28 @@ func appendPreference(out []byte, v *abi.Preference) []byte {
 		for i := range v.Scores {
 			out = separate(out, i)
 			out = strconv.AppendFloat(out, v.Scores[i], 'g', -1, 64)
+		}
+		out = append(out, ']')
+	}
+	return append(out, '}')
+}
+
+func appendStartReview(out []byte, v *abi.StartReview) []byte {
+	out = append(out, '{')
+	if v.Allowed != 0 {
+		out = json.AppendField(out, "allowed")
+		out = strconv.AppendUint(out, uint64(v.Allowed), 10)
+	}
+	if v.Reason != "" {
+		out = json.AppendField(out, "reason")
+		out = json.AppendString(out, cut(v.Reason))
+	}
+	if len(v.Lowered) > 0 {
+		out = json.AppendField(out, "lowered")
+		out = append(out, '[')
+		for i := range v.Lowered {
+			out = separate(out, i)
+			out = strconv.AppendUint(out, uint64(v.Lowered[i]), 10)
 		}
 		out = append(out, ']')
 	}
@@ -872,6 +962,8 @@ func readAutomationRequest(d *json.Decoder, v *abi.AutomationRequest) {
 			v.MorePending = d.Bool()
 		case "budgets":
 			d.Array(func() { readBudget(d, appendZero(&v.Budgets)) })
+		case "reservations":
+			d.Array(func() { readReservationInfo(d, appendZero(&v.Reservations)) })
 		}
 	})
 }
@@ -1067,6 +1159,19 @@ func readFilesystem(d *json.Decoder, v *abi.Filesystem) {
 	})
 }
 
+func readFreeResources(d *json.Decoder, v *abi.FreeResources) {
+	d.Object(func(key string) {
+		switch key {
+		case "cpus":
+			v.CPUs = uint32(d.Uint())
+		case "memory_mib":
+			v.MemoryMiB = d.Uint()
+		case "gpus":
+			v.GPUs = uint32(d.Uint())
+		}
+	})
+}
+
 func readGateJob(d *json.Decoder, v *abi.GateJob) {
 	d.Object(func(key string) {
 		switch key {
@@ -1110,6 +1215,8 @@ func readGateJob(d *json.Decoder, v *abi.GateJob) {
 			if !d.Null() {
 				readSubmission(d, allocate(&v.Request))
 			}
+		case "partitions":
+			v.Partitions = d.Texts()
 		case "start":
 			v.Start = d.Int()
 		case "nodes":
@@ -1137,6 +1244,16 @@ func readGateNode(d *json.Decoder, v *abi.GateNode) {
 				v.Values = map[string]float64{}
 				d.Object(func(key string) { v.Values[key] = d.Value().Float(0) })
 			}
+		case "memory_mib":
+			v.MemoryMiB = d.Uint()
+		case "features":
+			v.Features = d.Texts()
+		case "partitions":
+			v.Partitions = d.Texts()
+		case "free":
+			if !d.Null() {
+				readFreeResources(d, allocate(&v.Free))
+			}
 		}
 	})
 }
@@ -1154,6 +1271,19 @@ func readGateRequest(d *json.Decoder, v *abi.GateRequest) {
 			d.Array(func() { readGateJob(d, appendZero(&v.Running)) })
 		case "nodes":
 			d.Array(func() { readGateNode(d, appendZero(&v.Nodes)) })
+		case "counting":
+			v.Counting = d.Bool()
+		case "starting":
+			v.Starting = d.Bool()
+		case "counts":
+			if !d.Null() {
+				v.Counts = map[string]float64{}
+				d.Object(func(key string) { v.Counts[key] = d.Value().Float(0) })
+			}
+		case "time_zone":
+			v.TimeZone = d.Text()
+		case "weights":
+			readPriorityFactors(d, &v.Weights)
 		}
 	})
 }
@@ -1266,6 +1396,8 @@ func readJobInfo(d *json.Decoder, v *abi.JobInfo) {
 				if !d.Null() {
 					readCharge(d, allocate(&v.Charge))
 				}
+			case "partitions":
+				v.Partitions = d.Texts()
 			}
 		})
 	})
@@ -1454,6 +1586,33 @@ func readReservation(d *json.Decoder, v *abi.Reservation) {
 			v.Accounts = d.Texts()
 		case "maintenance":
 			v.Maintenance = d.Bool()
+		}
+	})
+}
+
+func readReservationInfo(d *json.Decoder, v *abi.ReservationInfo) {
+	d.Object(func(key string) {
+		switch key {
+		case "name":
+			v.Name = d.Text()
+		case "start":
+			v.Start = d.Int()
+		case "end":
+			v.End = d.Int()
+		case "nodes":
+			v.Nodes = d.Texts()
+		case "users":
+			v.Users = d.Texts()
+		case "accounts":
+			v.Accounts = d.Texts()
+		case "maintenance":
+			v.Maintenance = d.Bool()
+		case "repeats":
+			v.Repeats = d.Bool()
+		case "running_jobs":
+			v.RunningJobs = uint32(d.Uint())
+		case "pending_jobs":
+			v.PendingJobs = uint32(d.Uint())
 		}
 	})
 }

@@ -4,7 +4,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate is a plugin that defers jobs or keeps them off nodes. The leader calls it before the policy.
+// Gate is a scheduling rule that judges all jobs in one function. Rule is easier to write.
 type Gate struct {
 	Info
 	Configure Configure
@@ -12,7 +12,7 @@ type Gate struct {
 	// Inputs names the optional inputs that the plugin reads; see abi.GateInputs.
 	Inputs []string
 
-	// OnFailure is the fallback if the gate itself fails: abi.OnFailureAllow or abi.OnFailureDeny. It is required.
+	// OnFailure is the fallback for a job for which it fails: abi.OnFailureAllow or abi.OnFailureDeny. It is required.
 	OnFailure string
 
 	// Judge adds its deferrals and exclusions to the answer. The other jobs pass.

@@ -55,9 +55,9 @@ func TestRuleAnswersThroughTheABI(t *testing.T) {
 		},
 	})
 	want := abi.GateAnswer{
-		Scores: []float64{55.25, 0, 0, 0}, Deferred: []abi.Deferral{{Jobs: []uint64{2}, Reason: "later"}},
+		Scores: []float64{55.25, 0, math.MaxFloat64, 0}, Deferred: []abi.Deferral{{Jobs: []uint64{2}, Reason: "later"}},
 		Excluded:  []abi.Exclusion{{Jobs: []uint64{1, 4}, Nodes: []string{"a"}, Reason: "yours"}, {Jobs: []uint64{3}, Nodes: []string{"b"}, Reason: "yours"}},
-		Preferred: []abi.Preference{{Jobs: []uint64{1, 3, 4}, Scores: []float64{3, 0}}},
+		Preferred: []abi.Preference{{Jobs: []uint64{1, 3, 4}, Scores: []float64{3, -math.MaxFloat64}}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" || calls%4 != 0 {
 		t.Errorf("%d calls for two classes and two nodes: %s", calls, diff)
@@ -147,7 +147,7 @@ func TestScoringCallGivesOnlyFiniteScores(t *testing.T) {
 	jobs := []sdk.Job{{Priority: math.NaN()}, {Priority: math.Inf(1)}, {Priority: math.Inf(-1)}, {Priority: -2}}
 	var got abi.GateAnswer
 	rule.Gate().Judge(&sdk.Cluster{Scoring: true, Jobs: jobs}, &got)
-	if diff := cmp.Diff(abi.GateAnswer{Scores: []float64{0, 0, 0, -2}}, got); diff != "" {
+	if diff := cmp.Diff(abi.GateAnswer{Scores: []float64{0, math.MaxFloat64, -math.MaxFloat64, -2}}, got); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -162,20 +162,46 @@ func TestRulePassesItsSettingsToItsGate(t *testing.T) {
 	}
 }
 
-func TestRuleWithoutFunctionsOrInputsPanicsWithTheRemedy(t *testing.T) {
-	readsRequest := sdk.Rule{Defer: func(job *sdk.Job, _ *sdk.Cluster) string { return job.Request.Comment }}
-	for want, call := range map[string]func(){
-		"the rule has none of": func() { sdk.Rule{}.Gate() },
-		"requests":             func() { readsRequest.Gate().Judge(&sdk.Cluster{Jobs: []sdk.Job{{}}}, new(abi.GateAnswer)) },
-	} {
-		func() {
-			defer func() {
-				if got := fmt.Sprint(recover()); !strings.Contains(got, want) {
-					t.Errorf("got %q, want %q", got, want)
-				}
-			}()
-			call()
-		}()
+func TestRuleWithoutFunctionsPanicsWithTheRemedy(t *testing.T) {
+	defer func() {
+		if got := fmt.Sprint(recover()); !strings.Contains(got, "the rule has none of") {
+			t.Errorf("got %q", got)
+		}
+	}()
+	sdk.Rule{}.Gate()
+}
+
+func TestPanicIsAnErrorOfItsJob(t *testing.T) {
+	rule := sdk.Rule{Defer: func(job *sdk.Job, _ *sdk.Cluster) string { return job.Request.Comment }}
+	var got abi.GateAnswer
+	rule.Gate().Judge(&sdk.Cluster{Jobs: []sdk.Job{{ID: 1, Request: &abi.Submission{Comment: "wait"}}, {ID: 2}}}, &got)
+	if len(got.Deferred) != 1 || len(got.Errors) != 1 || got.Errors[0].Index != 1 || got.Errors[0].Function != abi.FunctionDefer {
+		t.Fatalf("got %+v", got)
+	}
+	if reason := got.Errors[0].Reason; !strings.HasPrefix(reason, "rule_test.go:") || !strings.Contains(reason, "undeclared inputs: requests") {
+		t.Errorf("the reason is %q", reason)
+	}
+}
+
+func TestReviewJudgesEachStartAfterTheEarlierOnes(t *testing.T) {
+	rule := sdk.Rule{
+		Count: func(job *sdk.Job, _ *sdk.Cluster, add func(string, float64)) { add(job.User, 1) },
+		Score: func(job *sdk.Job, c *sdk.Cluster) float64 { return -c.Counts[job.User] },
+		Exclude: func(job *sdk.Job, node *sdk.Node, c *sdk.Cluster) string {
+			if node.Name == "b" && c.Counts[job.User] >= 3 {
+				return "full"
+			}
+			return ""
+		},
+	}
+	request := sdk.Cluster{Starting: true, Counts: map[string]float64{"ada": 1}, Nodes: []sdk.Node{{Name: "a"}, {Name: "b"}}}
+	for _, start := range []string{"ada b", "bob b", "ada b", "ada a", "ada b", "bob a"} {
+		request.Jobs = append(request.Jobs, sdk.Job{User: start[:3], Nodes: []string{start[4:]}})
+	}
+	var got abi.GateAnswer
+	rule.Gate().Judge(&request, &got)
+	if diff := cmp.Diff(&abi.StartReview{Allowed: 4, Reason: "full", Lowered: []uint32{2, 3}}, got.Review); diff != "" || request.Counts["ada"] != 1 {
+		t.Error(diff, request.Counts)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/plugins/internal/bridge"
 	"github.com/rowelhq/rowel/plugins/internal/interp"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/cron"
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
@@ -23,6 +24,7 @@ const maxSteps = 5_000_000
 // surroundings is what a call can reach. The zero value is enough for a script's top level.
 type surroundings struct {
 	now    int64
+	zone   *time.Location // nil: UTC
 	config json.Value
 	data   *abi.Data
 	print  func(text string)
@@ -30,6 +32,8 @@ type surroundings struct {
 	list   func(dir string) ([]string, error)
 	vet    func(abi.Action) error // nil: the cluster judges the actions
 }
+
+func (s *surroundings) time() time.Time { return time.UnixMilli(s.now).In(cmp.Or(s.zone, time.UTC)) }
 
 // call is one run of a script. Except for a rule, each has its own interpreter, so no globals survive it.
 type call struct {
@@ -39,7 +43,7 @@ type call struct {
 	declared declaration
 
 	request, answer any             // pointers to the ABI's structs; nil at the top level
-	pending         map[uint64]bool // the jobs of a gate's request, on first use
+	pending         map[uint64]bool // the jobs of a rule's request, on first use
 }
 
 // newCall returns an interpreter in which the script has not run yet.
@@ -63,10 +67,10 @@ func (s *Script) start(around surroundings) (*call, error) {
 		c = s.newCall()
 	}
 	s.idle, *c = nil, call{State: c.State, Records: c.Records, surroundings: around}
-	c.Refill(time.UnixMilli(around.now).UTC())
+	c.Refill(around.time())
 	_, err := c.Run("dofile", lua.LString(s.main))
 	if err == nil && c.declared.kind == "" {
-		err = fmt.Errorf("%s declares no plugin: call rowel.rule, rowel.gate, rowel.check or rowel.automation; "+
+		err = fmt.Errorf("%s declares no plugin: call rowel.rule, rowel.check or rowel.automation; "+
 			"pass a job_submit.lua to the plugin lua with --file", s.main)
 	}
 	if err != nil {
@@ -79,6 +83,9 @@ func (s *Script) start(around surroundings) (*call, error) {
 // run answers a request. Both are pointers to the ABI's structs for the script's kind.
 func (s *Script) run(request, answer any, around surroundings) error {
 	around.now = reflect.ValueOf(request).Elem().FieldByName("Now").Int()
+	if r, isRule := request.(*abi.GateRequest); isRule && slices.Contains(s.Inputs, abi.InputTimeZone) {
+		around.zone = cron.Zone(r.TimeZone)
+	}
 	c, err := s.start(around)
 	if err != nil {
 		return err
@@ -131,7 +138,12 @@ func (c *call) checkInput(l *lua.LState, of reflect.Type, field string) {
 	switch {
 	case field == "request" && (of == reflect.TypeFor[abi.JobInfo]() || of == reflect.TypeFor[abi.GateJob]()):
 		c.require(l, abi.InputRequests)
+	case field == abi.InputFree && of == reflect.TypeFor[abi.GateNode]():
+		c.require(l, abi.InputFree)
 	case of != reflect.TypeOf(c.request).Elem():
+	case field == abi.InputCounts:
+		c.Misread = true
+		l.RaiseError("counts requires the function count, which cannot read them itself")
 	case field == "running" && c.declared.kind == abi.KindAutomation:
 		c.require(l, abi.InputMeasured)
 	case slices.Contains(inputsOf(c.declared.kind), field):
@@ -143,7 +155,7 @@ func (c *call) checkInput(l *lua.LState, of reflect.Type, field string) {
 func inputsOf(kind string) []string {
 	switch kind {
 	case abi.KindGate:
-		return []string{abi.InputNodes, abi.InputRunning, abi.InputRequests}
+		return []string{abi.InputNodes, abi.InputRunning, abi.InputRequests, abi.InputFree, abi.InputTimeZone}
 	case abi.KindCheck:
 		return []string{abi.InputCommands}
 	}
@@ -152,6 +164,7 @@ func inputsOf(kind string) []string {
 
 func (c *call) require(l *lua.LState, input string) {
 	if !slices.Contains(c.declared.Inputs, input) {
+		c.Misread = true
 		l.RaiseError("undeclared input %q: add it to inputs", input)
 	}
 }

@@ -64,7 +64,7 @@ func (c *call) accept(l *lua.LState, d *declaration, failureModes ...string) {
 	}
 	switch {
 	case d.kind == abi.KindGate && len(d.Grants) > 0:
-		l.RaiseError("a gate declares no grants")
+		l.RaiseError("a rule declares no grants")
 	case len(failureModes) > 0:
 		d.OnFailure = cmp.Or(d.OnFailure, failureModes[0])
 		if !slices.Contains(failureModes, d.OnFailure) {

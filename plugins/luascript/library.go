@@ -14,6 +14,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
+// kindRule is the name of abi.KindGate in messages.
+const kindRule = "rule"
+
 type functions = map[string]lua.LGFunction
 
 // library returns the table rowel. Its functions check what the host would refuse, so that the error has a line.
@@ -28,7 +31,7 @@ func (c *call) library() *lua.LTable {
 		"automation": c.declare(abi.KindAutomation),
 
 		"defer": c.deferJob, "exclude": c.exclude, "publish": c.publish, "list": c.listDir, "act": c.act, "wake": c.wake,
-		"feed": c.feed, "hint": hint,
+		"feed": c.feed, "hint": hint, "has": has,
 	})
 	rowel.RawSetString("json", table("rowel.json", functions{"encode": c.EncodeJSON, "decode": bridge.DecodeJSON}))
 	rowel.RawSetString("state", table("rowel.state", functions{
@@ -78,16 +81,18 @@ func oneAction(err error) string { return strings.Replace(err.Error(), "action 1
 func (c *call) wake(l *lua.LState) int {
 	answer := answerOf[abi.AutomationAnswer](c, l, "wake", abi.KindAutomation, 1)
 	at := math.Ceil(float64(l.CheckNumber(1)))
-	// A duration or a time in seconds would lie in 1970, and the timer would fire without end.
-	if !(at >= float64(c.now)/2 && at <= float64(abi.Never)) {
+	if !isTime(at, c.now) {
 		l.RaiseError("invalid time %s: expected Unix milliseconds, such as request.now + 60000", l.Get(1))
 	}
 	answer.Wake(int64(at))
 	return 0
 }
 
+// isTime reports whether a number can be in Unix milliseconds. A duration or a time in seconds would lie in 1970.
+func isTime(at float64, now int64) bool { return at >= float64(now)/2 && at <= float64(abi.Never) }
+
 func (c *call) deferJob(l *lua.LState) int {
-	answer := answerOf[abi.GateAnswer](c, l, "defer", abi.KindGate, 3)
+	answer := answerOf[abi.GateAnswer](c, l, "defer", kindRule, 3)
 	job, allowed := argument[uint64](l, 1, "job ID"), uint32(0)
 	if l.Get(3) != lua.LNil {
 		allowed = argument[uint32](l, 3, "elements")
@@ -98,7 +103,7 @@ func (c *call) deferJob(l *lua.LState) int {
 }
 
 func (c *call) exclude(l *lua.LState) int {
-	answer := answerOf[abi.GateAnswer](c, l, "exclude", abi.KindGate, 3)
+	answer := answerOf[abi.GateAnswer](c, l, "exclude", kindRule, 3)
 	jobs := argument[[]uint64](l, 1, "job IDs")
 	c.checkPending(l, jobs...)
 	answer.Exclude(argument[[]string](l, 2, "nodes"), reason(l, 3), jobs...)
@@ -169,4 +174,15 @@ func hint(l *lua.LState) int {
 		}
 	}
 	return interp.Return(l, lua.LNil)
+}
+
+// has reports whether a list holds a string, such as a node's feature.
+func has(l *lua.LState) int {
+	wanted := l.CheckAny(2)
+	for _, item := range bridge.Pairs(l.CheckTable(1)) {
+		if item == wanted {
+			return interp.Return(l, lua.LTrue)
+		}
+	}
+	return interp.Return(l, lua.LFalse)
 }

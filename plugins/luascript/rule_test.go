@@ -8,20 +8,24 @@ import (
 
 func TestMistakesInARuleAreErrorsWithTheirLine(t *testing.T) {
 	for keys, want := range map[string]string{
-		"":                                           "a.lua:1: rowel.rule requires one of the functions",
-		"defer = print, run = print":                 "a.lua:1: rowel.rule requires one of the functions",
-		"scor = print":                               `a.lua:1: rowel.rule: unknown field "scor": use score,`,
-		"score = 1":                                  "a.lua:1: rowel.rule.score: expected a function",
-		"score = print, inputs = {'scoring'}":        `a.lua:1: unknown input "scoring"`,
-		"\nscore = function() end":                   "a.lua:2: score returned a nil: return a number",
-		"\nscore = function() return '1' end":        "a.lua:2: score returned a string",
-		"\ndefer = function() return true end":       "a.lua:2: defer returned a boolean: return the reason",
-		"\nexclude = function() return 1 end":        "a.lua:2: exclude returned a number",
-		"\nprefer = function() return 'n' end":       "a.lua:2: prefer returned a string",
-		"\nscore = function(j) return j.nodez end":   `a.lua:2: unknown field "nodez"`,
-		"\nscore = function(j) return j.request end": `a.lua:2: undeclared input "requests"`,
-		"\ndefer = function() rowel.defer(1) end":    "a.lua:2: rowel.defer is only for the function run",
-		"\nscore = function() while 1 do end end":    "a.lua:2: instruction limit exceeded",
+		"":                                             "a.lua:1: rowel.rule requires one of the functions",
+		"defer = print, run = print":                   "a.lua:1: rowel.rule requires one of the functions",
+		"scor = print":                                 `a.lua:1: rowel.rule: unknown field "scor": use score,`,
+		"score = 1":                                    "a.lua:1: rowel.rule.score: expected a function",
+		"score = print, inputs = {'scoring'}":          `a.lua:1: unknown input "scoring"`,
+		"\nscore = function() end":                     "a.lua:2: score returned a nil: return a number",
+		"\nscore = function() return '1' end":          "a.lua:2: score returned a string",
+		"\ndefer = function() return true end":         "a.lua:2: defer returned a boolean: return the reason",
+		"\nexclude = function() return 1 end":          "a.lua:2: exclude returned a number",
+		"\nprefer = function() return 'n' end":         "a.lua:2: prefer returned a string",
+		"\nscore = function(j) return j.nodez end":     `a.lua:2: unknown field "nodez"`,
+		"\nscore = function(j) return j.request end":   `a.lua:2: undeclared input "requests"`,
+		"\ndefer = function() rowel.defer(1) end":      "a.lua:2: rowel.defer is only for the function run",
+		"\ndefer = function() return 'r', 2e9 end":     "a.lua:2: defer returned a number: return the end in Unix milliseconds",
+		"\nscore = function(j, c) return c.counts end": "a.lua:2: counts requires the function count",
+		"\nprefer = function(j, n) return n.free end":  `a.lua:2: undeclared input "free"`,
+		"count = print":                                "a.lua:1: rowel.rule requires one of the functions",
+		"\nscore = function() while 1 do end end":      "a.lua:2: instruction limit exceeded",
 	} {
 		err := try("rowel.rule { "+keys+" }", `call {jobs = {{id = 1}}, nodes = {{name = "n"}}}`)
 		if err == nil || !strings.Contains(err.Error(), want) {

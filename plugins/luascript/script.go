@@ -1,4 +1,4 @@
-// Package luascript makes a rule, a gate, a health check or an automation of a Lua script, and runs the script's tests.
+// Package luascript makes a rule, a health check or an automation of a Lua script, and runs the script's tests.
 // docs/plugins/lua.md describes the scripts.
 //
 // A script's module is a copy of the shipped module lua that is stamped with the script's manifest. So a cluster treats

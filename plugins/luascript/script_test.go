@@ -49,7 +49,7 @@ func TestMistakesInAScriptAreErrorsWithTheirLine(t *testing.T) {
 		declared("gate", "input = {},", ""):                        `a.lua:1: rowel.gate: unknown field "input": use inputs,`,
 		declared("gate", "inputs = 'nodes',", ""):                  `a.lua:1: rowel.gate.inputs: expected a list, got "nodes"`,
 		declared("gate", "inputs = {'job-ends'},", ""):             `a.lua:1: unknown input "job-ends"`,
-		declared("gate", "grants = {'read:/'},", ""):               "a.lua:1: a gate declares no grants",
+		declared("gate", "grants = {'read:/'},", ""):               "a.lua:1: a rule declares no grants",
 		declared("gate", "on_failure = 'keep',", ""):               `a.lua:1: invalid on_failure "keep": use allow or deny`,
 		declared("automation", "on_failure = 'x',", ""):            "a.lua:1: an automation has no on_failure",
 		declared("gate", "config = {files = 1},", ""):              "a.lua:1: invalid key files in config",

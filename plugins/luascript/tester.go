@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"reflect"
 	"slices"
@@ -159,7 +160,7 @@ func (t *tester) call(l *lua.LState) int {
 	var request, answer any
 	switch t.script.kind {
 	case abi.KindGate:
-		request, answer = t.gateRequest(l), new(abi.GateAnswer)
+		return interp.Return(l, t.ToLua(reflect.ValueOf(t.callRule(l, around))))
 	case abi.KindCheck:
 		request, answer = t.checkRequest(l), new(abi.CheckAnswer)
 	default:
@@ -172,11 +173,36 @@ func (t *tester) call(l *lua.LState) int {
 	}
 	bridge.Must(l, t.script.run(request, answer, around))
 	t.data.Commit(data.Changes())
-	if r, isGate := request.(*abi.GateRequest); isGate && slices.Contains(t.script.Inputs, abi.InputScoring) {
-		r.Scoring = true
-		bridge.Must(l, t.script.run(request, answer, around))
-	}
 	return interp.Return(l, t.ToLua(reflect.ValueOf(answer)))
+}
+
+// callRule makes the calls that a rule gets, and returns all their answers as one. A function's error for a job is raised.
+func (t *tester) callRule(l *lua.LState, around surroundings) *abi.GateAnswer {
+	request, answer := t.gateRequest(l), new(abi.GateAnswer)
+	ask := func(r abi.GateRequest, answer *abi.GateAnswer) {
+		bridge.Must(l, t.script.run(&r, answer, around))
+		if len(answer.Errors) > 0 {
+			l.RaiseError("%s", answer.Errors[0].Reason)
+		}
+	}
+	if slices.Contains(t.script.Inputs, abi.InputCounts) && request.Counts == nil {
+		counting, counted := *request, abi.GateAnswer{}
+		counting.Counting, counting.Jobs = true, request.Running
+		ask(counting, &counted)
+		request.Counts = abi.SumCounts(counted.Counted)
+	}
+	ask(*request, answer)
+	t.data.Commit(around.data.Changes())
+	if slices.Contains(t.script.Inputs, abi.InputScoring) && !request.Starting {
+		request.Scoring = true
+		ask(*request, answer)
+	}
+	for i, score := range answer.Scores {
+		if math.Abs(score) == math.MaxFloat64 { // as the rule has returned it
+			answer.Scores[i] = math.Copysign(math.Inf(1), score)
+		}
+	}
+	return answer
 }
 
 // setClock makes a request's time that of the later ones, or gives it the present time if it has none.
@@ -192,6 +218,13 @@ func (t *tester) gateRequest(l *lua.LState) *abi.GateRequest {
 	for i := range r.Jobs {
 		r.Jobs[i].Elements = max(r.Jobs[i].Elements, 1)
 		r.Jobs[i].Request = cmp.Or(r.Jobs[i].Request, &abi.Submission{})
+	}
+	for i := range r.Running {
+		r.Running[i].Request = cmp.Or(r.Running[i].Request, &abi.Submission{})
+	}
+	for i := range r.Nodes {
+		node := &r.Nodes[i]
+		node.Free = cmp.Or(node.Free, &abi.FreeResources{CPUs: node.CPUs, MemoryMiB: node.MemoryMiB, GPUs: node.GPUs})
 	}
 	return &r
 }

@@ -24,6 +24,10 @@ const (
 	ActionRequeueFinished = "requeue_finished" // Job
 	ActionHoldEnd         = "hold_end"         // Job, Seconds: see EventEnding
 	ActionWarn            = "warn"             // Reason is shown by "rowel status" until the next; empty: none
+
+	// ActionEndReservation deletes the advance reservation Reservation, as scontrol does. It is refused while a job runs
+	// in it. Since ABI 1.7.
+	ActionEndReservation = "end_reservation"
 )
 
 // The values of Action.Scope. Without one, the job's steps get the signal.
@@ -40,7 +44,7 @@ func GrantedActions() []string {
 	return []string{
 		ActionCancel, ActionRequeue, ActionHold, ActionRelease, ActionNotify, ActionAnnotate, ActionDrain, ActionResume,
 		ActionPower, ActionReboot, ActionAllow, ActionUpdate, ActionSignal, ActionSuspend, ActionResumeJob, ActionSubmit,
-		ActionRequeueFinished, ActionHoldEnd,
+		ActionRequeueFinished, ActionHoldEnd, ActionEndReservation,
 	}
 }
 
@@ -103,6 +107,8 @@ type Action struct {
 
 	// WithPrevious joins the action to the one before it: if either is refused, both are. Since ABI 1.6.
 	WithPrevious bool `json:"with_previous,omitempty"`
+
+	Reservation string `json:"reservation,omitempty"` // a name; since ABI 1.7
 }
 
 // Wake asks for a timer call no later than at.

@@ -15,13 +15,15 @@ const (
 	InputPending  = "pending"  // AutomationRequest.Pending
 	InputRequests = "requests" // JobInfo.Request
 	InputBudgets  = "budgets"  // AutomationRequest.Budgets, JobInfo.Charge and EventUsageReset
+
+	InputReservations = "reservations" // AutomationRequest.Reservations; since ABI 1.7
 )
 
 // AutomationInputs returns the inputs that an automation can declare, besides state and feeds.
 func AutomationInputs() []string {
 	return []string{
 		InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances, InputPending,
-		InputRequests, InputBudgets,
+		InputRequests, InputBudgets, InputReservations,
 	}
 }
 
@@ -94,7 +96,24 @@ type AutomationRequest struct {
 	// all. It is empty with More. A call can have only budgets.
 	Budgets []Budget `json:"budgets,omitempty"`
 
+	Reservations []ReservationInfo `json:"reservations,omitempty"` // requires InputReservations
+
 	Data *Data `json:"-"` // state and feeds
+}
+
+// ReservationInfo describes an advance reservation that has not ended. Of one that repeats, it has the current or the
+// next occurrence.
+type ReservationInfo struct {
+	Name        string   `json:"name"`
+	Start       int64    `json:"start"`
+	End         int64    `json:"end"`
+	Nodes       []string `json:"nodes,omitempty"`
+	Users       []string `json:"users,omitempty"`
+	Accounts    []string `json:"accounts,omitempty"`
+	Maintenance bool     `json:"maintenance,omitempty"`
+	Repeats     bool     `json:"repeats,omitempty"`
+	RunningJobs uint32   `json:"running_jobs,omitempty"` // that hold resources in it
+	PendingJobs uint32   `json:"pending_jobs,omitempty"` // that name it
 }
 
 // Event is one thing that happened. Its job and node are as they are now.
@@ -166,6 +185,8 @@ type JobInfo struct {
 	HetLeader   uint64      `json:"het_leader,omitempty"`  // of a heterogeneous job's component: the ID of the first
 	Request     *Submission `json:"request,omitempty"`     // without Script, Argv and Environment; requires InputRequests
 	Charge      *Charge     `json:"charge,omitempty"`      // once it has started; requires InputBudgets
+
+	Partitions []string `json:"partitions,omitempty"` // of a pending job with a partition list: all of them; since ABI 1.7
 
 	// JSON is the text from which the SDK decoded the other fields.
 	JSON string `json:"-"`

@@ -1,23 +1,30 @@
 package abi
 
-// The inputs that select the calls of a gate. Since ABI 1.6.
+// The inputs that select the calls of a rule. Since ABI 1.6.
 const (
 	InputScoring     = "scoring"      // it also gets requests with Scoring
 	InputOnlyScoring = "only-scoring" // it gets no other requests
 )
 
-// GateInputs returns the inputs that a gate can declare, besides state and feeds.
+// The further inputs of a rule. Since ABI 1.7.
+const (
+	InputCounts   = "counts"    // GateRequest.Counts; it also gets requests with Counting and with Starting
+	InputFree     = "free"      // GateNode.Free; its verdicts are renewed whenever a job starts or ends
+	InputTimeZone = "time-zone" // GateRequest.TimeZone
+)
+
+// GateInputs returns the inputs that a rule can declare, besides state and feeds.
 func GateInputs() []string {
-	return []string{InputNodes, InputRunning, InputRequests, InputScoring, InputOnlyScoring}
+	return []string{InputNodes, InputRunning, InputRequests, InputScoring, InputOnlyScoring, InputCounts, InputFree, InputTimeZone}
 }
 
 // ScoringBatch is the usual number of jobs in a request for scores.
 const ScoringBatch = 1000
 
-// MaxGateAnswerBytes is the size limit of a gate's answer.
+// MaxGateAnswerBytes is the size limit of a rule's answer.
 const MaxGateAnswerBytes = 16 << 20
 
-// GateRequest is the input of one call of a gate. Times are in Unix milliseconds.
+// GateRequest is the input of one call of a scheduling rule, whose kind is KindGate. Times are in Unix milliseconds.
 type GateRequest struct {
 	Now int64 `json:"now"`
 
@@ -25,17 +32,29 @@ type GateRequest struct {
 	// to the state are discarded. Since ABI 1.6.
 	Scoring bool `json:"scoring,omitempty"`
 
-	// Jobs holds pending jobs that have passed the earlier gates, in queue order. With InputRunning or InputState, it
-	// has all that the policy could start next. Other gates get only the jobs that need a new verdict.
+	// Jobs holds pending jobs that have passed the earlier rules, in queue order. With InputRunning or InputState, it
+	// has all that the policy could start next. Other rules get only the jobs that need a new verdict.
 	Jobs []GateJob `json:"jobs"`
 
 	Running []GateJob  `json:"running,omitempty"` // the jobs that hold resources; requires InputRunning
 	Nodes   []GateNode `json:"nodes,omitempty"`   // by name; requires InputNodes
 
+	// Counting asks for GateAnswer.Counted. Jobs is then any part of the running jobs. Since ABI 1.7.
+	Counting bool `json:"counting,omitempty"`
+
+	// Starting asks for GateAnswer.Review. Jobs then has the starts that the policy has planned, in its order and with
+	// their nodes. An array is listed once for each element. Since ABI 1.7.
+	Starting bool `json:"starting,omitempty"`
+
+	// Since ABI 1.7.
+	Counts   map[string]float64 `json:"counts,omitempty"`    // the sums of Counted for all running jobs; requires InputCounts
+	TimeZone string             `json:"time_zone,omitempty"` // the leader's, as a POSIX TZ rule; requires InputTimeZone
+	Weights  PriorityFactors    `json:"weights,omitzero"`    // the most that each factor adds
+
 	Data *Data `json:"-"` // state and feeds
 }
 
-// GateJob describes a job to a gate. Its sizes are the totals of one start.
+// GateJob describes a job to a rule. Its sizes are the totals of one start.
 type GateJob struct {
 	ID       uint64 `json:"id"`
 	Elements uint32 `json:"elements,omitempty"` // of a pending job: how often it may start; above 1 only for an array
@@ -57,11 +76,13 @@ type GateJob struct {
 
 	// Since ABI 1.6.
 	WaitedSeconds uint64          `json:"waited_seconds,omitempty"` // since it became eligible, as for the age factor
-	Priority      float64         `json:"priority,omitempty"`       // the sum of Factors, or the score from an earlier gate
+	Priority      float64         `json:"priority,omitempty"`       // the sum of Factors, or the score from an earlier rule
 	Factors       PriorityFactors `json:"factors,omitzero"`
 	Request       *Submission     `json:"request,omitempty"` // without Script, Argv and Environment; requires InputRequests
 
-	// Of a running job.
+	Partitions []string `json:"partitions,omitempty"` // of a pending job with a partition list: all of them; since ABI 1.7
+
+	// Of a running job, or a planned start.
 	Start int64    `json:"start,omitempty"`
 	Nodes []string `json:"nodes,omitempty"`
 }
@@ -86,16 +107,29 @@ func (j *GateJob) Hint(key string) string {
 	return ""
 }
 
-// GateNode describes a node to a gate.
+// GateNode describes a node to a rule.
 type GateNode struct {
 	Name   string             `json:"name"`
 	CPUs   uint32             `json:"cpus"`
 	GPUs   uint32             `json:"gpus,omitempty"`
 	Labels map[string]string  `json:"labels,omitempty"`
 	Values map[string]float64 `json:"values,omitempty"` // published by health checks
+
+	// Since ABI 1.7.
+	MemoryMiB  uint64         `json:"memory_mib,omitempty"`
+	Features   []string       `json:"features,omitempty"`
+	Partitions []string       `json:"partitions,omitempty"`
+	Free       *FreeResources `json:"free,omitempty"` // requires InputFree
 }
 
-// GateAnswer is the answer of a gate. A job that it does not name passes.
+// FreeResources is what a job could get on a node now: nothing if it is out of service.
+type FreeResources struct {
+	CPUs      uint32 `json:"cpus,omitempty"`
+	MemoryMiB uint64 `json:"memory_mib,omitempty"`
+	GPUs      uint32 `json:"gpus,omitempty"`
+}
+
+// GateAnswer is the answer of a rule. A job that it does not name passes.
 type GateAnswer struct {
 	Deferred []Deferral  `json:"deferred,omitempty"`
 	Excluded []Exclusion `json:"excluded,omitempty"`
@@ -103,6 +137,57 @@ type GateAnswer struct {
 	// Since ABI 1.6.
 	Preferred []Preference `json:"preferred,omitempty"`
 	Scores    []float64    `json:"scores,omitempty"` // only with GateRequest.Scoring: one for each job; higher goes first
+
+	// Since ABI 1.7.
+	Errors  []JobError   `json:"errors,omitempty"`
+	Counted []JobAmount  `json:"counted,omitempty"` // only with GateRequest.Counting
+	Review  *StartReview `json:"review,omitempty"`  // only with GateRequest.Starting; nil: all may start
+}
+
+// The values of JobError.Function.
+const (
+	FunctionScore   = "score"   // the job keeps its Priority
+	FunctionPrefer  = "prefer"  // the policy chooses its nodes
+	FunctionDefer   = "defer"   // on_failure decides for the job
+	FunctionExclude = "exclude" // likewise
+	FunctionCount   = "count"   // the job adds nothing
+)
+
+// JobError says that a rule has failed for one job. The rest of the answer holds.
+type JobError struct {
+	Index    uint32 `json:"index,omitempty"` // in GateRequest.Jobs
+	Function string `json:"function"`
+	Reason   string `json:"reason"` // should start with the file and line
+
+	// Mistake says that the rule's text is wrong for any job that gets that far, as with a misspelt field. Such a rule is
+	// not activated.
+	Mistake bool `json:"mistake,omitempty"`
+}
+
+// JobAmount is an amount that a job adds to a key of GateRequest.Counts while it runs.
+type JobAmount struct {
+	Index  uint32  `json:"index,omitempty"` // in GateRequest.Jobs
+	Key    string  `json:"key,omitempty"`
+	Amount float64 `json:"amount,omitempty"`
+}
+
+// SumCounts returns the GateRequest.Counts of some counts.
+func SumCounts(counts []JobAmount) map[string]float64 {
+	sums := map[string]float64{}
+	for _, count := range counts {
+		sums[count.Key] += count.Amount
+	}
+	return sums
+}
+
+// StartReview judges each planned start with the counts of the earlier ones added.
+type StartReview struct {
+	Allowed uint32 `json:"allowed,omitempty"` // the starts before the first that the rule refuses
+	Reason  string `json:"reason,omitempty"`  // for refusing that one, if there is one
+
+	// Lowered lists by index the allowed starts whose score the earlier ones have lowered. The scheduler may order the
+	// queue again before one of them.
+	Lowered []uint32 `json:"lowered,omitempty"`
 }
 
 // Preference ranks the nodes for jobs of the request. It requires InputNodes.
@@ -116,6 +201,7 @@ type Deferral struct {
 	Jobs   []uint64 `json:"jobs"`
 	Reason string   `json:"reason"`          // one sentence, which users see
 	Allow  uint32   `json:"allow,omitempty"` // elements of each job that may start nevertheless
+	Until  int64    `json:"until,omitempty"` // when the deferral is expected to end; 0: unknown. Since ABI 1.7
 }
 
 // Exclusion keeps jobs of the request off nodes.
@@ -128,11 +214,22 @@ type Exclusion struct {
 // Defer keeps a job pending.
 func (a *GateAnswer) Defer(job uint64, reason string) { a.DeferAfter(job, 0, reason) }
 
-// DeferAfter lets at most so many elements of an array start before the gate is called again.
+// DeferAfter lets at most so many elements of an array start before the rule is called again.
 func (a *GateAnswer) DeferAfter(job uint64, elements uint32, reason string) {
+	a.addDeferral(job, Deferral{Reason: reason, Allow: elements})
+}
+
+// DeferUntil is Defer with the time at which the job is expected to pass, in Unix milliseconds. The rule is asked
+// again then, and the job's expected start follows from it.
+func (a *GateAnswer) DeferUntil(job uint64, until int64, reason string) {
+	a.addDeferral(job, Deferral{Reason: reason, Until: until})
+}
+
+// addDeferral adds a job to the last deferral, if that is alike.
+func (a *GateAnswer) addDeferral(job uint64, d Deferral) {
 	last := len(a.Deferred) - 1
-	if last < 0 || a.Deferred[last].Reason != reason || a.Deferred[last].Allow != elements {
-		a.Deferred, last = append(a.Deferred, Deferral{Reason: reason, Allow: elements}), last+1
+	if last < 0 || a.Deferred[last].Reason != d.Reason || a.Deferred[last].Allow != d.Allow || a.Deferred[last].Until != d.Until {
+		a.Deferred, last = append(a.Deferred, d), last+1
 	}
 	a.Deferred[last].Jobs = append(a.Deferred[last].Jobs, job)
 }

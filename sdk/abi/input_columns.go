@@ -26,6 +26,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(8, nodes, &p.Nodes.Features), InputLabels, toList},
 		{u32Column(9, nodes, &p.Nodes.Load), InputLoad, toNothing},
 		{u8Column(14, jobs, &p.Jobs.Override), "", toNothing},
+		{i64Column(12, jobs, &p.Jobs.AgesSince), InputAges, toNothing},
 		{u32Column(columnJobPreference, jobs, &p.Jobs.Preference), "", toNothing},
 		{u32Column(columnJobSplit, jobs, &p.Jobs.Split), InputShares, toNothing},
 		{u32Column(19, jobs, &p.Jobs.Peers), InputPeers, toNothing},
@@ -113,7 +114,7 @@ func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
 		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+
-		p.Components.Len()+p.Alternatives.Len()+len(p.Jobs.Override)+len(p.Jobs.Preference) > 0
+		p.Components.Len()+p.Alternatives.Len()+len(p.Jobs.Override)+len(p.Jobs.Preference)+len(p.Jobs.AgesSince) > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

@@ -22,13 +22,15 @@ const (
 	// InputAlternatives gives a job with a partition list one row for each partition, and Picture.Alternatives.
 	// Since ABI 1.5.
 	InputAlternatives = "alternatives"
+
+	InputAges = "ages" // JobColumns.AgesSince; since ABI 1.7
 )
 
 // PolicyInputs returns the inputs that add columns to a Picture.
 func PolicyInputs() []string {
 	return []string{
 		InputJobs, InputRunning, InputLabels, InputLoad, InputUsage, InputFinished, InputPeers, InputShares, InputComponents,
-		InputAlternatives,
+		InputAlternatives, InputAges,
 	}
 }
 
@@ -179,6 +181,9 @@ func (p *Picture) Select(inputs []string) *Picture {
 func (p *Picture) fill(c inputColumn) {
 	value := Unmeasured
 	switch {
+	case c.input == InputAges:
+		p.Jobs.AgesSince = slices.Clone(p.Jobs.Submitted)
+		return
 	case c.kind == typeI64:
 		*(*[]int64)(c.at) = slices.Repeat([]int64{p.Now}, c.rows)
 		return

@@ -104,6 +104,10 @@ type JobColumns struct {
 	// Since ABI 1.6. Each is omitted if it is all zero.
 	Override   []uint8  // OverrideUp or OverrideDown if an operator has set the priority
 	Preference []uint32 // 1 + its list in Preferences; 0: it has none
+
+	// AgesSince is when the job began to gain age: after its holds, begin time and dependencies. It is Never while a limit
+	// keeps the job from that. It requires InputAges. Since ABI 1.7.
+	AgesSince []int64
 }
 
 // Len returns the number of jobs.

@@ -25,7 +25,7 @@ declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
 // The result of rowel_abi_v1.
 // BEGIN GENERATED version: go test ./sdk/abi -update
-export const MINOR: i32 = 6;
+export const MINOR: i32 = 7;
 // END GENERATED
 
 export enum Level { Debug, Info, Warn, Error }
@@ -172,6 +172,7 @@ export class Picture {
   nodeFeatures: Rows<u32> = new Rows<u32>(8); // input "labels", a list of pairs
   nodeLoad: Rows<u32> = new Rows<u32>(9); // input "load"
   jobOverride: Rows<u8> = new Rows<u8>(14);
+  jobAgesSince: Rows<i64> = new Rows<i64>(12); // input "ages"
   jobPreference: Rows<u32> = new Rows<u32>(16);
   jobSplit: Rows<u32> = new Rows<u32>(18); // input "shares"
   jobPeers: Rows<u32> = new Rows<u32>(19); // input "peers"

@@ -84,7 +84,7 @@ type Options struct {
 	Reservations int
 
 	// FixedReservations is for a forecast in ModeConservative. The reservations of the input keep their nodes, and
-	// their times unless they overlap. The other jobs are planned around them.
+	// their times unless they overlap. The other jobs are planned around them, an array with each of its elements.
 	FixedReservations bool
 }
 

@@ -50,11 +50,13 @@ func (s *scheduler) repeatPromises() {
 	for i := range s.promises {
 		if p := &s.promises[i]; s.c.Left(p.job) > 0 {
 			s.rebook(p)
+			left := uint32(0)
 			if p.booked {
 				s.await(p.job, p.nodes)
 				s.expect(p.job, p.from, p.nodes, p.shares)
+				left = s.c.Left(p.job) - 1
 			}
-			s.c.Throttle(p.job, 0)
+			s.c.Throttle(p.job, left)
 		}
 	}
 	s.promises = nil

@@ -197,6 +197,9 @@ func (s *scheduler) consider(job, left uint32) {
 		}
 		if left > 0 {
 			s.wait(job, r)
+			for ; s.o.FixedReservations && left > 1; left-- {
+				s.wait(job, r)
+			}
 			s.explain(job)
 		}
 	}

@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* BEGIN GENERATED version: go test ./sdk/abi -update */
-#define ROWEL_MINOR 6
+#define ROWEL_MINOR 7
 /* END GENERATED */
 
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))
@@ -137,6 +137,7 @@ typedef struct {
 	const uint32_t *node_features; /* input "labels", a list of pairs */
 	const uint32_t *node_load; /* input "load" */
 	const uint8_t *job_override; /* optional */
+	const int64_t *job_ages_since; /* input "ages" */
 	const uint32_t *job_preference; /* optional */
 	const uint32_t *job_split; /* input "shares" */
 	const uint32_t *job_peers; /* input "peers" */
@@ -303,6 +304,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 8: p->node_features = at; break;
 		case 9: p->node_load = at; break;
 		case 14: p->job_override = at; break;
+		case 12: p->job_ages_since = at; break;
 		case 16: p->job_preference = at; break;
 		case 18: p->job_split = at; break;
 		case 19: p->job_peers = at; break;

@@ -47,10 +47,16 @@ func Next(schedule string, after time.Time) (time.Time, error) {
 	return time.Time{}, fmt.Errorf("invalid date: month %.80s has no day %.80s; change either", fields[3], fields[2])
 }
 
-// offsets gives package time a rule as a TZif file (RFC 8536) without transitions. An invalid rule means UTC.
-func offsets(rule string) func(time.Time) time.Duration {
+// Zone returns the time zone of a POSIX TZ rule, such as abi.GateRequest.TimeZone. An empty or invalid rule means UTC.
+func Zone(rule string) *time.Location {
+	// Package time takes a rule as a TZif file (RFC 8536) without transitions.
 	part := "TZif2" + strings.Repeat("\x00", 31) + "\x00\x00\x00\x01\x00\x00\x00\x04" + "\x00\x00\x00\x00\x00\x00UTC\x00"
 	zone, _ := time.LoadLocationFromTZData("", []byte(part+part+"\n"+rule+"\n")) // it does not read the rule yet
+	return zone
+}
+
+func offsets(rule string) func(time.Time) time.Duration {
+	zone := Zone(rule)
 	return func(t time.Time) time.Duration {
 		_, seconds := t.In(zone).Zone()
 		return time.Duration(seconds) * time.Second

@@ -10,7 +10,7 @@ import (
 // Priority orders the queue by a weighted sum of age, size and time limit, like Slurm's multifactor plugin.
 func Priority() Part {
 	const weight = `{"type": "integer", "minimum": 0, "maximum": 1000000000}`
-	return Part{Name: "priority", Configure: configurePriority, Properties: `
+	return Part{Name: "priority", Inputs: []string{abi.InputAges}, Configure: configurePriority, Properties: `
 "weights": ` + Object(`"age": `+weight+`, "size": `+weight+`, "short": `+weight) + `,
 "max_age_seconds": {"type": "integer", "minimum": 1, "maximum": 1000000000},
 "max_limit_seconds": {"type": "integer", "minimum": 1, "maximum": 1000000000},
@@ -50,7 +50,11 @@ func (f *factors) priority(c *sdk.Cycle, job uint32, totalCPUs int64) int64 {
 	if seconds := c.Jobs.Limit[job]; seconds != abi.NoLimit {
 		limit = int64(seconds) * 1000
 	}
-	return int64(c.Jobs.Priority[job]) + size + weighted(f.age, c.Now-c.Jobs.Submitted[job], f.maxAge) +
+	since := c.Jobs.Submitted[job]
+	if len(c.Jobs.AgesSince) > 0 { // a policy that is composed by hand may not declare it
+		since = c.Jobs.AgesSince[job]
+	}
+	return int64(c.Jobs.Priority[job]) + size + weighted(f.age, c.Now-since, f.maxAge) +
 		f.short - weighted(f.short, limit, f.maxLimit)
 }
 

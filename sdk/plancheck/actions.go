@@ -41,6 +41,10 @@ func checkAction(a *abi.Action) error {
 		return errors.New("it names no job")
 	case (a.OnNode || slices.Contains(onNodes, a.Kind)) && len(a.Nodes) == 0:
 		return errors.New("it names no nodes")
+	case (a.Kind == abi.ActionEndReservation) != (a.Reservation != ""):
+		return errors.New("end_reservation requires a reservation, and no other action takes one")
+	case len(a.Reservation) > abi.MaxSentence:
+		return errors.New("the reservation's name is too long")
 	case a.Kind == abi.ActionRun && a.Command == "":
 		return errors.New("it names no command")
 	case a.Command != "" && a.Kind != abi.ActionRun && a.Kind != abi.ActionPower:

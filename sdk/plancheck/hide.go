@@ -58,6 +58,7 @@ func withJobs(p *abi.Picture, rows []uint32) *abi.Picture {
 	shown := *p
 	j := &shown.Jobs
 	j.ID, j.Submitted, j.Override = pick(j.ID, rows), pick(j.Submitted, rows), pick(j.Override, rows)
+	j.AgesSince = pick(j.AgesSince, rows)
 	for _, column := range []*[]uint32{
 		&j.Priority, &j.Nodes, &j.CPUs, &j.Memory, &j.Limit, &j.Set, &j.Count, &j.User, &j.Demand, &j.Takes, &j.Level,
 		&j.Account, &j.QOS, &j.Partition, &j.Name, &j.Comment, &j.Hints, &j.Licenses, &j.Peers, &j.Split, &j.Preference,

@@ -24,6 +24,7 @@ func mixedQueue() *sdktest.Cluster {
 func TestHiddenComponentsLeaveAValidInput(t *testing.T) {
 	picture := mixedQueue().Picture()
 	picture.Jobs.Override, picture.Jobs.Preference = make([]uint8, 4), make([]uint32, 4)
+	picture.Jobs.AgesSince = make([]int64, 4)
 	shown, _ := plancheck.Hide(picture, nil)
 	encoded := make([]byte, shown.Size())
 	shown.Encode(encoded)

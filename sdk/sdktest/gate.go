@@ -17,6 +17,17 @@ func Gate(t testing.TB, gate sdk.Gate, config string, request abi.GateRequest) a
 	if !slices.Contains(gate.Inputs, abi.InputRunning) {
 		request.Running = nil
 	}
+	if !slices.Contains(gate.Inputs, abi.InputTimeZone) {
+		request.TimeZone = ""
+	}
+	request.Nodes = slices.Clone(request.Nodes)
+	for i := range request.Nodes {
+		if node := &request.Nodes[i]; !slices.Contains(gate.Inputs, abi.InputFree) {
+			node.Free = nil
+		} else if node.Free == nil {
+			node.Free = &abi.FreeResources{CPUs: node.CPUs, MemoryMiB: node.MemoryMiB, GPUs: node.GPUs}
+		}
+	}
 	request.Jobs = slices.Clone(request.Jobs)
 	for i := range request.Jobs {
 		if job := &request.Jobs[i]; !slices.Contains(gate.Inputs, abi.InputRequests) {
@@ -30,13 +41,27 @@ func Gate(t testing.TB, gate sdk.Gate, config string, request abi.GateRequest) a
 	return answer
 }
 
-// Rule is Gate for a rule. The answer has both the verdicts and the scores.
+// Rule is Gate for a rule. The answer has both the verdicts and the scores. If the rule counts, it first counts
+// request.Running. A function that fails for a job fails the test.
 func Rule(t testing.TB, rule sdk.Rule, config string, request abi.GateRequest) abi.GateAnswer {
 	t.Helper()
-	answer := Gate(t, rule.Gate(), config, request)
+	call := func(request abi.GateRequest) abi.GateAnswer {
+		t.Helper()
+		answer := Gate(t, rule.Gate(), config, request)
+		for _, e := range answer.Errors {
+			t.Errorf("%s fails for job %d: %s", e.Function, request.Jobs[e.Index].ID, e.Reason)
+		}
+		return answer
+	}
+	if rule.Count != nil && request.Counts == nil {
+		counting := request
+		counting.Counting, counting.Jobs, counting.Data = true, request.Running, request.Data.Clone()
+		request.Counts = abi.SumCounts(call(counting).Counted)
+	}
+	answer := call(request)
 	if rule.Score != nil {
 		request.Scoring, request.Data = true, request.Data.Clone()
-		answer.Scores = Gate(t, rule.Gate(), config, request).Scores
+		answer.Scores = call(request).Scores
 	}
 	return answer
 }

@@ -28,6 +28,9 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 	if !slices.Contains(inputs, abi.InputBudgets) {
 		r.Budgets = nil
 	}
+	if !slices.Contains(inputs, abi.InputReservations) {
+		r.Reservations = nil
+	}
 	r.Running, r.Pending = declaredOf(r.Running, inputs), declaredOf(r.Pending, inputs)
 	for i, e := range r.Events {
 		if e.Job != nil {

@@ -32,7 +32,7 @@ const self = "plugin:heal"
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "heal", Version: "0.2.1", ConfigSchema: schema,
+		Name: "heal", Version: "0.2.2", ConfigSchema: schema,
 		Description: "Reboots and tests unhealthy nodes, and restarts their jobs first.",
 	},
 	Inputs:    []string{abi.InputHealth, abi.InputNodeEvents, abi.InputJobEnds, abi.InputNodes, abi.InputState},

@@ -21,7 +21,7 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "clock", Version: "0.2.2", ConfigSchema: schema,
+		Name: "clock", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with clock skew.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,

@@ -22,7 +22,7 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "disk", Version: "0.2.2", ConfigSchema: schema,
+		Name: "disk", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with a full, read-only, missing or hung file system.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,

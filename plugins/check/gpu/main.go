@@ -20,7 +20,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "gpu", Version: "0.2.2", ConfigSchema: schema,
+		Name: "gpu", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Drains nodes whose GPUs have ECC, Xid, link or throttling faults.",
 	},
 	Inputs:    []string{abi.InputCommands},

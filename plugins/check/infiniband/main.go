@@ -22,7 +22,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "infiniband", Version: "0.2.2", ConfigSchema: schema,
+		Name: "infiniband", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Drains nodes whose InfiniBand ports are down, slow or counting errors.",
 	},
 	Grants:    []string{abi.GrantReadPrefix + classDir},

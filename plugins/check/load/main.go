@@ -21,7 +21,7 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "load", Version: "0.2.2", ConfigSchema: schema,
+		Name: "load", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Keeps jobs off overloaded nodes.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,

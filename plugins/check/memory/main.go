@@ -18,7 +18,7 @@ var settings struct{ total, available uint64 }
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "memory", Version: "0.2.2", ConfigSchema: schema,
+		Name: "memory", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with too little total or available memory.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,

@@ -76,6 +76,14 @@ type Record struct {
 	path  []int            // of this record
 }
 
+// Replace makes a script read another value for a field.
+func (rec *Record) Replace(field string, value lua.LValue) {
+	if rec.tables == nil {
+		rec.tables = map[string]lua.LValue{}
+	}
+	rec.tables[field] = value
+}
+
 // RecordOf returns the record in a value, for a caller that may read all of it.
 func RecordOf(value lua.LValue) (rec *Record) {
 	if data, ok := value.(*lua.LUserData); ok {
@@ -89,6 +97,8 @@ func RecordOf(value lua.LValue) (rec *Record) {
 
 // Records converts Go values for one interpreter.
 type Records struct {
+	Misread bool // the script has read a field that does not exist; the owner may set and clear it
+
 	state     *lua.LState
 	metatable *lua.LTable
 }
@@ -105,10 +115,7 @@ func NewRecords(state *lua.LState, check func(l *lua.LState, of reflect.Type, fi
 			value := r.field(l, rec, name)
 			if kind := value.Type(); kind == lua.LTTable || kind == lua.LTUserData || kind == lua.LTNil {
 				check(l, rec.Type(), name)
-				if rec.tables == nil {
-					rec.tables = map[string]lua.LValue{}
-				}
-				rec.tables[name] = value
+				rec.Replace(name, value)
 			}
 			return interp.Return(l, value)
 		},
@@ -126,6 +133,7 @@ func (r *Records) field(l *lua.LState, rec *Record, name string) lua.LValue {
 	all := fieldsOf(rec.Type())
 	index := all.byName[name]
 	if index == nil {
+		r.Misread = true
 		Must(l, all.unknown(name))
 	}
 	value := r.ToLua(rec.FieldByIndex(index))

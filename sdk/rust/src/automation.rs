@@ -82,6 +82,8 @@ pub struct Action {
     pub remove: bool,
     /// Joins the action to the one before it: if either is refused, both are.
     pub with_previous: bool,
+    /// For `end_reservation`: its name.
+    pub reservation: String,
 }
 
 impl Action {
@@ -134,6 +136,7 @@ impl From<&Action> for Json {
             ("resource", &a.resource),
             ("user", &a.user),
             ("scope", &a.scope),
+            ("reservation", &a.reservation),
         ];
         let others: [(&str, bool, Json); 14] = [
             ("job", a.job != 0, a.job.into()),
@@ -176,6 +179,7 @@ impl From<&Json> for Action {
             user: text("user"),
             signal: json["signal"].as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default(),
             scope: text("scope"),
+            reservation: text("reservation"),
             undrain: flag("undrain"),
             split: flag("split"),
             nodes: json["nodes"].items().iter().filter_map(Json::as_str).map(Into::into).collect(),

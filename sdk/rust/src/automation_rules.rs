@@ -20,6 +20,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
         "pending" | "more_pending" => timer && inputs.contains(&"pending"),
         "allowances" => inputs.contains(&"allowances"),
         "budgets" => inputs.contains(&"budgets"),
+        "reservations" => inputs.contains(&"reservations"),
         _ => true,
     });
     if let Some(Json::Array(events)) = fields.get_mut("events") {
@@ -53,9 +54,14 @@ fn check_form(a: &Action) -> Result<(), &'static str> {
     let on_job = matches!(kind, "cancel" | "requeue" | "hold" | "release" | "notify" | "annotate")
         || matches!(kind, "update" | "signal" | "suspend" | "resume_job" | "requeue_finished" | "hold_end");
     let on_nodes = matches!(kind, "drain" | "resume" | "power" | "reboot");
+    let on_reservation = kind == "end_reservation";
     let rules = [
-        (!on_job && !on_nodes && !matches!(kind, "run" | "allow" | "submit" | "warn"), "unknown kind"),
-        ((on_job || on_nodes || kind == "submit") && a.reason.is_empty(), "a reason is required"),
+        (on_reservation == a.reservation.is_empty(), "only end_reservation takes a reservation, and requires one"),
+        (
+            !on_job && !on_nodes && !on_reservation && !matches!(kind, "run" | "allow" | "submit" | "warn"),
+            "unknown kind",
+        ),
+        ((on_job || on_nodes || on_reservation || kind == "submit") && a.reason.is_empty(), "a reason is required"),
         (a.tag.len() > MAX_TAG, "a tag has at most 128 bytes"),
         (on_job && a.job == 0, "it names no job"),
         ((on_nodes || a.on_node) && a.nodes.is_empty(), "it names no nodes"),

@@ -1,7 +1,7 @@
 //! The columns of the scheduling input: number, name, type and type code.
 
 // BEGIN GENERATED columns: go test ./sdk/abi -update
-pub const MINOR: u16 = 6;
+pub const MINOR: u16 = 7;
 
 crate::picture::columns! {
     1 node_cpus: u32 = 3,
@@ -59,6 +59,8 @@ crate::picture::columns! {
     /// With the input "load".
     9 node_load: u32 = 3,
     14 job_override: u8 = 1,
+    /// With the input "ages".
+    12 job_ages_since: i64 = 5,
     16 job_preference: u32 = 3,
     /// With the input "shares".
     18 job_split: u32 = 3,

@@ -1,0 +1,201 @@
+package sdk
+
+import (
+	"math"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// ruleCall answers one request with the functions of a Rule.
+type ruleCall struct {
+	Rule
+	cluster *Cluster
+	answer  *abi.GateAnswer
+}
+
+// try runs f, and returns the error if it panics.
+func (r *ruleCall) try(f func()) (failure *abi.JobError) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			given, isError := cause.(abi.JobError)
+			if !isError {
+				given.Reason = r.describePanic(cause)
+			}
+			failure = &given
+		}
+	}()
+	f()
+	return nil
+}
+
+// describePanic must be called by the deferred function, while the stack still has the place of the panic.
+func (r *ruleCall) describePanic(cause any) string {
+	text := "panic"
+	switch cause := cause.(type) {
+	case string:
+		text = cause
+	case error:
+		text = cause.Error()
+	}
+	if _, isRuntime := cause.(runtime.Error); isRuntime && !slices.Contains(r.Inputs, abi.InputRequests) {
+		text += " (undeclared inputs: " + abi.InputRequests + ")"
+	}
+	for depth := 2; ; depth++ {
+		_, file, line, found := runtime.Caller(depth)
+		if !found {
+			return text
+		}
+		if !strings.Contains("/"+file, "/runtime/") {
+			return file[strings.LastIndexByte(file, '/')+1:] + ":" + strconv.Itoa(line) + ": " + text
+		}
+	}
+}
+
+// report adds a failure to the answer, unless it is nil.
+func (r *ruleCall) report(index int, function string, failure *abi.JobError) {
+	if failure != nil {
+		e := *failure
+		e.Index, e.Function = uint32(index), function
+		r.answer.Errors = append(r.answer.Errors, e)
+	}
+}
+
+func (r *ruleCall) scoreAll() {
+	for i := range r.cluster.Jobs {
+		score, failure := r.scoreOf(&r.cluster.Jobs[i])
+		r.report(i, abi.FunctionScore, failure)
+		r.answer.Scores = append(r.answer.Scores, score)
+	}
+}
+
+// scoreOf returns the job's own priority if Score fails.
+func (r *ruleCall) scoreOf(job *Job) (score float64, failure *abi.JobError) {
+	score = job.Priority
+	if r.Score != nil {
+		failure = r.try(func() { score = r.Score(job, r.cluster) })
+	}
+	return finite(score), failure
+}
+
+func (r *ruleCall) judgeAll() {
+	classes := map[string]nodeVerdict{}
+	for i := range r.cluster.Jobs {
+		job := &r.cluster.Jobs[i]
+		reason, until, failure := r.deferral(job)
+		r.report(i, abi.FunctionDefer, failure)
+		if reason != "" {
+			r.answer.DeferUntil(job.ID, until, reason)
+			continue
+		}
+		if r.Exclude == nil && r.Prefer == nil {
+			continue
+		}
+		class, classified := r.classOf(job)
+		verdict, known := classes[class]
+		if !known || !classified {
+			verdict = r.judgeNodes(job)
+		}
+		if classified {
+			classes[class] = verdict
+		}
+		r.assign(i, &verdict)
+	}
+}
+
+func (r *ruleCall) deferral(job *Job) (reason string, until int64, failure *abi.JobError) {
+	if r.Defer == nil {
+		return "", 0, nil
+	}
+	failure = r.try(func() {
+		if reason = r.Defer(job, r.cluster); reason != "" && r.Until != nil {
+			until = r.Until(job, r.cluster)
+		}
+	})
+	return reason, until, failure
+}
+
+// classOf returns false if the job has no class, so that its nodes must be judged for it alone.
+func (r *ruleCall) classOf(job *Job) (class string, classified bool) {
+	if r.Class == nil {
+		return "", false
+	}
+	failure := r.try(func() { class = r.Class(job) })
+	return class, failure == nil
+}
+
+// nodeVerdict has the positions in an answer of a job's exclusions, and of its preference or -1.
+type nodeVerdict struct {
+	excluded  []int
+	preferred int
+
+	excludeFailure, preferFailure *abi.JobError
+}
+
+func (r *ruleCall) judgeNodes(job *Job) nodeVerdict {
+	verdict := nodeVerdict{preferred: -1}
+	verdict.excludeFailure = r.try(func() { verdict.excluded = r.exclusions(job) })
+	verdict.preferFailure = r.try(func() { verdict.preferred = r.preference(job) })
+	return verdict
+}
+
+// assign gives a verdict to the job at an index.
+func (r *ruleCall) assign(index int, verdict *nodeVerdict) {
+	id, answer := r.cluster.Jobs[index].ID, r.answer
+	r.report(index, abi.FunctionExclude, verdict.excludeFailure)
+	r.report(index, abi.FunctionPrefer, verdict.preferFailure)
+	for _, at := range verdict.excluded {
+		answer.Excluded[at].Jobs = append(answer.Excluded[at].Jobs, id)
+	}
+	if at := verdict.preferred; at >= 0 {
+		answer.Preferred[at].Jobs = append(answer.Preferred[at].Jobs, id)
+	}
+}
+
+// exclusions adds to the answer those of a job that it lacks, one for each reason.
+func (r *ruleCall) exclusions(job *Job) (positions []int) {
+	c, answer := r.cluster, r.answer
+	var reasons []string
+	nodes := map[string][]string{}
+	for i := 0; r.Exclude != nil && i < len(c.Nodes); i++ {
+		if reason := r.Exclude(job, &c.Nodes[i], c); reason != "" {
+			if nodes[reason] == nil {
+				reasons = append(reasons, reason)
+			}
+			nodes[reason] = append(nodes[reason], c.Nodes[i].Name)
+		}
+	}
+	for _, reason := range reasons {
+		at := slices.IndexFunc(answer.Excluded, func(e abi.Exclusion) bool { return e.Reason == reason && slices.Equal(e.Nodes, nodes[reason]) })
+		if at < 0 {
+			at, answer.Excluded = len(answer.Excluded), append(answer.Excluded, abi.Exclusion{Nodes: nodes[reason], Reason: reason})
+		}
+		positions = append(positions, at)
+	}
+	return positions
+}
+
+// preference adds to the answer that of a job, unless it has an equal one or all nodes are alike.
+func (r *ruleCall) preference(job *Job) (position int) {
+	c, answer := r.cluster, r.answer
+	var scores []float64
+	for i := 0; r.Prefer != nil && i < len(c.Nodes); i++ {
+		scores = append(scores, finite(r.Prefer(job, &c.Nodes[i], c)))
+	}
+	at := slices.IndexFunc(answer.Preferred, func(p abi.Preference) bool { return slices.Equal(p.Scores, scores) })
+	if at < 0 && slices.ContainsFunc(scores, func(score float64) bool { return score != scores[0] }) {
+		at, answer.Preferred = len(answer.Preferred), append(answer.Preferred, abi.Preference{Scores: scores})
+	}
+	return at
+}
+
+// finite makes a number fit for JSON, and keeps its order.
+func finite(number float64) float64 {
+	if math.IsNaN(number) {
+		return 0
+	}
+	return max(-math.MaxFloat64, min(number, math.MaxFloat64))
+}

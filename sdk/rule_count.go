@@ -1,0 +1,79 @@
+package sdk
+
+import (
+	"maps"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+func (r *ruleCall) countAll() {
+	for i := range r.cluster.Jobs {
+		var failure *abi.JobError
+		r.answer.Counted, failure = r.appendCounts(r.answer.Counted, i)
+		r.report(i, abi.FunctionCount, failure)
+	}
+}
+
+// appendCounts adds the amounts of the job at an index, or none if Count fails.
+func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) (_ []abi.JobAmount, failure *abi.JobError) {
+	before := len(counts)
+	failure = r.try(func() {
+		r.Count(&r.cluster.Jobs[index], r.cluster, func(key string, amount float64) {
+			counts = append(counts, abi.JobAmount{Index: uint32(index), Key: key, Amount: finite(amount)})
+		})
+	})
+	if failure != nil {
+		return counts[:before], failure
+	}
+	return counts, nil
+}
+
+// reviewStarts judges each planned start as if those before it were running.
+func (r *ruleCall) reviewStarts() {
+	c, review := r.cluster, &abi.StartReview{}
+	r.answer.Review = review
+	scores := make([]float64, len(c.Jobs))
+	for i := range c.Jobs {
+		scores[i], _ = r.scoreOf(&c.Jobs[i]) // a request for scores reports the failure
+	}
+	nodes := make(map[string]*Node, len(c.Nodes))
+	for i := range c.Nodes {
+		nodes[c.Nodes[i].Name] = &c.Nodes[i]
+	}
+	given := c.Counts
+	defer func() { c.Counts = given }()
+	c.Counts = map[string]float64{}
+	maps.Copy(c.Counts, given)
+	for i := range c.Jobs {
+		if review.Reason = r.refusal(i, nodes); review.Reason != "" {
+			return
+		}
+		if score, _ := r.scoreOf(&c.Jobs[i]); score < scores[i] {
+			review.Lowered = append(review.Lowered, uint32(i))
+		}
+		review.Allowed++
+		counts, _ := r.appendCounts(nil, i) // reported once the job runs
+		for _, count := range counts {
+			c.Counts[count.Key] += count.Amount
+		}
+	}
+}
+
+// refusal returns why the job at an index may not start on its nodes now, or "".
+func (r *ruleCall) refusal(index int, nodes map[string]*Node) (reason string) {
+	job := &r.cluster.Jobs[index]
+	reason, _, failure := r.deferral(job)
+	r.report(index, abi.FunctionDefer, failure)
+	if reason != "" || r.Exclude == nil {
+		return reason
+	}
+	r.classOf(job) // it precedes the calls for a job's nodes
+	r.report(index, abi.FunctionExclude, r.try(func() {
+		for _, name := range job.Nodes {
+			if node := nodes[name]; node != nil && reason == "" {
+				reason = r.Exclude(job, node, r.cluster)
+			}
+		}
+	}))
+	return reason
+}
