@@ -118,6 +118,8 @@ const (
 	ActionRequeueFinished = "requeue_finished"
 	ActionHoldEnd         = "hold_end"
 	ActionWarn            = "warn"
+
+	ActionEndReservation = "end_reservation"
 )
 
 // Action is one proposal of an automation. abi.Action describes the fields.
@@ -140,6 +142,8 @@ type Action struct {
 	Seconds           int64
 	Remove            bool
 	Holder            string
+
+	Reservation string // requires feature level 8
 
 	Signal         int32
 	Scope          string
@@ -194,6 +198,7 @@ func (a *Action) Describe() string {
 	add(a.Command != "", "command %s", a.Command)
 	add(a.Account != "", "account %s, %s %+d s", a.Account, a.Resource, a.Seconds)
 	add(a.Holder != "", "%.255s/%.255s", a.Holder, a.Resource)
+	add(a.Reservation != "", "%s", a.Reservation)
 	add(a.Reason != "", "%s", a.Reason)
 	return strings.Join(parts, ": ")
 }

@@ -17,13 +17,21 @@ const (
 	PluginAdmission PluginKind = "admission" // accepts, rejects or amends submissions
 
 	// From feature level 5.
-	PluginGate       PluginKind = "gate"       // defers jobs or filters nodes in front of every policy
+	PluginGate       PluginKind = "gate"       // a scheduling rule: orders jobs, defers them or filters nodes for every policy
 	PluginAutomation PluginKind = "automation" // reacts to events with actions
 )
 
 // PluginKinds returns all kinds, in the order in which lists show them.
 func PluginKinds() []PluginKind {
 	return []PluginKind{PluginPolicy, PluginAdmission, PluginCheck, PluginGate, PluginAutomation}
+}
+
+// Title returns the kind as the manual calls it. Manifests, JSON and stored texts have the kind itself.
+func (k PluginKind) Title() string {
+	if k == PluginGate {
+		return "rule"
+	}
+	return string(k)
 }
 
 // Known reports whether this version knows the kind.

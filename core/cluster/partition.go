@@ -116,3 +116,13 @@ func (r *Rules) Weight(node string) uint32 {
 	}
 	return 1
 }
+
+// PartitionsOf returns the names of the partitions that have a node.
+func (r *Rules) PartitionsOf(node *core.Node) (names []string) {
+	for i := range r.spec.Partitions {
+		if name := r.spec.Partitions[i].Name; r.Has(r.partitions[name], node) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

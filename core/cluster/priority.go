@@ -252,6 +252,11 @@ func (p *Priorities) Waited(job *core.Job) time.Duration {
 	return max(until.Sub(p.agesSince(job)), 0)
 }
 
+// AgesSince returns when a job began to gain age priority, or false while an accrual limit keeps it from that.
+func (p *Priorities) AgesSince(job *core.Job) (since time.Time, ages bool) {
+	return p.agesSince(job), !p.rules.accrues || !job.Paused().NotAccruing
+}
+
 // agesSince returns when a job began to gain age priority. As in Slurm, jobs get their whole age without accrual limits.
 func (p *Priorities) agesSince(job *core.Job) time.Time {
 	since := readySince(job)

@@ -22,11 +22,21 @@ type Ruling struct {
 // open, gives what its on_failure says, with the fault. An error means that nobody was
 // asked: ctx was done, the plugin is closed or is no admission rule.
 func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
+	return p.admit(ctx, counted, request)
+}
+
+// AdmitJob is Admit for a user's job, which may be the cause of a fault. So that is no strike: the caller follows it with
+// Admit for a job that is known to work.
+func (p *Plugin) AdmitJob(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
+	return p.admit(ctx, excused, request)
+}
+
+func (p *Plugin) admit(ctx context.Context, mode callMode, request *abi.AdmissionRequest) (Ruling, error) {
 	if slices.Contains(p.manifest.Inputs, abi.InputBrief) {
 		request = request.Brief()
 	}
 	var answer abi.AdmissionAnswer
-	fault, err := p.consult(ctx, abi.KindAdmission, request, &answer, func() error { return judgeAdmission(&answer) })
+	fault, err := p.consult(ctx, abi.KindAdmission, mode, request, &answer, func() error { return judgeAdmission(&answer) })
 	switch {
 	case err != nil:
 		return Ruling{}, err

@@ -8,8 +8,17 @@ import (
 // The wait before a trial call through an open breaker doubles from firstTrial to lastTrial.
 const firstTrial, lastTrial = time.Minute, 30 * time.Minute
 
-// breaker counts strikes. It opens when so many fall within a window and stays open
-// until somebody resets it.
+// callMode says what a call's fault means for the breaker.
+type callMode uint8
+
+const (
+	counted callMode = iota // it is a strike
+	excused                 // a user's job may be the cause; the caller follows with a counted call without that job
+	probing                 // no strike either, and the call is made even while the breaker is open
+)
+
+// breaker counts strikes. It opens when so many fall within a window, and stays open until a trial call succeeds or
+// somebody resets it.
 type breaker struct {
 	strikes int
 	window  time.Duration
@@ -20,6 +29,8 @@ type breaker struct {
 	open    bool          // guarded by mu
 	tried   time.Time     // guarded by mu; when it opened, or admitted the last trial call
 	backoff time.Duration // guarded by mu; from then until the next one
+
+	onProbation bool // guarded by mu; it was closed for a retry, so that one strike opens it again
 }
 
 func newBreaker(limits Limits) *breaker {
@@ -35,6 +46,10 @@ func (b *breaker) strike() (opened bool) {
 	if len(b.recent) > b.strikes {
 		b.recent = b.recent[1:]
 	}
+	if b.onProbation && now.Sub(b.tried) < b.window {
+		b.open, b.onProbation, b.tried = true, false, now
+		return true
+	}
 	if b.open || len(b.recent) < b.strikes || now.Sub(b.recent[0]) > b.window {
 		return false
 	}
@@ -43,14 +58,26 @@ func (b *breaker) strike() (opened bool) {
 }
 
 // admitTrial reports whether a call may pass the open breaker now. The caller resets it if that call succeeds.
-func (b *breaker) admitTrial() bool {
+// An excused call leaves the trial to the counted one that follows its fault.
+func (b *breaker) admitTrial(mode callMode) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.now().Sub(b.tried) < b.backoff {
 		return false
 	}
-	b.tried, b.backoff = b.now(), min(2*b.backoff, lastTrial)
+	if mode == counted {
+		b.tried, b.backoff = b.now(), min(2*b.backoff, lastTrial)
+	}
 	return true
+}
+
+// retry closes the open breaker on probation, if a trial is due.
+func (b *breaker) retry() {
+	if b.isOpen() && b.admitTrial(counted) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.open, b.onProbation = false, true
+	}
 }
 
 func (b *breaker) isOpen() bool {
@@ -62,5 +89,5 @@ func (b *breaker) isOpen() bool {
 func (b *breaker) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.open, b.recent = false, nil
+	b.open, b.onProbation, b.recent = false, false, nil
 }

@@ -55,7 +55,7 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	p.denied.Store(new(string))
 	var answer abi.CheckAnswer
 	var values *core.CheckValues
-	fault, err := p.consult(ctx, abi.KindCheck, request, &answer, func() (err error) {
+	fault, err := p.consult(ctx, abi.KindCheck, counted, request, &answer, func() (err error) {
 		if values, err = takeValues(answer.Values, request.Facts.Running); err != nil {
 			return err
 		}

@@ -17,12 +17,12 @@ import (
 // is closed or of another kind; anything else, an open circuit included, is fault.
 // A call without a fault commits its state changes to the request's Data. The open circuit of a check or an automation
 // admits trial calls, with backoff, and closes when one succeeds.
-func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, check func() error) (fault, err error) {
+func (p *Plugin) consult(ctx context.Context, kind string, mode callMode, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
 		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
 	}
-	trial := p.Open()
-	if trial && (kind != abi.KindCheck && kind != abi.KindAutomation || !p.breaker.admitTrial()) {
+	trial := mode != probing && p.Open()
+	if trial && !p.breaker.admitTrial(mode) {
 		return &Fault{FaultOpen, errors.New("circuit breaker open: the plugin has failed too often; last fault: " + p.Stats().LastStrike.Cause)}, nil
 	}
 	buffer := requestBuffers.Get().(*bytes.Buffer)
@@ -32,7 +32,7 @@ func (p *Plugin) consult(ctx context.Context, kind string, request, answer any, 
 		return nil, fmt.Errorf("write the request for plugin %s: %w", p.manifest.Name, err)
 	}
 	data := dataOf(request).Select(p.manifest.Inputs)
-	err = p.work(ctx, func(ctx context.Context, i *instance) error {
+	err = p.work(ctx, mode, func(ctx context.Context, i *instance) error {
 		p.imports.data = data
 		if err := i.writeBytes(ctx, text); err != nil {
 			return err

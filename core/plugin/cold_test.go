@@ -170,7 +170,7 @@ func TestAutomationClosesItsBreakerByItself(t *testing.T) {
 	}
 }
 
-func TestCheckButNoAdmissionRuleClosesItsBreakerByItself(t *testing.T) {
+func TestCheckAndAdmissionRuleCloseTheirBreakersByThemselves(t *testing.T) {
 	check := load(t, cold(abi.KindCheck, abi.OnFailureKeep, `{"verdict":"fit"}`, "").bytes(), Limits{Strikes: 1})
 	rule := load(t, cold(abi.KindAdmission, abi.OnFailureDeny, `{"verdict":"accept"}`, "").bytes(), Limits{Strikes: 1})
 	check.Strike(FaultDeadline, errors.New("too slow"))
@@ -178,14 +178,43 @@ func TestCheckButNoAdmissionRuleClosesItsBreakerByItself(t *testing.T) {
 	if fault := onFailure(t, check, abi.OnFailureKeep); !strings.Contains(fault.Error(), "too slow") {
 		t.Errorf("%v does not give the last fault", fault)
 	}
+	if fault := onFailure(t, rule, abi.OnFailureDeny); fault.Kind != FaultOpen {
+		t.Errorf("the rule was called at once: %v", fault)
+	}
 	check.breaker.now = func() time.Time { return time.Now().Add(time.Minute) }
 	rule.breaker.now = check.breaker.now
 	found, err := check.Check(t.Context(), &abi.CheckRequest{})
 	if err != nil || found.Standing != StandingFit || check.Open() {
 		t.Errorf("got %+v, %v; open: %v", found, err, check.Open())
 	}
-	if fault := onFailure(t, rule, abi.OnFailureDeny); fault.Kind != FaultOpen {
-		t.Errorf("the rule was called: %v", fault)
+	if ruling, err := rule.AdmitJob(t.Context(), &abi.AdmissionRequest{}); err != nil || !ruling.Admitted || rule.Open() {
+		t.Errorf("got %+v, %v; open: %v", ruling, err, rule.Open())
+	}
+}
+
+func TestOnlyAFaultWithoutJobsIsAStrikeOfARule(t *testing.T) {
+	rule := load(t, cold(abi.KindGate, abi.OnFailureDeny, "no JSON", "").bytes(), Limits{Strikes: 1})
+	for _, jobs := range [][]abi.GateJob{{{ID: 1}}, nil} {
+		if _, fault, err := rule.GateJobs(t.Context(), &abi.GateRequest{Jobs: jobs}); fault == nil || err != nil || rule.Open() != (jobs == nil) {
+			t.Errorf("%d jobs give %v, %v; open: %v", len(jobs), fault, err, rule.Open())
+		}
+	}
+}
+
+func TestRetriedBreakerOpensAtTheFirstStrikeAndWaitsLonger(t *testing.T) {
+	now, b := time.Now(), newBreaker(Limits{Strikes: 2, Window: 10 * time.Minute})
+	b.now = func() time.Time { return now }
+	b.strike()
+	b.strike()
+	for _, wait := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute, 8 * time.Minute, 16 * time.Minute} {
+		now = now.Add(wait - time.Second)
+		if b.retry(); !b.isOpen() {
+			t.Fatalf("it is closed before %v", wait)
+		}
+		now = now.Add(time.Second)
+		if b.retry(); b.isOpen() || !b.strike() {
+			t.Fatalf("after %v, it is not retried, or not opened again", wait)
+		}
 	}
 }
 

@@ -1,26 +1,81 @@
 package plugin
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate calls a gate. fault is the guest's failure or its open circuit breaker; the caller applies on_failure. An error
-// means that the guest was not called: ctx was done, or the plugin is closed or of another kind.
+// Gate calls a scheduling rule. fault is the guest's failure or its open circuit breaker; the caller applies on_failure.
+// An error means that the guest was not called: ctx was done, or the plugin is closed or of another kind.
 func (p *Plugin) Gate(ctx context.Context, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
-	fault, err = p.consult(ctx, abi.KindGate, request, &answer, func() error { return checkGateAnswer(request, &answer) })
+	return p.gate(ctx, counted, request)
+}
+
+// GateJobs is Gate for users' jobs, which may be the cause of a fault. So that is a strike only for a request without
+// jobs, which the caller makes next.
+func (p *Plugin) GateJobs(ctx context.Context, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
+	if len(request.Jobs) == 0 {
+		return p.gate(ctx, counted, request)
+	}
+	return p.gate(ctx, excused, request)
+}
+
+func (p *Plugin) gate(ctx context.Context, mode callMode, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
+	fault, err = p.consult(ctx, abi.KindGate, mode, request, &answer, func() error {
+		return cmp.Or(checkJobReports(request, &answer), checkGateAnswer(request, &answer))
+	})
 	if fault != nil || err != nil {
 		return abi.GateAnswer{}, fault, err
 	}
 	return answer, nil, nil
 }
 
+// checkJobReports checks the errors, the counts and the review of an answer.
+func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
+	jobs, functions := uint32(len(request.Jobs)), []string{abi.FunctionDefer, abi.FunctionExclude, abi.FunctionPrefer}
+	if request.Scoring {
+		functions = []string{abi.FunctionScore}
+	} else if request.Counting {
+		functions = []string{abi.FunctionCount}
+	}
+	for i := range answer.Errors {
+		e := &answer.Errors[i]
+		if e.Index >= jobs || !slices.Contains(functions, e.Function) {
+			return fmt.Errorf("an error names job %d of %d and the function %q: count from 0, and use %s",
+				e.Index, jobs, shorten(e.Function), strings.Join(functions, ", "))
+		}
+		if err := sentence(&e.Reason, true, "error"); err != nil {
+			return err
+		}
+	}
+	for _, count := range answer.Counted {
+		if !request.Counting || count.Index >= jobs {
+			return fmt.Errorf("a count names job %d of %d: count from 0, and only in a request with counting", count.Index, jobs)
+		}
+	}
+	review := answer.Review
+	if review == nil {
+		return nil
+	}
+	isRefused := func(index uint32) bool { return index >= review.Allowed }
+	if !request.Starting || review.Allowed > jobs || slices.ContainsFunc(review.Lowered, isRefused) {
+		return fmt.Errorf("a review allows %d of %d starts: give it only for a request with starting, and list only allowed ones", review.Allowed, jobs)
+	}
+	return sentence(&review.Reason, review.Allowed < jobs, "review")
+}
+
 // checkGateAnswer checks that an answer names only jobs of its request, and makes its reasons printable.
 func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	verdicts := len(answer.Deferred) + len(answer.Excluded) + len(answer.Preferred)
 	switch {
+	case (request.Counting || request.Starting) && verdicts > 0:
+		return errors.New("a request with counting or starting takes no verdict")
 	case request.Scoring && (verdicts > 0 || len(answer.Scores) != len(request.Jobs)):
 		return fmt.Errorf("%d scores and %d verdicts for %d jobs: a request for scores takes one score for each job, and no verdict",
 			len(answer.Scores), verdicts, len(request.Jobs))

@@ -52,7 +52,7 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ABI != abi.Major:
 		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
-		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission, gate or automation", shorten(m.Kind))
+		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission, automation, or gate for a rule", shorten(m.Kind))
 	case !pluginName().MatchString(m.Name):
 		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
 	case len(m.Version) > 64 || !semver().MatchString(m.Version):

@@ -106,6 +106,19 @@ func (p *Plugin) Limits() Limits { return p.limits }
 // instance: the next call has a fresh one. When ctx ends first, its error is returned
 // and nobody is blamed. An open circuit does not stop Cycle: whether to ask is the caller's decision.
 func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
+	return p.cycle(ctx, counted, picture)
+}
+
+// ProbePolicy is Cycle without a strike or a plan.
+func (p *Plugin) ProbePolicy(ctx context.Context, picture *abi.Picture) error {
+	_, err := p.cycle(ctx, probing, picture)
+	if fault, isFault := errors.AsType[*Fault](err); isFault {
+		return errors.New(faultText(fault))
+	}
+	return err
+}
+
+func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture) (*abi.Plan, error) {
 	if p.manifest.Kind != abi.KindPolicy {
 		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
@@ -113,7 +126,7 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
 	data := picture.Data.Select(p.manifest.Inputs)
-	err := p.work(ctx, func(ctx context.Context, i *instance) (err error) {
+	err := p.work(ctx, mode, func(ctx context.Context, i *instance) (err error) {
 		p.imports.data = data
 		if p.Native() {
 			plan, err = p.native.plan(ctx, picture, p.settings.Config, p.limits)
@@ -131,8 +144,8 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 }
 
 // work makes one call of the kind's own: it waits for its turn, runs f, keeps the figures
-// and counts a fault as a strike.
-func (p *Plugin) work(ctx context.Context, f func(context.Context, *instance) error) error {
+// and counts a fault as the mode says.
+func (p *Plugin) work(ctx context.Context, mode callMode, f func(context.Context, *instance) error) error {
 	if err := p.acquire(ctx); err != nil {
 		return err
 	}
@@ -159,9 +172,11 @@ func (p *Plugin) work(ctx context.Context, f func(context.Context, *instance) er
 			s.MemoryPages = pages
 		}
 	})
-	var fault *Fault
-	if errors.As(err, &fault) {
+	switch fault, isFault := errors.AsType[*Fault](err); {
+	case isFault && mode == counted:
 		p.Strike(fault.Kind, fault.Cause)
+	case isFault && mode == excused:
+		p.ledger.strike(fault.Kind, fault.Cause)
 	}
 	return err
 }
@@ -260,6 +275,10 @@ func (p *Plugin) Strike(kind FaultKind, cause error) {
 
 // Open reports whether the circuit is open: too many strikes, and nobody has reset it.
 func (p *Plugin) Open() bool { return p.breaker.isOpen() }
+
+// Retry closes an open circuit if it has been open for long enough: a minute, and twice as long each time that a
+// strike follows. It is for a policy; the calls of other kinds retry by themselves.
+func (p *Plugin) Retry() { p.breaker.retry() }
 
 // Reset closes the circuit and forgets the strikes that led to it. The totals in Stats stay.
 func (p *Plugin) Reset() { p.breaker.reset() }

@@ -344,6 +344,7 @@ type Action struct {
 	Split         bool                   `protobuf:"varint,23,opt,name=split,proto3" json:"split,omitempty"`
 	Refusal       *CodedMessage          `protobuf:"bytes,24,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	Holder        string                 `protobuf:"bytes,25,opt,name=holder,proto3" json:"holder,omitempty"`
+	Reservation   string                 `protobuf:"bytes,26,opt,name=reservation,proto3" json:"reservation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -549,6 +550,13 @@ func (x *Action) GetRefusal() *CodedMessage {
 func (x *Action) GetHolder() string {
 	if x != nil {
 		return x.Holder
+	}
+	return ""
+}
+
+func (x *Action) GetReservation() string {
+	if x != nil {
+		return x.Reservation
 	}
 	return ""
 }
@@ -1294,7 +1302,7 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\vEventCursor\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x04R\x04next\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\xee\x04\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\x90\x05\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
@@ -1321,7 +1329,8 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\aundrain\x18\x16 \x01(\bR\aundrain\x12\x14\n" +
 	"\x05split\x18\x17 \x01(\bR\x05split\x120\n" +
 	"\arefusal\x18\x18 \x01(\v2\x16.rowel.v1.CodedMessageR\arefusal\x12\x16\n" +
-	"\x06holder\x18\x19 \x01(\tR\x06holder\"\xbf\x01\n" +
+	"\x06holder\x18\x19 \x01(\tR\x06holder\x12 \n" +
+	"\vreservation\x18\x1a \x01(\tR\vreservation\"\xbf\x01\n" +
 	"\fApplyActions\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x1e\n" +
 	"\n" +

@@ -977,6 +977,7 @@ func decodeAction(v *core.Action, m *Action) {
 	v.Split = m.Split
 	v.Refusal = ToMessage(m.Refusal)
 	v.Holder = m.Holder
+	v.Reservation = m.Reservation
 }
 
 func decodeActivatePlugin(v *core.ActivatePlugin, m *ActivatePlugin) {
@@ -3514,6 +3515,7 @@ func encodeAction(m *Action, v *core.Action) {
 	m.Split = v.Split
 	m.Refusal = FromMessage(v.Refusal)
 	m.Holder = v.Holder
+	m.Reservation = v.Reservation
 }
 
 func encodeActivatePlugin(m *ActivatePlugin, v *core.ActivatePlugin) {

@@ -317,6 +317,7 @@ type ActivatePluginResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activation    *Activation            `protobuf:"bytes,1,opt,name=activation,proto3" json:"activation,omitempty"`
 	Unchanged     bool                   `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
+	Warnings      []string               `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"` // the trial jobs for which a scheduling rule fails
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -363,6 +364,13 @@ func (x *ActivatePluginResponse) GetUnchanged() bool {
 		return x.Unchanged
 	}
 	return false
+}
+
+func (x *ActivatePluginResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type DeactivatePluginRequest struct {
@@ -1680,12 +1688,13 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\bposition\x18\x05 \x01(\rR\bposition\x12+\n" +
 	"\aroutine\x18\x06 \x01(\v2\x11.rowel.v1.RoutineR\aroutine\x12\x1d\n" +
 	"\n" +
-	"on_failure\x18F \x01(\tR\tonFailure\"l\n" +
+	"on_failure\x18F \x01(\tR\tonFailure\"\x88\x01\n" +
 	"\x16ActivatePluginResponse\x124\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\v2\x14.rowel.v1.ActivationR\n" +
 	"activation\x12\x1c\n" +
-	"\tunchanged\x18\x02 \x01(\bR\tunchanged\"K\n" +
+	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"K\n" +
 	"\x17DeactivatePluginRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\tR\tpartition\"\x1a\n" +

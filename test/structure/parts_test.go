@@ -12,7 +12,8 @@ var parts = []part{
 	{"Replicated core", map[string]int{
 		"core": 0, "core/internal/localsock": 0, "core/internal/reach": 0, "core/internal/retry": 0, "core/lobby": 0,
 		"core/internal/boltscan": 0, "core/internal/loglimit": 0,
-		"core/internal/batchdelay": 0, "core/internal/chans": 0, "core/internal/environ": 0, "core/internal/lazymap": 0,
+		"core/internal/batchdelay": 0, "core/internal/bisect": 0,
+		"core/internal/chans": 0, "core/internal/environ": 0, "core/internal/lazymap": 0,
 		"core/internal/wallclock": 0, "core/internal/usergroups": 0, "core/internal/flock": 0, "core/internal/fdlimit": 0,
 		"core/cluster": 1, "core/probe": 1, "core/supervisor": 1, "core/wire": 1, "core/internal/format": 1,
 		"core/internal/widejob": 2, "core/state": 3, "core/consensus": 3,

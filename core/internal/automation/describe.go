@@ -43,6 +43,9 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
 		HetLeader: uint64(job.HetLeader()),
 	}
+	if job.State == core.JobPending && spec.On().Partitions != "" {
+		info.Partitions = spec.Partitions()
+	}
 	if r.reads(abi.InputRequests) {
 		info.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))
 	}
@@ -80,13 +83,7 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node, now time.Time) *abi
 	if request := node.Power.Request; request != core.PowerResume {
 		info.PowerRequest = string(request)
 	}
-	rules := view.Rules()
-	for i := range rules.Spec().Partitions {
-		name := rules.Spec().Partitions[i].Name
-		if partition, err := rules.Partition(name); err == nil && rules.Has(partition, node) {
-			info.Partitions = append(info.Partitions, name)
-		}
-	}
+	info.Partitions = view.Rules().PartitionsOf(node)
 	if node.Drain {
 		info.DrainedBy = cmp.Or(node.DrainedBy, "unknown")
 	}

@@ -74,7 +74,7 @@ func (r *Runner) draftEach(admission Admission, command *core.ApplyActions, give
 		}
 		tried = i + 1
 		written := admission.Changes()
-		refusal := r.convert(view, a, &given[i])
+		refusal := r.convert(view, a, &given[i], now)
 		if refusal == nil && a.Submit != nil {
 			size, refusal = addPayload(size, &a.Submit.Payload)
 		}
@@ -139,7 +139,7 @@ func addPayload(before int, p *core.Payload) (size int, refusal error) {
 }
 
 // convert sets a.Update or a.Submit from the plugin's fields.
-func (r *Runner) convert(view *state.View, a *core.Action, given *abi.Action) (refusal error) {
+func (r *Runner) convert(view *state.View, a *core.Action, given *abi.Action, now time.Time) (refusal error) {
 	job := view.Job(a.Job)
 	switch {
 	case a.Job != 0 && job == nil:
@@ -153,6 +153,9 @@ func (r *Runner) convert(view *state.View, a *core.Action, given *abi.Action) (r
 	changes, refusal := plugin.JobChanges(given.Set)
 	a.Update = &core.UpdateJobs{
 		JobSelection: core.SelectionOf(job), Changes: changes, By: core.PluginUserPrefix + r.Slot, Running: changes.TimeLimit != nil,
+	}
+	if refusal == nil && changes.TimeLimit != nil {
+		return checkExtension(view, job, *changes.TimeLimit, now)
 	}
 	return refusal
 }

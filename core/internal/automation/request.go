@@ -49,6 +49,9 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 	if request.Timer && r.reads(abi.InputPending) {
 		r.addPending(request, view, now)
 	}
+	if r.reads(abi.InputReservations) {
+		request.Reservations = reservationsOf(view, now)
+	}
 	if r.reads(abi.InputAllowances) {
 		request.Allowances = allowancesOf(view, r.Activation.Name)
 	}

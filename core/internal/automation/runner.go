@@ -71,6 +71,7 @@ type Runner struct {
 	Measurements Measurements // may be nil
 	Listener     Listener     // nil: the nodes are always heard
 	Runs         Runs         // nil: commands begin when they are queued, and none is repeated
+	Isolation    Isolation    // nil: a call that fails is repeated as it is
 	PerMinute    int          // actions on jobs and nodes; 0: no limit
 
 	BeginAdmission func(context.Context) (Admission, error) // nil: there are no admission rules
@@ -97,6 +98,7 @@ type Runner struct {
 
 	futureSteps map[string]futureStep // by node
 
+	culprits   culprits
 	idle       idleTimes
 	budgets    dueBudgets
 	data       plugindata.Reader
@@ -126,7 +128,9 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 	var answer abi.AutomationAnswer
 	if hasNews(request) {
 		var fault, err error
-		if answer, fault, err = r.React(ctx, request); fault != nil || err != nil {
+		shown := r.culprits.hide(request, now)
+		if answer, fault, err = r.React(ctx, shown); fault != nil || err != nil {
+			r.culprits.noteFailure(ctx, r.Isolation, shown, now)
 			if r.notBefore = now.Add(minTimer); r.Shadow != nil && fault != nil {
 				r.Shadow(core.ShadowFinding{Outcome: "fault", Subject: "its call", Reason: fault.Error()})
 			}
@@ -141,6 +145,7 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 		return r.notBefore, err
 	}
 	r.budgets.seen(request.Budgets)
+	r.culprits.noteSuccess()
 	return r.schedule(request, &answer, now), nil
 }
 
@@ -180,7 +185,11 @@ func (r *Runner) commit(
 	command := core.ApplyActions{Slot: r.Slot, Activation: r.Activation.Index, From: r.committed, To: next}
 	answer.Actions = withoutIdleWarnings(view, r.Slot, answer.Actions)
 	for i := range answer.Actions {
-		command.Actions = append(command.Actions, actionOf(&answer.Actions[i]))
+		action := actionOf(&answer.Actions[i])
+		if action.Kind == core.ActionEndReservation && !view.Has(feature.ReservationActions) { // Apply refuses the kind
+			action.Reservation = ""
+		}
+		command.Actions = append(command.Actions, action)
 	}
 	if r.Shadow == nil {
 		command.State = plugindata.Changes(view, r.Activation.Name, request.Data.Changes())
@@ -297,7 +306,7 @@ func actionOf(a *abi.Action) core.Action {
 		Kind: a.Kind, Reason: a.Reason, Tag: a.Tag, Job: core.JobID(a.Job), Attempt: a.Attempt, Key: a.Key, Value: a.Value,
 		Ahead: a.Ahead, KeepSeconds: a.KeepSeconds, Nodes: a.Nodes, Power: core.PowerState(a.Power),
 		Command: a.Command, Stdin: a.Stdin, OnNode: a.OnNode, Retry: a.Retry,
-		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove, Holder: a.Holder,
+		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove, Holder: a.Holder, Reservation: a.Reservation,
 		Signal: a.Signal, Scope: a.Scope, Undrain: a.Undrain, Split: a.Split,
 	}
 }

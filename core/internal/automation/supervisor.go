@@ -26,6 +26,7 @@ const (
 
 	proposeTimeout = 10 * time.Second
 	lostWarning    = time.Hour // for how long status tells of lost events
+	skippedWarning = 24 * time.Hour
 )
 
 // Plugins supplies the loaded automations.
@@ -53,8 +54,35 @@ type Supervisor struct {
 	BeginAdmission func(context.Context) (Admission, error)
 
 	mu      sync.Mutex
-	actions map[[2]string]uint64 // guarded by mu; by slot and kind
-	lost    map[string]time.Time // guarded by mu; by slot
+	actions map[[2]string]uint64  // guarded by mu; by slot and kind
+	lost    map[string]time.Time  // guarded by mu; by slot
+	skipped map[string]skippedJob // guarded by mu; by slot: the last
+}
+
+// skippedJob is a job for which an automation fails.
+type skippedJob struct {
+	job   uint64
+	cause error
+	at    time.Time
+}
+
+// isolation implements Isolation.
+type isolation struct {
+	*Supervisor
+	slot  string
+	guest *plugin.Plugin
+}
+
+func (i isolation) Probe(ctx context.Context, request *abi.AutomationRequest) error {
+	return i.guest.ProbeAutomation(ctx, request)
+}
+
+func (i isolation) Skipping(job uint64, cause error) {
+	i.Logger.Warn("automation fails for one job, skipping its events", "plugin", i.slot, "job", job, "error", cause)
+	i.guest.Reset()
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	lazymap.Set(&i.skipped, i.slot, skippedJob{job: job, cause: cause, at: i.Clock()})
 }
 
 // Run calls the automations until ctx is done, and then returns nil. It is a task of the leader.
@@ -104,7 +132,7 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 	r := &Runner{
 		Slot: slot, Activation: a, Inputs: guest.Manifest().Inputs, View: s.View, Proposer: s, Measurements: s.Measurements,
 		Listener: s.Listener, PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
-		Runs: s.Runs, BeginAdmission: s.BeginAdmission,
+		Runs: s.Runs, BeginAdmission: s.BeginAdmission, Isolation: isolation{Supervisor: s, slot: slot, guest: guest},
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
 		answer, fault, err = s.React(ctx, guest, request)
@@ -199,6 +227,11 @@ func (s *Supervisor) Warnings() (warnings []string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for _, slot := range slices.Sorted(maps.Keys(s.skipped)) {
+		if last := s.skipped[slot]; s.Clock().Sub(last.at) < skippedWarning {
+			warnings = append(warnings, fmt.Sprintf("automation %s fails for job %d, and has skipped its events: %v", slot, last.job, last.cause))
+		}
+	}
 	for _, slot := range slices.Sorted(maps.Keys(s.lost)) {
 		if s.Clock().Sub(s.lost[slot]) < lostWarning {
 			warnings = append(warnings, fmt.Sprintf(

@@ -88,14 +88,15 @@ const (
 
 // The next release.
 const (
-	ChangedDraws      = 8 // a started job's new time limit changes what it has reserved of allowances
-	EndedReservations = 8 // a release takes a pending job out of the reservations that have ended
-	RequestedBilling  = 8 // core.Origin.Billing
-	ImportLeases      = 8 // the jobs of another system are listed and can be cancelled, while a lease lasts
-	JobTables         = 8 // users' tables of recurring jobs are records of their own
-	NodeChoice        = 8 // a node list with more nodes than its job may have offers a choice
-	Rebuilds          = 8 // a foreign restore takes later results, and attempt numbers rise above all earlier ones
-	ScheduledBackups  = 8 // core.BackupStatus
-	SiblingThreads    = 8 // core.CPULayout.SiblingThreads
-	UpgradedFrom      = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
+	ChangedDraws       = 8 // a started job's new time limit changes what it has reserved of allowances
+	EndedReservations  = 8 // a release takes a pending job out of the reservations that have ended
+	RequestedBilling   = 8 // core.Origin.Billing
+	ImportLeases       = 8 // the jobs of another system are listed and can be cancelled, while a lease lasts
+	JobTables          = 8 // users' tables of recurring jobs are records of their own
+	NodeChoice         = 8 // a node list with more nodes than its job may have offers a choice
+	Rebuilds           = 8 // a foreign restore takes later results, and attempt numbers rise above all earlier ones
+	ReservationActions = 8 // an automation can end an advance reservation
+	ScheduledBackups   = 8 // core.BackupStatus
+	SiblingThreads     = 8 // core.CPULayout.SiblingThreads
+	UpgradedFrom       = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
 )

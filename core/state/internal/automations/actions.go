@@ -19,6 +19,11 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/usage"
 )
 
+// Specs changes the specification.
+type Specs interface {
+	RemoveBlock(key core.BlockKey, by string) error
+}
+
 // Executor is this part of the state machine for one log entry.
 type Executor struct {
 	*db.Tx
@@ -28,6 +33,7 @@ type Executor struct {
 	Plugins  *plugins.Registry
 	Queue    *queue.Queue
 	Receipts *receipts.Log
+	Specs    Specs
 	Usage    *usage.Ledger
 
 	Activated []string // the slots that this entry has filled
@@ -118,6 +124,8 @@ func (e *Executor) act(by *actor, a *core.Action) error {
 		return nil
 	case current && a.Submit != nil:
 		return e.submitFor(by, a)
+	case a.Kind == core.ActionEndReservation && e.Has(feature.ReservationActions):
+		return e.endReservation(by, a.Reservation)
 	}
 	switch a.Kind {
 	case core.ActionRun:
@@ -202,6 +210,20 @@ func (e *Executor) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 		return e.Nodes.Drain(core.DrainNode{Name: node.Name, Drain: true, Reason: a.Reason, By: by.user})
 	}
 	return e.Nodes.Reboot(core.RebootNodes{Names: []string{node.Name}, Reboot: core.Reboot{By: by.user, Reason: a.Reason, ASAP: true}})
+}
+
+// endReservation deletes an advance reservation in which no job runs.
+func (e *Executor) endReservation(by *actor, name string) error {
+	e.Flush()
+	if !slices.ContainsFunc(e.Rules.Spec().Reservations, func(r core.Reservation) bool { return r.Name == name }) {
+		return core.Refuse(core.NotFound, "reservation_not_found", name)
+	}
+	for job := range e.Tables.Jobs.In(db.PhaseAllocated) {
+		if job.Spec.On().Reservation == name {
+			return core.Refuse(core.Conflict, "reservation_has_running_job", name, job.DisplayID())
+		}
+	}
+	return e.Specs.RemoveBlock(core.BlockKey{Kind: core.BlockReservation, Name: name}, by.user)
 }
 
 // maxAllowance keeps sums of allowances from overflowing.

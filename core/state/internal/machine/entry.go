@@ -61,7 +61,7 @@ func New(tx *db.Tx) *Entry {
 	e.Nodes = nodes.Manager{Tx: tx, Credentials: &e.Credentials, Jobs: &e.Jobs, Outbox: &e.Outbox, Plugins: &e.Plugins}
 	e.Automations = automations.Executor{
 		Tx: tx, Jobs: &e.Jobs, Nodes: &e.Nodes, Outbox: &e.Outbox, Plugins: &e.Plugins, Queue: &e.Queue,
-		Receipts: &e.Receipts, Usage: &e.Usage,
+		Receipts: &e.Receipts, Specs: &e.Specs, Usage: &e.Usage,
 	}
 	e.Specs = specs.Editor{Tx: tx, Nodes: &e.Nodes, Plugins: &e.Plugins, Reservations: &e.Reservations, Usage: &e.Usage}
 	e.JobTables = jobtables.Keeper{Tx: tx, Jobs: &e.Jobs, Plugins: &e.Plugins, Queue: &e.Queue}

@@ -51,6 +51,13 @@ func (e *Editor) Edit(c core.EditSpec) (core.SpecReplaced, error) {
 	return core.SpecReplaced{Index: e.Index}, nil
 }
 
+// RemoveBlock is Edit for removing one block from the present specification.
+func (e *Editor) RemoveBlock(key core.BlockKey, by string) error {
+	_, index := Current(e.Txn, e.Rules)
+	_, err := e.Edit(core.EditSpec{SpecEdit: core.SpecEdit{Keys: []core.BlockKey{key}}, Seen: index, By: by})
+	return err
+}
+
 func (e *Editor) specBytes() int64 {
 	if totals := db.Edits.Get(e.Txn, db.EditKey(db.TotalsKey)); totals != nil {
 		return totals.Bytes
