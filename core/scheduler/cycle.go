@@ -45,7 +45,7 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	force = s.absent.refresh(view, s.clock()) || force
 	due := s.throttle.Due(s.clock(), force)
 	for i, a := range assignments {
-		out, err := s.schedule(ctx, view, a, force, false)
+		out, err := s.scheduleFully(ctx, view, a, force)
 		if i == 0 {
 			total = out
 		} else {

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"context"
 	"iter"
 	"maps"
 	"slices"
@@ -19,9 +18,10 @@ import (
 )
 
 const (
-	maxEstimates = 200
+	maxEstimates         = 200
+	maxDeferredEstimates = 1000 // the oldest deferred jobs, about whose time the rules are asked
 
-	// maxEstimateRounds bounds the ends of advance reservations for which a forecast has the jobs that wait for them.
+	// maxEstimateRounds bounds the ends of advance reservations and deferrals for which a forecast has the jobs that wait for them.
 	maxEstimateRounds = 8
 
 	// estimateLifetime is how long the estimates for one state are reused. Those for an older state are reused for ten
@@ -59,7 +59,8 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 	})
 }
 
-// estimate plans the first jobs of the queue, and then those that wait for each end of an advance reservation.
+// estimate plans the first jobs of the queue, and then those that wait for each end of an advance reservation or of a
+// deferral.
 func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.ExpectedStart) []core.ExpectedStart {
 	now = s.clusterTime(view, now)
 	view, first := s.ranking.First(maxEstimates, now)
@@ -67,7 +68,7 @@ func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.Ex
 	scope.Hidden, scope.Site = s.absent.hiddenNodes(), s.Site()
 	first = slices.DeleteFunc(first, func(job *core.Job) bool { return s.UnknownOrder(job.Spec.Partitions()...) != "" })
 	starts := s.forecast(view, scope, first, reserved, false)
-	later, priorities := eligible.AfterReservations(scope), view.Priorities(now).With(scope.Site)
+	later, priorities := append(eligible.AfterReservations(scope), s.afterDeferrals(view, scope)...), view.Priorities(now).With(scope.Site)
 	starts = slices.DeleteFunc(starts, func(start core.ExpectedStart) bool {
 		until, obstructed := obstacle(view, start)
 		if !until.IsZero() {
@@ -87,6 +88,29 @@ func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.Ex
 		starts = extend(view, starts, s.forecast(view, scope, jobs, starts, true), scope.Now)
 	}
 	return starts
+}
+
+// afterDeferrals returns the first jobs that a rule defers until a known time, each with that time.
+func (s *Scheduler) afterDeferrals(view *state.View, scope eligible.Scope) (later []core.ExpectedStart) {
+	var deferred []*core.Job
+	for job := range view.Pending() {
+		if job.Reason == core.ReasonPolicy && len(deferred) < maxDeferredEstimates {
+			deferred = append(deferred, job)
+		}
+	}
+	if len(deferred) == 0 {
+		return nil
+	}
+	var p pipeline
+	scope.Source = shortQueue{view, deferred}
+	p.queue.Update(scope)
+	s.askRules(&p, view, len(deferred))
+	for _, d := range p.gates.Deferred {
+		if !d.Until.IsZero() {
+			later = append(later, core.ExpectedStart{Job: d.Job, At: d.Until})
+		}
+	}
+	return later
 }
 
 // extend adds the new jobs of a plan from a later time. A known start that this plan lacks, because its job would not be
@@ -137,14 +161,13 @@ func (s *Scheduler) forecast(view *state.View, scope eligible.Scope, jobs []*cor
 	p.loadReservations(fixed)
 	p.queue.Backfill.Firm = true
 	p.queue.Update(scope)
-	gates, done := s.takeGates(view)
-	defer done()
-	gates.Gates = judging(gates.Gates, s.order.Load().scores, false)
-	_, _ = p.gates.Select(context.Background(), gates, &p.queue, &p.window, p.windowOptions(len(jobs)+1)) // only a context ends it
+	s.askRules(&p, view, len(jobs))
 	p.window.DropPartialJobs()
+	cut := p.limitElements(!future)
 	p.input.Build(&p.window, view.Index())
 	c := cycle.New(&p.input.Picture)
-	backfill.Schedule(c, backfill.Options{Mode: backfill.ModeConservative, Reservations: maxEstimates, FixedReservations: true})
+	reservations := maxEstimates + int(maxElements(len(p.queue.Nodes.List)))
+	backfill.Schedule(c, backfill.Options{Mode: backfill.ModeConservative, Reservations: reservations, FixedReservations: true})
 	plan := c.Plan()
 	for i, proposal := range plan.Proposals {
 		// The input gives a second to the jobs that have reached their time limits.
@@ -155,7 +178,7 @@ func (s *Scheduler) forecast(view *state.View, scope eligible.Scope, jobs []*cor
 	if p.check(plan) != nil {
 		return nil
 	}
-	return earliestStarts(slices.DeleteFunc(p.validator.Expected, hasNoTime))
+	return earliestStarts(p.dropBehindUnplanned(view, slices.DeleteFunc(p.validator.Expected, hasNoTime), cut))
 }
 
 // forecastJobs returns by ID the jobs for a forecast from a time on, and the fixed starts that have not ended by then.

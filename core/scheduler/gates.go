@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -11,32 +12,33 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate scores jobs, defers them, or excludes or prefers nodes for them, before any policy sees them.
+// Gate is a scheduling rule. It scores jobs, defers them, or excludes or prefers nodes for them, before any policy sees them.
 type Gate struct {
 	Name    string    // of the plugin, which owns the state
 	Edition [2]uint64 // changes when the same input may get another answer, as after an activation or a reset
 	Inputs  []string
-	Deny    bool // a failed call defers its jobs; otherwise they pass
+	Deny    bool // a job waits if the rule cannot say whether it may start; otherwise it passes
 
-	// Call commits its writes to the request's Data. An error is the gate's failure, unless ctx is done.
+	// Call commits its writes to the request's Data. An error is the rule's failure, unless ctx is done. The scheduler
+	// then calls it without jobs, and if that works, with parts of them, to find the cause.
 	Call func(context.Context, *abi.GateRequest) (abi.GateAnswer, error)
 
-	// Shadow, if set, receives the gate's verdicts, and they have no effect.
+	// Shadow, if set, receives the rule's verdicts, and they have no effect.
 	Shadow func(core.ShadowFinding)
 }
 
-// Gates says which gates are active.
+// Gates says which rules are active.
 type Gates interface {
 	// TakeGates returns them in call order, and what to call after using them. Policies.Changed covers their changes.
 	TakeGates() (gates []Gate, done func())
 }
 
-// NodeValues is a Loads that also knows the values of health checks, for gates.
+// NodeValues is a Loads that also knows the values of health checks, for rules.
 type NodeValues interface {
 	NodeValues(node string) map[string]float64
 }
 
-// Gated reports whether the last cycle's gates deferred a job or excluded a node. Only the caller of Cycle may use it.
+// Gated reports whether the last cycle's rules deferred a job or excluded a node. Only the caller of Cycle may use it.
 func (s *Scheduler) Gated() bool {
 	for _, p := range s.pipelines {
 		if p.gates.Restricts {
@@ -46,26 +48,58 @@ func (s *Scheduler) Gated() bool {
 	return false
 }
 
-// takeGates returns the active gates with their input, and what to call after using them.
+// RuleFailures is how one active scheduling rule fails.
+type RuleFailures struct {
+	Rule  string
+	Fault string // why it fails for all jobs; empty: it does not
+
+	Jobs     int        // for which it fails
+	Job      core.JobID // the first of them
+	Function string     // that fails for that one, such as abi.FunctionScore; empty: the call has trapped or timed out
+	Reason   string
+
+	Suspects int // jobs of which one or more have made a call fail, while the scheduler searches for those
+}
+
+// RuleFailures lists by name the rules that fail. Any goroutine may call it.
+func (s *Scheduler) RuleFailures() (all []RuleFailures) {
+	for _, trouble := range s.ruleFailures.Troubles(s.view()) {
+		all = append(all, RuleFailures(trouble))
+	}
+	return all
+}
+
+// newCycle returns the input of rules, without any.
+func (s *Scheduler) newCycle(view *state.View) gate.Cycle {
+	c := gate.Cycle{View: view, TimeZone: s.config.TimeZone, Counts: s.counts.Load(), Failures: &s.ruleFailures}
+	if values, known := s.config.Loads.(NodeValues); known {
+		c.Values = values.NodeValues
+	}
+	return c
+}
+
+// takeGates returns the active rules with their input, and what to call after using them.
 func (s *Scheduler) takeGates(view *state.View) (c gate.Cycle, done func()) {
+	c = s.newCycle(view)
 	if s.config.Gates == nil {
 		return c, func() {}
 	}
 	active, done := s.config.Gates.TakeGates()
-	c.View = view
 	for _, g := range active {
 		c.Gates = append(c.Gates, gate.Gate(g))
-	}
-	if values, known := s.config.Loads.(NodeValues); known {
-		c.Values = values.NodeValues
 	}
 	return c, done
 }
 
-// score brings the scores up to date with a view, and returns them.
+// score brings the counts and the scores up to date with a view, and returns the scores.
 func (s *Scheduler) score(ctx context.Context, view *state.View) (cluster.Site, error) {
 	take := func() (gate.Cycle, func()) { return s.takeGates(view) }
-	err := s.scorer.Update(ctx, take, s.scopeOf(assignment{}, view, s.clock()))
+	scope := s.scopeOf(assignment{}, view, s.clock())
+	cycle, done := take()
+	s.ruleFailures.Prune(cycle, scope.Now)
+	s.counts.Store(s.counter.Update(ctx, cycle, scope))
+	done()
+	err := s.scorer.Update(ctx, take, scope)
 	s.order.Store(s.order.Load().withScores(s.scorer.Scores))
 	if s.scorer.Scores == nil {
 		return nil, err
@@ -73,15 +107,40 @@ func (s *Scheduler) score(ctx context.Context, view *state.View) (cluster.Site, 
 	return s.scorer.Scores, err
 }
 
-// judging returns the gates that give verdicts, the shadow gate only if wanted. A gate that has failed to score, and
-// whose jobs must then wait, fails here too.
+// review cuts a plan where a rule that counts no longer agrees with it.
+func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, plan *core.Plan) {
+	if s.counts.Load() == nil {
+		return
+	}
+	starts := slices.Clone(plan.Starts)
+	for _, preempt := range plan.Preempts {
+		starts = append(starts, preempt.Start)
+	}
+	cycle, done := s.takeGates(view)
+	defer done()
+	allowed := p.gates.Review(ctx, cycle, &p.queue, starts)
+	plan.Preempts = plan.Preempts[:max(allowed-len(plan.Starts), 0)]
+	plan.Starts = plan.Starts[:min(allowed, len(plan.Starts))]
+	keepWholeJobs(view, plan)
+}
+
+// askRules fills the window of a forecast, whose queue is updated, with the jobs that pass the rules.
+func (s *Scheduler) askRules(p *pipeline, view *state.View, jobs int) {
+	cycle, done := s.takeGates(view)
+	defer done()
+	cycle.Gates, cycle.Forecast = judging(cycle.Gates, s.order.Load().scores, false), true
+	_, _ = p.gates.Select(context.Background(), cycle, &p.queue, &p.window, p.windowOptions(jobs+1)) // only a context ends it
+}
+
+// judging returns the rules that give verdicts, the shadow rule only if wanted. A rule that has failed as a whole
+// to score, and whose jobs must then wait, fails here too.
 func judging(gates []gate.Gate, scores *gate.Scores, withShadow bool) (judges []gate.Gate) {
 	for _, g := range gates {
 		switch {
 		case g.Shadow == nil && g.Deny && scores != nil && scores.Failed(g.Name):
 			g.Edition[1] = ^g.Edition[1]
 			g.Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
-				return abi.GateAnswer{}, errors.New("the gate has failed to score")
+				return abi.GateAnswer{}, errors.New("the rule has failed to score")
 			}
 		case g.Has(abi.InputOnlyScoring), g.Shadow != nil && !withShadow:
 			continue
@@ -91,7 +150,7 @@ func judging(gates []gate.Gate, scores *gate.Scores, withShadow bool) (judges []
 	return judges
 }
 
-// prepare begins a pass: it takes the next cycle number, and builds the input behind the active gates. It commits their
+// prepare begins a pass: it takes the next cycle number, and builds the input behind the active rules. It commits their
 // state changes. See pipeline.build for reuse.
 func (s *Scheduler) prepare(ctx context.Context, p *pipeline, r pass, reuse bool) (err error) {
 	s.number = max(s.number+1, r.view.Index()) // so it also exceeds the numbers of earlier leaders
@@ -104,6 +163,7 @@ func (s *Scheduler) prepare(ctx context.Context, p *pipeline, r pass, reuse bool
 	defer done()
 	// The first pass has reported to the shadow on the jobs that share CPUs.
 	cycle.Gates = judging(cycle.Gates, s.scorer.Scores, r.scope.Sharing.JobsPerCPU == 0)
+	cycle.Gates = append(cycle.Gates, p.culprits.asGate(r.policy.Name(), r.view, r.scope.Now)...)
 	_, substitutes := r.policy.(substitute)
 	if len(cycle.Gates) == 0 && !substitutes {
 		p.gates = gate.Stage{}

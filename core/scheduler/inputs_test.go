@@ -10,6 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/json"
+	"github.com/rowelhq/rowel/sdk/parts"
 )
 
 // reader is a policy with declared inputs.
@@ -137,4 +139,19 @@ func TestPolicyGivesAReasonOrIsReported(t *testing.T) {
 	run(func(c *sdk.Cycle) { c.Skip(0, abi.BecauseResources) }, "1"+stranded)
 	run(func(c *sdk.Cycle) { c.Defer(0, "CO₂ at\n100%s\x1b\xff") }, "0 Policy site: CO₂ at 100%s ?")
 	run(func(c *sdk.Cycle) { c.Start(0, 0) }, "0 None ")
+}
+
+func TestPolicyPriorityDoesNotAgeAHeldJob(t *testing.T) {
+	c := newCluster(t, size(1, 0))
+	held := c.submit(1, func(s *core.JobSpec) { s.Hold = true })
+	c.now = c.now.Add(48 * time.Hour)
+	waiting := c.submit(1)
+	c.now = c.now.Add(24 * time.Hour)
+	c.must(core.ReleaseJobs{JobSelection: core.SelectionOf(c.job(held)), By: "root"})
+	policy := parts.Policy(sdk.Info{}, parts.Priority())
+	if err := policy.Configure(json.Value{}); err != nil {
+		t.Fatal(err)
+	}
+	c.cycles(c.ruled(nativePolicy(policy)), 1)
+	c.wants(waiting, core.JobRunning)
 }

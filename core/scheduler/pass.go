@@ -36,6 +36,21 @@ func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) el
 	return scope
 }
 
+// maxPasses bounds how often one cycle repeats a policy's pass for the rules that count. The next cycle goes on.
+const maxPasses = 64
+
+// scheduleFully repeats a policy's first pass until the rules have accepted a whole plan.
+func (s *Scheduler) scheduleFully(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, error) {
+	total, err := s.schedule(ctx, view, a, force, false)
+	for passes := 1; err == nil && ctx.Err() == nil && s.pipelineOf(a.policy).gates.Unfinished && passes < maxPasses; passes++ {
+		var next Outcome
+		next, err = s.schedule(ctx, s.view(), a, force, false)
+		next.Jobs = 0 // they are the same
+		total.add(next)
+	}
+	return total, err
+}
+
 // schedule runs the first pass of a policy, and keeps its backfill reservations.
 func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment, force, afterSharing bool) (Outcome, error) {
 	preemptors, err := s.startPreemptors(ctx, view, a)
@@ -91,6 +106,9 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	err = errors.Join(err, s.apply(ctx, p, r, plan, &out))
 	if err == nil && ctx.Err() == nil {
 		p.setAnswered(out.Policy != "" && !out.FellBack)
+		if p.gates.Unfinished {
+			p.answered = nil
+		}
 	}
 	return out, err
 }
@@ -103,6 +121,9 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcom
 	out.FellBack = out.FellBack || result.FellBack
 	if result.Fault != nil {
 		out.Fault = (*Fault)(result.Fault)
+		if !slices.Contains(StrikeKinds(), result.Fault.Kind) {
+			s.findCulprits(ctx, p, r)
+		}
 	}
 	if err != nil {
 		return core.Plan{}, err
@@ -140,6 +161,7 @@ func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Pl
 	began := s.clock()
 	plan.Starts = s.absent.deferStarts(q, plan.Starts, began)
 	keepWholeJobs(r.view, &plan)
+	s.review(ctx, p, r.view, &plan)
 	if ctx.Err() != nil {
 		return err
 	}

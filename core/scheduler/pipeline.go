@@ -25,6 +25,7 @@ type pipeline struct {
 	queue     eligible.Queue
 	window    window.Window
 	gates     gate.Stage
+	culprits  culprits
 	input     input.Builder
 	validator validate.Validator
 	stranded  strandedJobs

@@ -199,6 +199,7 @@ func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a ass
 		return len(connected) > 0
 	})
 	keepWholeJobs(view, &plan)
+	s.review(ctx, p, view, &plan)
 	counts, err := s.committer.Commit(ctx, plan)
 	return counts.Started, err
 }

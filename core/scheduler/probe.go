@@ -74,18 +74,14 @@ func (x *prober) ask(policy Policy, c eligible.Candidate, rows []int, vacate boo
 		declareInputs(&b.Optional, policy, x.s.config.Loads, x.view)
 	}
 	c.Set, c.Count, c.Alternative, c.Split = q.Match.Sets.AddRows(rows), 1, 0, nil
-	expired := q.Expired
-	b.Build(&window.Window{Queue: q, Jobs: []*eligible.Candidate{&c}}, x.s.number)
-	q.Expired = expired
-	picture := b.Picture
-	picture.Components, picture.Promises = abi.ComponentColumns{}, abi.PromiseColumns{}
+	picture := x.s.buildProbe(b, &window.Window{Queue: q, Jobs: []*eligible.Candidate{&c}})
 	if nodes := &picture.Nodes; vacate {
 		nodes.CPUsFree, nodes.MemoryFree, picture.Demands.Whole = slices.Clone(nodes.CPUsFree), slices.Clone(nodes.MemoryFree), make([]uint8, len(picture.Demands.Whole))
 		for _, row := range rows {
 			nodes.CPUsFree[row], nodes.MemoryFree[row] = nodes.CPUs[row], nodes.Memory[row]
 		}
 	}
-	plan, author := x.call(policy, &picture)
+	plan, author := x.call(policy, picture)
 	answer.reason = cluster.Verdict{Reason: core.ReasonPriority}
 	for _, proposal := range plan.Proposals {
 		nodes := plan.NodesOf(proposal)
@@ -96,6 +92,16 @@ func (x *prober) ask(policy Policy, c eligible.Candidate, rows []int, vacate boo
 		}
 	}
 	return answer
+}
+
+// buildProbe returns an input with the jobs of a window as ordinary jobs without reservations.
+func (s *Scheduler) buildProbe(b *input.Builder, w *window.Window) *abi.Picture {
+	expired := w.Queue.Expired
+	b.Build(w, s.number)
+	w.Queue.Expired = expired
+	picture := b.Picture
+	picture.Components, picture.Promises = abi.ComponentColumns{}, abi.PromiseColumns{}
+	return &picture
 }
 
 // consents implements validate.Consent.

@@ -3,8 +3,10 @@ package scheduler_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/plugins/luascript"
+	"github.com/rowelhq/rowel/sdk"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -21,26 +24,76 @@ import (
 // the rule runs but its scores are replaced by the jobs' priorities. Run it with -benchtime=1x.
 func BenchmarkRule(b *testing.B) {
 	b.Run("go", func(b *testing.B) { benchmarkRule(b, *growthNodes, testguest.Module(b, "core/scheduler/testdata/wfp")) })
-	b.Run("lua", func(b *testing.B) {
-		text, err := os.ReadFile("../../examples/cookbook/rule/wfp.lua")
-		script, loadErr := luascript.Load("wfp", "wfp.lua", map[string]string{"wfp.lua": string(text)})
-		if err := errors.Join(err, loadErr); err != nil {
-			b.Fatal(err)
-		}
-		module, err := script.Bundle(testguest.Module(b, "plugins/admission/lua"))
-		if err != nil {
-			b.Fatal(err)
-		}
-		benchmarkRule(b, *growthNodes/10, module)
-	})
+	b.Run("lua", func(b *testing.B) { benchmarkRule(b, *growthNodes/10, cookbookRule(b, "wfp")) })
 }
 
-func benchmarkRule(b *testing.B, nodes int, module []byte) {
+// BenchmarkCountingRule compares the CPU time in which LSF's dynamic share and WFP, both in Lua, count and score 10,000
+// running and 10,000 pending jobs.
+func BenchmarkCountingRule(b *testing.B) {
+	const jobs = 10_000
+	c := newCluster(b, size(jobs, 0))
+	for i := range 2 * jobs {
+		c.submit(1, lasts(1000*time.Hour), func(s *core.JobSpec) { s.Account = fmt.Sprint("account", i%100) })
+	}
+	c.cycles(c.ruled(nativePolicy(sdk.Policy{})), 3)
+	if running := c.store.View().Counts().Of(core.JobRunning); running != jobs {
+		b.Fatalf("%d jobs run", running)
+	}
+	load := pluginLoader(b)
+	cycleWith := func(name string) func() float64 {
+		p := load(cookbookRule(b, name))
+		s := c.ruled(nativePolicy(sdk.Policy{}), scheduler.Gate{
+			Name: name, Inputs: p.Manifest().Inputs,
+			Call: func(ctx context.Context, r *abi.GateRequest) (abi.GateAnswer, error) {
+				answer, fault, err := p.Gate(ctx, r)
+				if fault != nil || len(answer.Errors) > 0 {
+					b.Fatal(fault, answer.Errors)
+				}
+				return answer, err
+			},
+		})
+		c.cycles(s, 1)
+		return func() float64 {
+			c.now = c.now.Add(time.Minute)
+			before := cpuSeconds()
+			c.cycles(s, 1)
+			return cpuSeconds() - before
+		}
+	}
+	wfp, share := cycleWith("wfp"), cycleWith("dynamic_share")
+	var wfpSeconds, shareSeconds float64
+	for b.Loop() {
+		wfpSeconds += wfp()
+		shareSeconds += share()
+	}
+	b.ReportMetric(wfpSeconds/float64(b.N), "wfp-cpu-s")
+	b.ReportMetric(shareSeconds/wfpSeconds, "ratio")
+}
+
+func cpuSeconds() float64 {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it cannot fail for this process
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
+}
+
+func cookbookRule(b *testing.B, name string) (module []byte) {
+	text, err := os.ReadFile("../../examples/cookbook/rule/" + name + ".lua")
+	script, loadErr := luascript.Load("rule", "rule.lua", map[string]string{"rule.lua": string(text)})
+	if err := errors.Join(err, loadErr); err != nil {
+		b.Fatal(err)
+	}
+	if module, err = script.Bundle(testguest.Module(b, "plugins/admission/lua")); err != nil {
+		b.Fatal(err)
+	}
+	return module
+}
+
+func pluginLoader(b *testing.B) func(module []byte) *plugin.Plugin {
 	host, err := plugin.Open(b.Context(), plugin.Config{CacheDir: testguest.CodeCache(b)})
 	if err != nil {
 		b.Fatal(err)
 	}
-	load := func(module []byte) *plugin.Plugin {
+	return func(module []byte) *plugin.Plugin {
 		p, err := host.Load(b.Context(), b.Name(), module, plugin.Limits{})
 		if err != nil {
 			b.Fatal(err)
@@ -51,6 +104,10 @@ func benchmarkRule(b *testing.B, nodes int, module []byte) {
 		}
 		return p
 	}
+}
+
+func benchmarkRule(b *testing.B, nodes int, module []byte) {
+	load := pluginLoader(b)
 	p := load(module)
 	keepsOrder := true
 	var scored atomic.Int64

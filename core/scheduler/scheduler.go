@@ -129,6 +129,9 @@ type Config struct {
 	// Gates stand in front of every policy and of the fallback. Nil: there are none.
 	Gates Gates
 
+	// TimeZone is the site's, as a POSIX TZ rule, for scheduling rules. Empty: UTC.
+	TimeZone string
+
 	// WatchStranded enables the check behind Scheduler.Strandings.
 	WatchStranded bool
 
@@ -176,10 +179,14 @@ type Scheduler struct {
 
 	order atomic.Pointer[queueOrder] // never nil
 
+	ruleFailures gate.Failures
+	counts       atomic.Pointer[gate.Counts] // of the last pass
+
 	active sync.Mutex // held throughout Run, and by Standby while it fills the caches
 
 	// Only the goroutine in Run or Cycle, or the holder of active.
 	pipelines   map[Policy]*pipeline
+	counter     gate.Counter
 	scorer      gate.Scorer
 	number      uint64 // of the last cycle
 	reserved    reservations

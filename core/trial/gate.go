@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/synthetic"
 )
 
-// queues returns the questions for a gate.
+// queues returns the questions for a scheduling rule.
 func (t *trial) queues() (questions []question) {
 	inputs := t.report.Manifest.Inputs
 	if !slices.Contains(inputs, abi.InputOnlyScoring) {
@@ -20,6 +20,16 @@ func (t *trial) queues() (questions []question) {
 			t.gateQuestion("an idle cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, 0)),
 			t.gateQuestion("a busy cluster", t.gateRequest(t.config.Jobs, t.config.Nodes, t.config.Nodes)),
 		}
+	}
+	if slices.Contains(inputs, abi.InputCounts) {
+		counting, starting := t.gateRequest(min(t.config.Nodes, abi.ScoringBatch), t.config.Nodes, 0), t.gateRequest(1, t.config.Nodes, 0)
+		counting.Counting, starting.Starting = true, true
+		for _, jobs := range [][]abi.GateJob{counting.Jobs, starting.Jobs} {
+			for i := range jobs {
+				jobs[i].Start, jobs[i].Nodes = synthetic.Now-60_000, []string{nodeName(i)}
+			}
+		}
+		questions = append(questions, t.gateQuestion("counts", counting), t.gateQuestion("a start", starting))
 	}
 	if slices.Contains(inputs, abi.InputScoring) {
 		request := t.gateRequest(min(t.config.Jobs, abi.ScoringBatch), t.config.Nodes, t.config.Nodes)
@@ -46,21 +56,26 @@ func (t *trial) gateRequest(pending, nodes, running int) abi.GateRequest {
 		}
 		return j
 	}
-	name := func(i int) string { return fmt.Sprintf("n%06d", i+1) }
 	for i := range pending {
 		r.Jobs = append(r.Jobs, job(running+i))
 		r.Jobs[i].Elements = 1 + uint32(i%10/9)*99 // every tenth is an array
 	}
 	for i := 0; i < running && slices.Contains(inputs, abi.InputRunning); i++ {
 		r.Running = append(r.Running, job(i))
-		r.Running[i].Start, r.Running[i].Nodes = r.Now-60_000, []string{name(i)}
+		r.Running[i].Start, r.Running[i].Nodes = r.Now-60_000, []string{nodeName(i)}
 	}
 	for i := 0; i < nodes && slices.Contains(inputs, abi.InputNodes); i++ {
 		labels := map[string]string{"rack": fmt.Sprint("r", i/32)}
-		r.Nodes = append(r.Nodes, abi.GateNode{Name: name(i), CPUs: 64, GPUs: 4, Labels: labels})
+		node := abi.GateNode{Name: nodeName(i), CPUs: 64, MemoryMiB: 256 << 10, GPUs: 4, Labels: labels, Partitions: []string{"main"}}
+		if slices.Contains(inputs, abi.InputFree) {
+			node.Free = &abi.FreeResources{CPUs: 32, MemoryMiB: 128 << 10, GPUs: 2}
+		}
+		r.Nodes = append(r.Nodes, node)
 	}
 	return r
 }
+
+func nodeName(i int) string { return fmt.Sprintf("n%06d", i+1) }
 
 func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 	return question{name, func(ctx context.Context) ([]byte, string, error) {
@@ -68,6 +83,10 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 		answer, fault, err := t.plugin.Gate(ctx, &request)
 		if err != nil || fault != nil {
 			return nil, "", cmp.Or(err, fault)
+		}
+		if len(answer.Errors) > 0 {
+			e := answer.Errors[0]
+			return nil, "", fmt.Errorf("%s fails for %d of %d jobs: %s", e.Function, len(answer.Errors), len(request.Jobs), e.Reason)
 		}
 		deferred, excluded := map[uint64]bool{}, map[uint64]bool{}
 		for _, d := range answer.Deferred {
@@ -87,6 +106,12 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 		}
 		if scores := answer.Scores; len(scores) > 0 {
 			words = fmt.Sprintf("scores %d jobs from %.6g to %.6g", len(scores), slices.Min(scores), slices.Max(scores))
+		}
+		if request.Counting {
+			words = fmt.Sprintf("counts %d jobs under %d keys", len(request.Jobs), len(abi.SumCounts(answer.Counted)))
+		}
+		if review := answer.Review; review != nil {
+			words = fmt.Sprintf("allows %d of %d", review.Allowed, len(request.Jobs))
 		}
 		return text, words, err
 	}}

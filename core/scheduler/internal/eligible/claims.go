@@ -37,6 +37,9 @@ func InQueueOrder(a, b *Candidate) int {
 	return cmp.Or(a.Rank().compare(b.Rank()), cmp.Compare(a.Alternative, b.Alternative))
 }
 
+// Precedes reports whether r is ahead of another rank.
+func (r Rank) Precedes(other Rank) bool { return r.compare(other) < 0 }
+
 func (r Rank) compare(other Rank) int {
 	return cmp.Or(cmp.Compare(other.Tier, r.Tier), cmp.Compare(other.Priority, r.Priority), cmp.Compare(r.ID, other.ID))
 }

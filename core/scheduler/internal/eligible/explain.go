@@ -9,9 +9,15 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
+// Restriction is what the site's rules leave a job. The zero value restricts nothing.
+type Restriction struct {
+	Partition string            // the one that is explained
+	Excluded  map[string]string // the reason, by node
+}
+
 // Explain assesses one job without any cache. With forecast, it also says when and where an eligible job could start if
 // every running job runs to its limit and no pending job takes the room. It leaves Ahead to the caller.
-func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
+func Explain(scope Scope, job *core.Job, restriction Restriction, forecast bool) core.Explanation {
 	var a Assessor
 	a.begin(scope)
 	a.resetCaches()
@@ -22,6 +28,9 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 		var requests []Request
 		requests, assessed.refusal = a.assess(job.Spec, a.variantsOf(job.Spec))
 		assessed.request = a.earliest(requests)
+		if at := slices.IndexFunc(requests, func(r Request) bool { return r.Count > 0 && r.Spec.Partition == restriction.Partition }); at >= 0 {
+			assessed.request = requests[at]
+		}
 	}
 	r := &assessed.request
 	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
@@ -44,7 +53,7 @@ func Explain(scope Scope, job *core.Job, forecast bool) core.Explanation {
 			r.Shape = a.Match.Requested(spec, region, a.Splits)
 		}
 		e.Nodes, e.Need = r.Nodes, r.Need
-		a.Match.CountNodes(&e, region)
+		a.Match.CountNodes(&e, region, restriction.Excluded)
 	}
 	if forecast && r.Count > 0 {
 		e.Expected = a.forecast(job.ID, r)

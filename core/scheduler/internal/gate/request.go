@@ -1,23 +1,26 @@
 package gate
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// hashInputs covers the inputs whose change makes all verdicts stale. A gate's own state is not among them, or each
+// hashInputs covers the inputs whose change makes all verdicts stale. A rule's own state is not among them, or each
 // write would cause the next call.
-func hashInputs(g *Gate, q *eligible.Queue, data *abi.Data) uint64 {
-	hash := mix(mix(mix(0, g.Edition[0]), g.Edition[1]), q.Nodes.Version)
+func hashInputs(c Cycle, g *Gate, q *eligible.Queue, data *abi.Data) uint64 {
+	hash := mix(mix(mix(c.Counts.versionFor(*g), g.Edition[0]), g.Edition[1]), q.Nodes.Version)
 	for _, feed := range data.Feeds() {
 		hash = mix(mix(hash, feed.Version), uint64(feed.Updated))
 	}
-	if g.Has(abi.InputRunning) {
+	if g.Has(abi.InputRunning) || g.Has(abi.InputFree) {
 		for job := range q.Source.Allocated() {
 			hash = mix(mix(hash, uint64(job.ID)), uint64(job.Attempt))
 		}
@@ -30,72 +33,174 @@ func mix(hash, value uint64) uint64 {
 	return hash ^ hash>>32
 }
 
-// newRequest builds only the inputs that the gate declares.
-func newRequest(
-	c Cycle, g *Gate, q *eligible.Assessor, priorities *cluster.Priorities, jobs []*eligible.Candidate, data *abi.Data,
-) *abi.GateRequest {
-	r := &abi.GateRequest{Now: q.Now.UnixMilli(), Jobs: make([]abi.GateJob, len(jobs)), Data: data}
-	for i, candidate := range jobs {
-		r.Jobs[i] = pendingJob(g, q, priorities, candidate)
+// requestSource builds the requests of one rule, with only the inputs that it declares.
+type requestSource struct {
+	Cycle
+	gate       *Gate
+	assessor   *eligible.Assessor
+	priorities *cluster.Priorities
+	data       *plugindata.Reader
+
+	smallest map[uint32]core.Resources // by set of nodes
+}
+
+// pending returns the request for verdicts on some jobs.
+func (s *requestSource) pending(jobs []*eligible.Candidate) *abi.GateRequest {
+	r := s.withoutJobs(len(jobs))
+	for _, c := range jobs {
+		r.Jobs = append(r.Jobs, s.pendingJob(c))
+	}
+	return r
+}
+
+// counting returns the request for the amounts of some running jobs.
+func (s *requestSource) counting(jobs []*eligible.Candidate) *abi.GateRequest {
+	r := s.withoutJobs(len(jobs))
+	r.Counting, r.Counts = true, nil
+	for _, c := range jobs {
+		r.Jobs = append(r.Jobs, s.runningJob(c.Job))
+	}
+	return r
+}
+
+func (s *requestSource) withoutJobs(room int) *abi.GateRequest {
+	g, a := s.gate, s.assessor
+	r := &abi.GateRequest{
+		Now: a.Now.UnixMilli(), Jobs: make([]abi.GateJob, 0, room), Counts: s.Counts.of(g),
+		Weights: factorsOf(s.priorities.Weights()), Data: s.data.Read(s.View, g.Name, g.Inputs),
+	}
+	if g.Has(abi.InputTimeZone) {
+		r.TimeZone = s.TimeZone
 	}
 	if g.Has(abi.InputRunning) {
-		for job := range q.Source.Allocated() {
-			r.Running = append(r.Running, runningJob(g, job))
+		for job := range a.Source.Allocated() {
+			r.Running = append(r.Running, s.runningJob(job))
 		}
 	}
 	if g.Has(abi.InputNodes) {
-		for _, node := range q.Nodes.List {
-			n := abi.GateNode{Name: node.Name, CPUs: node.Capacity.CPUs, GPUs: node.Capacity.Gres.Count("gpu"), Labels: node.Labels}
-			if c.Values != nil {
-				n.Values = c.Values(node.Name)
-			}
-			r.Nodes = append(r.Nodes, n)
+		for row := range a.Nodes.List {
+			r.Nodes = append(r.Nodes, s.node(row))
 		}
 	}
 	return r
 }
 
-func describe(g *Gate, job *core.Job) abi.GateJob {
+func (s *requestSource) node(row int) abi.GateNode {
+	node, rules := s.assessor.Nodes.List[row], s.assessor.Source.Rules()
+	n := abi.GateNode{
+		Name: node.Name, CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB, GPUs: node.Capacity.Gres.Count("gpu"),
+		Labels: node.Labels, Features: rules.Features(node), Partitions: rules.PartitionsOf(node),
+	}
+	if s.Values != nil {
+		n.Values = s.Values(node.Name)
+	}
+	if free := s.assessor.Nodes.Free[row]; s.gate.Has(abi.InputFree) {
+		n.Free = &abi.FreeResources{CPUs: free.CPUs, MemoryMiB: free.MemoryMiB, GPUs: free.Gres.Count("gpu")}
+	}
+	return n
+}
+
+func (s *requestSource) describe(job *core.Job) abi.GateJob {
 	spec := job.Spec
 	j := abi.GateJob{
 		ID: uint64(job.ID), Name: spec.Name, User: spec.User, Account: spec.Account, QOS: spec.QOS, Partition: spec.Partition,
-		Comment: spec.Comment, Hints: spec.On().Hints, Submitted: job.SubmittedAt.UnixMilli(),
+		Comment: spec.Comment, Hints: spec.On().Hints, Submitted: job.SubmittedAt.UnixMilli(), TimeSeconds: secondsOf(spec.TimeLimit),
 	}
-	if g.Has(abi.InputRequests) {
+	if s.gate.Has(abi.InputRequests) {
 		j.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))
 	}
-	if spec.TimeLimit != core.Unlimited {
-		j.TimeSeconds = uint64(spec.TimeLimit / time.Second)
-	}
 	return j
 }
 
-func pendingJob(g *Gate, a *eligible.Assessor, priorities *cluster.Priorities, c *eligible.Candidate) abi.GateJob {
-	j, asked := describe(g, c.Job), cluster.Asked(c.Spec, c.Nodes)
+func secondsOf(limit time.Duration) uint64 {
+	if limit == core.Unlimited {
+		return 0
+	}
+	return uint64(limit / time.Second)
+}
+
+func (s *requestSource) pendingJob(c *eligible.Candidate) abi.GateJob {
+	j, a := s.describe(c.Job), s.assessor
 	j.Elements, j.Partition, j.NodeCount = c.Count, c.Spec.Partition, c.Nodes
+	if c.Job.Spec.On().Partitions != "" {
+		j.Partitions = c.Job.Spec.Partitions()
+	}
+	asked := cluster.Asked(c.Spec, c.Nodes)
 	j.CPUs, j.MemoryMiB, j.GPUs = asked.CPUs, asked.MemoryMiB, uint64(asked.Gres.Count("gpu"))
-	if c.Spec.Exclusive {
-		j.CPUs = max(j.CPUs, uint64(c.Nodes)*uint64(c.Need.CPUs))
+	if c.Spec.Exclusive || c.Spec.On().NodeMemory {
+		each, nodes := c.Spec.Takes(c.Allocation(), s.smallestIn(c)), uint64(c.Nodes)
+		j.MemoryMiB = max(j.MemoryMiB, nodes*each.MemoryMiB)
+		if c.Spec.Exclusive {
+			j.CPUs = max(j.CPUs, nodes*uint64(max(c.Need.CPUs, each.CPUs)))
+			j.GPUs = max(j.GPUs, nodes*uint64(each.Gres.Count("gpu")))
+		}
 	}
 	// With --time-min, the candidate has its shortest limit, but the job may start with its full one.
-	limit := a.InPartition(c.Job.Spec, j.Partition).LimitAt(a.Now)
-	j.TimeSeconds = 0
-	if limit != core.Unlimited {
-		j.TimeSeconds = uint64(limit / time.Second)
-	}
-	f := priorities.DefaultFactors(c.Job, j.Partition)
-	j.WaitedSeconds, j.Priority = uint64(priorities.Waited(c.Job)/time.Second), float64(f.Priority())-core.BasePriority
-	j.Factors = abi.PriorityFactors{Age: f.Age, FairShare: f.FairShare, JobSize: f.JobSize, Partition: f.Partition, QOS: f.QOS, Nice: f.Nice}
+	j.TimeSeconds = secondsOf(a.InPartition(c.Job.Spec, j.Partition).LimitAt(a.Now))
+	f := s.priorities.DefaultFactors(c.Job, j.Partition)
+	j.WaitedSeconds = uint64(s.priorities.Waited(c.Job) / time.Second)
+	j.Priority, j.Factors = float64(f.Priority())-core.BasePriority, factorsOf(f)
 	return j
 }
 
-func runningJob(g *Gate, job *core.Job) abi.GateJob {
-	j := describe(g, job)
-	j.Start, j.NodeCount = job.StartedAt.UnixMilli(), uint32(len(job.Placements))
-	for _, placement := range job.Placements {
-		share := placement.Resources
-		j.Nodes = append(j.Nodes, placement.Node)
-		j.CPUs, j.MemoryMiB, j.GPUs = j.CPUs+uint64(share.CPUs), j.MemoryMiB+share.MemoryMiB, j.GPUs+uint64(share.Gres.Count("gpu"))
+// smallestIn returns the least of each resource that any node in a candidate's set has.
+func (s *requestSource) smallestIn(c *eligible.Candidate) core.Resources {
+	least, known := s.smallest[c.Set]
+	if known || c.Size == 0 {
+		return least
+	}
+	for row := range s.assessor.Match.Sets.Nodes(c.Set).All() {
+		has := s.assessor.Nodes.List[row].Capacity
+		if !known {
+			least, known = has, true
+		}
+		least.CPUs, least.MemoryMiB = min(least.CPUs, has.CPUs), min(least.MemoryMiB, has.MemoryMiB)
+		if has.Gres.Count("gpu") < least.Gres.Count("gpu") {
+			least.Gres, least.Shards = has.Gres, has.Shards
+		}
+	}
+	if s.smallest == nil {
+		s.smallest = map[uint32]core.Resources{}
+	}
+	s.smallest[c.Set] = least
+	return least
+}
+
+func factorsOf(f cluster.Factors) abi.PriorityFactors {
+	return abi.PriorityFactors{Age: f.Age, FairShare: f.FairShare, JobSize: f.JobSize, Partition: f.Partition, QOS: f.QOS, Nice: f.Nice}
+}
+
+func (s *requestSource) runningJob(job *core.Job) abi.GateJob {
+	j := s.describe(job)
+	setPlacements(&j, job.StartedAt, job.Placements)
+	return j
+}
+
+// plannedJob describes a start of a plan, with what it would be given on its nodes.
+func (s *requestSource) plannedJob(start core.Start) abi.GateJob {
+	a, job := s.assessor, s.assessor.Source.Job(start.Job)
+	spec, count := a.InPartition(job.Spec, cmp.Or(start.Partition, job.Spec.Partition)), uint32(len(start.Nodes))
+	j := s.pendingJob(&eligible.Candidate{Request: eligible.Request{Shape: match.Shape{Nodes: count}, Spec: spec, Count: 1}, Job: job})
+	placements := make([]core.Placement, count)
+	for i, need := range spec.Needs(count, start.Shares) {
+		name := start.Nodes[i]
+		placements[i] = core.Placement{Node: name, Resources: spec.Takes(need, a.Nodes.List[a.Nodes.Rows[name]].Capacity)}
+	}
+	setPlacements(&j, a.Now, placements)
+	if start.TimeLimit != 0 {
+		j.TimeSeconds = secondsOf(start.TimeLimit)
 	}
 	return j
+}
+
+// setPlacements gives a job its nodes, and the sizes that follow from them.
+func setPlacements(j *abi.GateJob, start time.Time, placements []core.Placement) {
+	j.Start, j.NodeCount = start.UnixMilli(), uint32(len(placements))
+	j.CPUs, j.MemoryMiB, j.GPUs = 0, 0, 0
+	for _, placement := range placements {
+		j.Nodes = append(j.Nodes, placement.Node)
+		j.CPUs += uint64(placement.CPUs)
+		j.MemoryMiB += placement.MemoryMiB
+		j.GPUs += uint64(placement.Gres.Count("gpu"))
+	}
 }

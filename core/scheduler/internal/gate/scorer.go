@@ -9,11 +9,16 @@ import (
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/scheduler/internal/changes"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // maxNewJobs bounds the jobs that a cycle waits for. Further ones have their own priority until the next refresh.
 const maxNewJobs = 10_000
+
+// maxFollowedJobs is the longest queue that is scored again at once when the counts change. A longer one follows them
+// with each refresh.
+const maxFollowedJobs = 10_000
 
 // longInterval is the most time between two refreshes, unless one takes more than half of it. Until then, they take a
 // tenth of the time.
@@ -22,13 +27,14 @@ const longInterval = 45 * time.Second
 // Scorer keeps the Scores current. It scores new and changed jobs at once, and all jobs again after verdictLife. One
 // goroutine at a time may use it. The zero value is ready for Update.
 type Scorer struct {
-	Scores *Scores // nil: no gate scores
-	Active bool    // a gate scores, perhaps only as a shadow
+	Scores *Scores // nil: no rule scores
+	Active bool    // a rule scores, perhaps only as a shadow
 
 	// Background lets a long queue be scored beside the cycles. Stop must follow.
 	Background bool
 
-	edition  uint64 // of the gates
+	edition  uint64 // of the rules
+	counted  uint64 // the version of the counts with which all jobs were last scored at once
 	changes  changes.Tracker
 	batches  batches
 	began    time.Time // of the last refresh
@@ -41,12 +47,14 @@ type Scorer struct {
 type refresh struct {
 	cancel context.CancelFunc
 	done   chan struct{}
-	table  *table        // valid after done; nil: the gates have changed
+	scores *Scores       // valid after done; nil: the rules have changed
 	took   time.Duration // likewise
 	since  []*core.Job   // scored by Update in the meantime
+
+	superseded bool // Update has scored all jobs in the meantime
 }
 
-// Update scores the jobs of a scope that need it. take returns the active gates, and what to call after using them. An
+// Update scores the jobs of a scope that need it. take returns the active rules, and what to call after using them. An
 // error means that ctx is done.
 func (s *Scorer) Update(ctx context.Context, take func() (Cycle, func()), scope eligible.Scope) error {
 	c, done := take()
@@ -66,12 +74,16 @@ func (s *Scorer) Update(ctx context.Context, take func() (Cycle, func()), scope 
 	}
 	if s.Scores != nil {
 		s.adopt()
+		s.batches.last = s.Scores.table
+		counts := c.Counts.versionFor(active...)
+		follows := counts != s.counted && (!s.Background || isShort(c.View))
 		switch {
-		case due && !s.Background:
-			s.publish(s.batches.scoreAll(ctx, c, active, scope))
+		case follows || due && !s.Background:
+			s.scoreAll(ctx, c, active, scope)
+			s.counted = counts
 		case !s.scoreNew(ctx, c, active, scope) && !due:
 		case len(s.Scores.jobs) <= abi.ScoringBatch:
-			s.publish(s.batches.scoreAll(ctx, c, active, scope))
+			s.scoreAll(ctx, c, active, scope)
 		case s.running == nil && s.Background:
 			s.start(ctx, take, scope)
 		}
@@ -91,7 +103,7 @@ func (s *Scorer) Stop() {
 	*s = Scorer{Background: s.Background}
 }
 
-// scoring selects the gates that score. edition is that of the active ones, and 0 without any.
+// scoring selects the rules that score. edition is that of the active ones, and 0 without any.
 func scoring(gates []Gate) (active, shadows []Gate, edition uint64) {
 	for _, g := range gates {
 		switch {
@@ -124,7 +136,7 @@ func (s *Scorer) scoreNew(ctx context.Context, c Cycle, gates []Gate, scope elig
 	}
 	if len(jobs) > 0 {
 		s.batches.score(ctx, c, gates, scope, slices.Values(jobs), s.Scores.table)
-		s.publish(s.Scores.table)
+		s.Scores = s.Scores.with(jobs)
 	}
 	if s.running != nil {
 		s.running.since = append(s.running.since, jobs...)
@@ -132,10 +144,20 @@ func (s *Scorer) scoreNew(ctx context.Context, c Cycle, gates []Gate, scope elig
 	return more
 }
 
-// publish makes a table current. Scores that have once needed the logarithm keep it, so that priorities do not jump.
-func (s *Scorer) publish(t *table) {
-	if next := (Scores{t, s.Scores.logarithmic || t.uneven}); next != *s.Scores {
-		s.Scores = &next
+func isShort(view *state.View) bool {
+	jobs := 0
+	for range view.Pending() {
+		if jobs++; jobs > maxFollowedJobs {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Scorer) scoreAll(ctx context.Context, c Cycle, gates []Gate, scope eligible.Scope) {
+	s.Scores = scoresOf(s.batches.scoreAll(ctx, c, gates, scope), s.Scores.scale != nil)
+	if s.running != nil {
+		s.running.superseded = true
 	}
 }
 
@@ -143,13 +165,15 @@ func (s *Scorer) start(ctx context.Context, take func() (Cycle, func()), scope e
 	ctx, cancel := context.WithCancel(ctx)
 	r, edition := &refresh{cancel: cancel, done: make(chan struct{})}, s.edition
 	s.running, s.began = r, scope.Now
+	b := &batches{size: abi.ScoringBatch / 10, last: s.Scores.table} // a cycle may wait for one batch
+	scaled := s.Scores.scale != nil
 	go func() {
 		defer close(r.done)
 		c, done := take()
 		defer done()
 		if active, _, current := scoring(c.Gates); current == edition {
 			began := time.Now()
-			r.table = (&batches{size: abi.ScoringBatch / 10}).scoreAll(ctx, c, active, scope) // a cycle may wait for one batch
+			r.scores = scoresOf(b.scoreAll(ctx, c, active, scope), scaled)
 			r.took = time.Since(began)
 		}
 	}()
@@ -163,14 +187,14 @@ func (s *Scorer) adopt() {
 	}
 	r.cancel()
 	s.running, s.interval = nil, max(verdictLife, 2*r.took, min(10*r.took, longInterval))
-	if r.table == nil {
+	if r.scores == nil || r.superseded {
 		return
 	}
 	for _, job := range r.since {
 		for _, partition := range job.Spec.Partitions() {
 			known, _ := s.Scores.get(place{job.ID, partition})
-			r.table.set(place{job.ID, partition}, known)
+			r.scores.set(place{job.ID, partition}, known)
 		}
 	}
-	s.publish(r.table)
+	s.Scores = r.scores.with(r.since)
 }

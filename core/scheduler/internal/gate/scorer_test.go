@@ -126,7 +126,7 @@ func TestNewJobsAreScoredAtOnceAndAllAfterAWhile(t *testing.T) {
 		q.set(2, 0)
 		q.calls("later", 1, 4)
 		q.has(1, 2)
-		if !q.scorer.Scores.logarithmic {
+		if q.scorer.Scores.scale == nil {
 			t.Error("whole scores have dropped the logarithm")
 		}
 		q.calls("after the clock was set back", -time.Hour, 4)
@@ -179,7 +179,7 @@ func TestFailedGateLeavesTheScoresOfTheOneBefore(t *testing.T) {
 	for _, fault := range []error{nil, errors.New("trap")} {
 		inQueue(t, func(q *queue) {
 			q.gates = append(q.gates, Gate{Name: "b", Inputs: []string{abi.InputScoring}, Call: func(_ context.Context, r *abi.GateRequest) (abi.GateAnswer, error) {
-				if r.Jobs[0].Priority != 1 || !r.Scoring {
+				if len(r.Jobs) > 0 && r.Jobs[0].Priority != 1 || !r.Scoring {
 					t.Errorf("the second gate gets %+v", r)
 				}
 				if fault == nil {
@@ -212,9 +212,10 @@ func TestGateSeesWhatItDeclares(t *testing.T) {
 		}
 		pending := abi.GateJob{
 			ID: 2, Elements: 1, Name: "job", User: "ann", Account: "physics", Partition: core.DefaultPartition, Comment: "note", Hints: []string{"k=v"},
-			NodeCount: 1, CPUs: 8, MemoryMiB: 100, GPUs: 3, Submitted: 1001_000, WaitedSeconds: 9,
+			NodeCount: 1, CPUs: 8, MemoryMiB: 800, GPUs: 4, Submitted: 1001_000, WaitedSeconds: 9,
 		}
 		node := abi.GateNode{Name: "n1", CPUs: 8, GPUs: 4, Labels: map[string]string{"rack": "r"}, Values: map[string]float64{"n1": 1}}
+		node.MemoryMiB, node.Features, node.Partitions = 800, []string{"rack=r"}, []string{core.DefaultPartition}
 		q.now = q.now.Add(9 * time.Second)
 		for input, want := range map[string]abi.GateRequest{
 			abi.InputScoring: {}, abi.InputRunning: {Running: []abi.GateJob{running}}, abi.InputNodes: {Nodes: []abi.GateNode{node}},

@@ -8,27 +8,21 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// Scores is the cluster.Site of the gates that score. Jobs are added to it, but other changes make a new one. Any
+// Scores is the cluster.Site of the rules that score. Jobs are added to it, but other changes make a new one. Any
 // goroutine may read it.
 //
-// A job's priority is the base plus its score. If a score is fractional or too large for that, all scores go through a
-// logarithm, which keeps their order.
+// A job's priority is the base plus its score. If a score is fractional or too large for that, a scale gives the
+// priorities of all.
 type Scores struct {
 	*table
-	logarithmic bool
+	scale *scale // guarded by the table's mu; nil: none is needed
 }
 
 type table struct {
 	mu     sync.RWMutex
 	jobs   map[place]score // guarded by mu
-	failed map[string]bool // the gates that have failed to score; guarded by mu
-	uneven bool            // some score needs the logarithm; guarded by mu
-}
-
-// place is a job in one of its partitions.
-type place struct {
-	job       core.JobID
-	partition string
+	failed map[string]bool // the rules that have failed as a whole; guarded by mu
+	uneven bool            // some score needs a scale; guarded by mu
 }
 
 type score struct {
@@ -41,30 +35,70 @@ func newTable() *table {
 	return &table{jobs: map[place]score{}, failed: map[string]bool{}}
 }
 
-// The logarithm gives each doubling of a score so many priorities, from the smallest score that differs from 0.
-const (
-	stepsPerDoubling = 10_000
-	smallestScore    = 0x1p-40
-)
-
 // Priority implements cluster.Site.
 func (s *Scores) Priority(job *core.Job, partition string) (priority uint32, value float64, given bool) {
-	known, found := s.get(place{job.ID, partition})
-	if !found || known.isDefault && !s.logarithmic || cluster.Override(job) != 0 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	known, found := s.jobs[place{job: job.ID, partition: partition}]
+	if !found || known.isDefault && s.scale == nil || cluster.Override(job) != 0 {
 		return 0, 0, false
 	}
-	share := known.value
-	if s.logarithmic {
-		share = math.Copysign(min(math.Round(stepsPerDoubling*math.Log2(1+math.Abs(share)/smallestScore)), core.BasePriority-1), share)
-	}
-	return uint32(core.BasePriority + share), known.value, true
+	return s.priorityOf(known.value), known.value, true
 }
 
-// Failed reports whether a gate has failed to score a job since all were last scored.
+// priorityOf returns the priority of any score. mu is held.
+func (s *Scores) priorityOf(value float64) uint32 {
+	if s.scale != nil {
+		return s.scale.of(value)
+	}
+	return uint32(min(max(core.BasePriority+value, 1), cluster.TopPriority-1))
+}
+
+// Failed reports whether a rule has failed as a whole since all jobs were last scored.
 func (s *Scores) Failed(gate string) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.failed[gate]
+}
+
+// scoresOf returns the Scores of a table. Once scaled, they stay so, or the priorities would jump.
+func scoresOf(t *table, scaled bool) *Scores {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	if !scaled && !t.uneven {
+		return &Scores{table: t}
+	}
+	values := make([]float64, 0, len(t.jobs))
+	for _, known := range t.jobs {
+		values = append(values, known.value)
+	}
+	return &Scores{table: t, scale: newScale(values)}
+}
+
+// with returns the Scores after some jobs were added to the table. They are new if other jobs' priorities change.
+func (s *Scores) with(added []*core.Job) *Scores {
+	if s.makeRoom(added) {
+		return s
+	}
+	return scoresOf(s.table, true)
+}
+
+// makeRoom reports whether the added jobs have their priorities without a new scale.
+func (s *Scores) makeRoom(added []*core.Job) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.scale == nil {
+		return !s.uneven
+	}
+	for _, job := range added {
+		for _, partition := range job.Spec.Partitions() {
+			known, found := s.jobs[place{job: job.ID, partition: partition}]
+			if found && !s.scale.insert(known.value) && len(s.scale.scores) <= maxRescaled {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 func (t *table) get(at place) (score, bool) {

@@ -30,13 +30,7 @@ func TestOnlyWholeScoresInRangeAreAddedToTheBase(t *testing.T) {
 }
 
 func TestLogarithmKeepsTheOrderAndTheRange(t *testing.T) {
-	scores := &Scores{table: newTable(), logarithmic: true}
-	var priorities []uint32
-	for _, value := range []float64{-math.MaxFloat64, -1e12, -1, -0.5, 0, 1e-9, 0.5, 0.501, 1e12, math.MaxFloat64} {
-		scores.set(place{job: 1}, score{value: value, isDefault: value == 0})
-		priority, _, _ := scores.Priority(firstJob, "")
-		priorities = append(priorities, priority)
-	}
+	priorities := newScale([]float64{-math.MaxFloat64, -1e12, -1, -0.5, 0, 1e-9, 0.5, 0.5000001, 1e12, math.MaxFloat64}).priorities
 	distinct := len(slices.Compact(slices.Clone(priorities))) == len(priorities)
 	if !slices.IsSorted(priorities) || !distinct || priorities[0] != 1 || priorities[4] != core.BasePriority || priorities[9] != 2*core.BasePriority-1 {
 		t.Errorf("the priorities are %v", priorities)

@@ -11,13 +11,13 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 )
 
-// shadowReport holds the outcomes that were last reported for the scores of a shadow gate.
+// shadowReport holds the outcomes that were last reported for the scores of a shadow rule.
 type shadowReport struct {
 	edition  [2]uint64
 	outcomes map[place]string
 }
 
-// update reports where a shadow gate would move each of the oldest jobs, in place of the active gate of its name. It
+// update reports where a shadow rule would move each of the oldest jobs, in place of the active rule of its name. It
 // leaves out the jobs whose outcome has not changed.
 func (r *shadowReport) update(ctx context.Context, c Cycle, b *batches, active []Gate, shadow *Gate, scope eligible.Scope) {
 	var jobs []*eligible.Candidate

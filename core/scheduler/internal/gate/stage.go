@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -13,66 +12,74 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
-	"github.com/rowelhq/rowel/core/state"
 )
 
-// refillInterval is how soon the next cycle follows if the gates have changed which jobs belong in a full window.
+// refillInterval is how soon the next cycle follows if the rules have changed which jobs belong in a full window.
 const refillInterval = 50 * time.Millisecond
 
 // rotateInterval is how long the same parked jobs have their turn, so that frequent cycles can reuse the verdicts.
 const rotateInterval = time.Second
 
-// Cycle is the input of one run of the stage.
-type Cycle struct {
-	Gates  []Gate
-	View   *state.View
-	Values func(node string) map[string]float64 // nil: there are none
-}
-
 // Stage holds the verdicts for one policy's queue. The zero value is ready for Select.
 //
-// In a queue longer than the window, deferred jobs are parked outside it, so that they hide no others. The gates see
+// In a queue longer than the window, deferred jobs are parked outside it, so that they hide no others. The rules see
 // them again in turns, and a job that passes returns to the window in the next cycle.
 type Stage struct {
-	Restricts bool       // the last Select deferred a job or excluded a node
-	Deferred  []Deferral // by the last Select
+	Restricts  bool       // the last Select deferred a job or excluded a node
+	Deferred   []Deferral // by the last Select
+	Unfinished bool       // the last Review has left starts to another pass
 
 	memories map[memoryKey]*memory
+	refusals map[place]refusal
 	parked   map[core.JobID]*parkedJob
 	turn     uint64
-	rotated  time.Time         // when the parked jobs last took turns
-	sets     map[setKey]uint32 // valid for one Select
+	rotated  time.Time // when the parked jobs last took turns
 }
 
-// Deferral is a deferred job, with the nodes that it could use without that gate.
+// Deferral is a deferred job, with the nodes that it could use without that rule.
 type Deferral struct {
-	Job core.JobID
+	Job       core.JobID
+	Partition string
 	match.Shape
+	Reason string
+	Until  time.Time // when the rule expects it to pass; zero: unknown
+}
+
+func (d Deferral) endsBefore(other Deferral) bool {
+	return !d.Until.IsZero() && (other.Until.IsZero() || d.Until.Before(other.Until))
 }
 
 type memoryKey struct {
-	name   string
-	shadow bool
-	round  int
+	ruleKey
+	attempt int // of a rule that sees all jobs; see partitionChoices
 }
 
-// parkedJob is a job that was deferred when the gates last saw it.
+// parkedJob is a job that was deferred when the rules last saw it.
 type parkedJob struct {
 	asked uint64 // the turn in which they saw it
 	seen  uint64 // the last turn in which it was eligible
 }
 
-type setKey struct {
-	set     uint32
-	without *exclusion
+// selection is the state of one Select.
+type selection struct {
+	Cycle
+	queue        *eligible.Queue
+	restrictions *restrictions
+	memories     map[memoryKey]*memory
+	written      map[string][]core.StateChange // by each rule's last call
+	deferred     map[*eligible.Candidate]Deferral
 }
 
-// Select fills the window from an updated queue with jobs that pass the gates. It returns the gates' state changes,
+// Select fills the window from an updated queue with jobs that pass the rules. It returns the rules' state changes,
 // sorted by plugin. An error means that ctx is done.
 func (s *Stage) Select(
 	ctx context.Context, c Cycle, q *eligible.Queue, w *window.Window, options window.Options,
 ) (changes []core.StateChange, _ error) {
-	s.turn, s.sets, s.Restricts, s.Deferred = s.turn+1, map[setKey]uint32{}, false, s.Deferred[:0]
+	s.turn, s.Restricts, s.Unfinished = s.turn+1, false, false
+	s.dropOutdatedRefusals(c, q.Now)
+	if slices.ContainsFunc(c.Gates, func(g Gate) bool { return g.seesAllJobs() && g.Shadow == nil }) {
+		q.SeesAlternatives = false
+	}
 	long := q.Len() > options.Size
 	again := s.park(q, long, options.Size)
 	w.Select(q, options)
@@ -80,41 +87,62 @@ func (s *Stage) Select(
 	if len(again) > 0 {
 		slices.SortFunc(jobs, eligible.InQueueOrder)
 	}
-	deferred, memories := map[*eligible.Candidate]string{}, make(map[memoryKey]*memory, len(c.Gates))
-	for i := range c.Gates {
-		g := &c.Gates[i]
-		for number, round := range rounds(jobs) {
-			if number > 0 && counts(g) {
-				s.dropUnseen(g, round, deferred)
-				continue
-			}
-			key := memoryKey{g.Name, g.Shadow != nil, number}
-			m := cmp.Or(s.memories[key], &memory{})
-			memories[key] = m
-			written, err := ask(ctx, c, g, m, q, round)
-			if err != nil {
-				s.Forget()
-				return nil, err
-			}
-			if g.Shadow == nil {
-				changes = append(changes, written...)
-				s.apply(m, q, round, deferred)
-			}
-		}
-		if len(deferred) > 0 {
-			jobs = slices.DeleteFunc(jobs, func(c *eligible.Candidate) bool {
-				_, drop := deferred[c]
-				return drop
-			})
-		}
+	x := &selection{
+		Cycle: c, queue: q, restrictions: newRestrictions(q), memories: map[memoryKey]*memory{}, written: map[string][]core.StateChange{},
 	}
-	s.memories = memories
-	s.settle(q, w, again, jobs, deferred, long)
-	slices.SortFunc(changes, func(a, b core.StateChange) int { return strings.Compare(a.Plugin, b.Plugin) })
+	choices := newPartitionChoices(q, jobs)
+	attempt := 0
+	for more := true; more; attempt++ {
+		if err := s.judge(ctx, x, jobs, attempt); err != nil {
+			s.Forget()
+			return nil, err
+		}
+		more = choices.advance(jobs, x.deferred)
+	}
+	if attempt > 1 {
+		w.Reorder()
+	}
+	s.memories = x.memories
+	s.settle(q, w, again, jobs, x.deferred, long)
+	for _, name := range slices.Sorted(maps.Keys(x.written)) {
+		changes = append(changes, x.written[name]...)
+	}
 	return changes, nil
 }
 
-// rounds divides candidates among the calls of a gate, whose verdicts name jobs: no call has two of the same job. The
+// judge passes the jobs through all rules once, and sets x.deferred.
+func (s *Stage) judge(ctx context.Context, x *selection, jobs []*eligible.Candidate, attempt int) error {
+	x.deferred = map[*eligible.Candidate]Deferral{}
+	clear(x.restrictions.excluded)
+	for i := 0; i < len(jobs) && len(s.refusals) > 0; i++ {
+		if r, refused := s.refusals[placeOf(jobs[i])]; refused {
+			s.restrict(x, jobs[i], &verdict{deferred: r.reason}, r.at)
+		}
+	}
+	for i := range x.Gates {
+		g := &x.Gates[i]
+		if len(x.deferred) > 0 {
+			jobs = slices.DeleteFunc(slices.Clone(jobs), func(c *eligible.Candidate) bool { return x.deferred[c].Reason != "" })
+		}
+		key, calls := memoryKey{ruleKey: g.key()}, rounds(jobs)
+		if g.seesAllJobs() {
+			key.attempt, calls = attempt, calls[:1] // only for a shadow rule are there more
+		}
+		m := cmp.Or(x.memories[key], s.memories[key], &memory{})
+		x.memories[key] = m
+		for _, round := range calls {
+			if err := x.ask(ctx, g, m, round); err != nil {
+				return err
+			}
+			for i := 0; i < len(round) && g.Shadow == nil; i++ {
+				s.restrict(x, round[i], m.verdicts[placeOf(round[i])], m.since)
+			}
+		}
+	}
+	return nil
+}
+
+// rounds divides candidates among the calls of a rule, whose verdicts name jobs: no call has two of the same job. The
 // first has each job in the best partition that is left.
 func rounds(jobs []*eligible.Candidate) [][]*eligible.Candidate {
 	if !slices.ContainsFunc(jobs, func(c *eligible.Candidate) bool { return c.Alternative > 0 }) {
@@ -134,17 +162,6 @@ func rounds(jobs []*eligible.Candidate) [][]*eligible.Candidate {
 		all[round] = append(all[round], c)
 	}
 	return all
-}
-
-// dropUnseen removes the further candidates of jobs behind a gate that counts. It must see all jobs in one call, so it
-// judges each in only one partition.
-func (s *Stage) dropUnseen(g *Gate, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]string) {
-	if g.Shadow != nil {
-		return
-	}
-	for _, c := range jobs {
-		deferred[c] = ""
-	}
 }
 
 // Forget drops the verdicts, because the state changes that came with them were not committed.
@@ -185,118 +202,108 @@ func (s *Stage) park(q *eligible.Queue, long bool, limit int) (again []*eligible
 	return again
 }
 
-// ask brings a gate's verdicts on the jobs up to date, and returns its writes.
-func ask(ctx context.Context, c Cycle, g *Gate, m *memory, q *eligible.Queue, jobs []*eligible.Candidate) ([]core.StateChange, error) {
+// ask brings a rule's verdicts on the jobs up to date.
+func (x *selection) ask(ctx context.Context, g *Gate, m *memory, jobs []*eligible.Candidate) error {
 	if len(jobs) == 0 {
-		return nil, nil
+		return nil
 	}
-	data := m.data.Read(c.View, g.Name, g.Inputs)
-	m.refresh(hashInputs(g, q, data), q.Now)
-	stale := m.stale(g, jobs)
+	q := x.queue
+	m.refresh(g, hashInputs(x.Cycle, g, q, m.data.Read(x.View, g.Name, g.Inputs)), q.Now)
+	stale := m.stale(g, jobs, q.Now)
 	if len(stale) == 0 {
-		return nil, nil
+		return nil
 	}
-	answer, fault := g.Call(ctx, newRequest(c, g, &q.Assessor, q.Priorities, stale, data))
+	source := requestSource{Cycle: x.Cycle, gate: g, assessor: &q.Assessor, priorities: q.Priorities, data: &m.data}
+	question := call{Cycle: x.Cycle, gate: g, purpose: forVerdicts, now: q.Now, request: source.pending}
+	r := question.ask(ctx, stale)
 	if ctx.Err() != nil {
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
-	verdicts := m.verdictsOf(g, stale, &q.Nodes, answer, fault)
-	if g.Shadow != nil && fault != nil {
-		g.Shadow(core.ShadowFinding{Outcome: "fault", Subject: "job " + stale[0].Job.DisplayID(), Reason: fault.Error()})
-	} else if g.Shadow != nil {
+	verdicts := m.verdictsOf(g, stale, q, &r)
+	switch {
+	case g.Shadow != nil && r.fault != nil:
+		g.Shadow(core.ShadowFinding{Outcome: "fault", Subject: "job " + stale[0].Job.DisplayID(), Reason: r.fault.Error()})
+	case g.Shadow != nil:
 		m.report(g, stale, verdicts)
+	case r.data != nil:
+		x.written[g.Name] = plugindata.Changes(x.View, g.Name, r.data.Changes())
 	}
-	if m.keep(verdicts, jobs); fault != nil {
-		return nil, nil
-	}
-	return plugindata.Changes(c.View, g.Name, data.Changes()), nil
+	m.keep(g, stale, verdicts, q.Source)
+	return nil
 }
 
-// apply restricts the jobs by one gate's verdicts, and adds those that do not pass to deferred.
-func (s *Stage) apply(m *memory, q *eligible.Queue, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]string) {
-	for _, c := range jobs {
-		v := m.verdicts[c.ID]
-		c.Ranks = cmp.Or(v.ranks, c.Ranks)
-		if v.deferred == "" && len(v.exclusions) == 0 {
+// restrict applies a verdict from a time to a job, and adds the job to x.deferred if it does not pass.
+func (s *Stage) restrict(x *selection, c *eligible.Candidate, v *verdict, since time.Time) {
+	c.Ranks = cmp.Or(v.ranks, c.Ranks)
+	if v.deferred == "" && len(v.exclusions) == 0 {
+		return
+	}
+	s.Restricts = true
+	x.queue.WakeAt(since.Add(verdictLife))
+	if !v.until.IsZero() {
+		x.queue.WakeAt(v.until)
+	}
+	d := Deferral{Job: c.ID, Partition: c.Spec.Partition, Shape: c.Shape, Until: v.until}
+	if d.Reason = x.restrictions.apply(c, v); d.Reason != "" {
+		x.deferred[c] = d
+	}
+}
+
+// Excluded returns the reason for each node that the rules of the last Select keep a job off, in one partition.
+func (s *Stage) Excluded(job core.JobID, partition string) map[string]string {
+	reasons := map[string]string{}
+	for key, m := range s.memories {
+		v := m.verdicts[place{job: job, partition: partition}]
+		if v == nil || key.shadow {
 			continue
 		}
-		s.Restricts = true
-		q.WakeAt(m.since.Add(verdictLife))
-		before := Deferral{c.ID, c.Shape}
-		if reason := s.restrict(q, c, v); reason != "" {
-			deferred[c], s.Deferred = reason, append(s.Deferred, before)
+		for _, e := range v.exclusions {
+			for _, name := range e.names {
+				reasons[name] = max(reasons[name], e.reason)
+			}
 		}
 	}
-}
-
-// restrict applies a verdict to a candidate, and returns the reason if that leaves it no start.
-func (s *Stage) restrict(q *eligible.Queue, c *eligible.Candidate, v *verdict) (reason string) {
-	if v.deferred != "" {
-		if c.Count = min(c.Count, v.allow); c.Count == 0 {
-			return v.deferred
-		}
-	}
-	for _, e := range v.exclusions {
-		if !s.exclude(q, c, e) {
-			return e.reason
-		}
-	}
-	return ""
-}
-
-// exclude removes nodes from a job's set, and reports whether enough are left.
-func (s *Stage) exclude(q *eligible.Queue, c *eligible.Candidate, e *exclusion) bool {
-	sets, key := &q.Match.Sets, setKey{c.Set, e}
-	if !sets.Nodes(c.Set).Overlaps(e.nodes) {
-		return true
-	}
-	if _, known := s.sets[key]; !known {
-		left := q.Nodes.NewSet()
-		left.AddExcept(sets.Nodes(c.Set), e.nodes)
-		s.sets[key] = sets.AddRows(slices.Collect(left.All()))
-	}
-	needed := c.Nodes
-	if c.Set = s.sets[key]; c.Split != nil {
-		needed = c.Split.MinNodes
-	}
-	return sets.Nodes(c.Set).Len() >= needed
+	return reasons
 }
 
 // settle removes the deferred jobs from the window, sets their reasons, and updates the parked jobs.
 func (s *Stage) settle(
-	q *eligible.Queue, w *window.Window, again, passed []*eligible.Candidate, deferred map[*eligible.Candidate]string, long bool,
+	q *eligible.Queue, w *window.Window, again, jobs []*eligible.Candidate, deferred map[*eligible.Candidate]Deferral, long bool,
 ) {
 	refill, rotate := false, q.Now.Sub(s.rotated).Abs() >= rotateInterval
 	if rotate {
 		s.rotated = q.Now
 	}
 	for _, c := range again {
-		if reason, still := deferred[c]; still {
+		if d, still := deferred[c]; still {
 			if rotate {
 				s.parked[c.ID].asked = s.turn
 			}
-			q.SetReason(c.Job, because(reason))
+			q.SetReason(c.Job, Because(d.Reason))
 		} else {
 			delete(s.parked, c.ID)
 			refill = true
 		}
 	}
+	s.Deferred = s.Deferred[:0]
 	if len(deferred) > 0 {
 		settled := map[core.JobID]bool{} // jobs with several candidates that pass in one, or have their reason
-		for _, c := range passed {
-			if c.Alternative > 0 {
+		for _, c := range jobs {
+			if d, refused := deferred[c]; refused {
+				s.Deferred = append(s.Deferred, d)
+			} else if c.Alternative > 0 {
 				settled[c.ID] = true
 			}
 		}
 		s.Deferred = slices.DeleteFunc(s.Deferred, func(d Deferral) bool { return settled[d.Job] })
 		w.Drop(func(c *eligible.Candidate) bool {
-			reason, drop := deferred[c]
-			if reason == "" || settled[c.ID] {
+			d, drop := deferred[c]
+			if !drop || settled[c.ID] {
 				return drop
 			}
 			settled[c.ID] = true
 			q.Withhold(c.Record)
-			q.SetReason(c.Job, because(reason))
+			q.SetReason(c.Job, Because(d.Reason))
 			if long {
 				s.parked[c.ID], refill = &parkedJob{s.turn, s.turn}, true
 			}

@@ -143,7 +143,11 @@ func TestFailedGateFollowsItsOnFailureAndWritesNothing(t *testing.T) {
 			return test.fault
 		})
 		g.Deny, g.Inputs = test.deny, []string{abi.InputState}
-		b.run("a:234567", test.jobs, g)
+		calls := "a:234567"
+		if test.fault != nil {
+			calls += " a:" // shows that no job is the cause
+		}
+		b.run(calls, test.jobs, g)
 		if len(b.changes) != test.changes {
 			t.Errorf("%s: state changes %+v", name, b.changes)
 		}

@@ -69,7 +69,7 @@ func (b *Builder) Keep(q *eligible.Queue) bool {
 	for _, name := range b.Optional.Names {
 		switch name {
 		case abi.InputShares, abi.InputComponents, abi.InputAlternatives:
-		case abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished:
+		case abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputPeers, abi.InputFinished, abi.InputAges:
 		case abi.InputLoad, abi.InputState: // not in the fingerprint
 		default:
 			return false

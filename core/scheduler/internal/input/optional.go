@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
@@ -56,6 +57,11 @@ func (o *Optional) add(p *abi.Picture, d *dictionary, w *window.Window) {
 	}
 	if o.Has(abi.InputPeers) {
 		addPeers(p, w)
+	}
+	if o.Has(abi.InputAges) {
+		for _, c := range w.Jobs {
+			p.Jobs.AgesSince = append(p.Jobs.AgesSince, agesSince(q.Priorities, c.Job))
+		}
 	}
 	if o.Has(abi.InputLoad) {
 		addLoad(&p.Nodes, q.Nodes.List, o.Loads)
@@ -151,4 +157,12 @@ func addLoad(c *abi.NodeColumns, nodes []*core.Node, loads Loads) {
 			c.Load[row] = uint32(min(math.Round(100*load), float64(abi.Unmeasured-1)))
 		}
 	}
+}
+
+func agesSince(priorities *cluster.Priorities, job *core.Job) int64 {
+	since, ages := priorities.AgesSince(job)
+	if !ages {
+		return abi.Never
+	}
+	return since.UnixMilli()
 }

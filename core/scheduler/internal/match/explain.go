@@ -23,8 +23,9 @@ const (
 // maxExamples is how many nodes an explanation names for each rule.
 const maxExamples = 3
 
-// CountNodes fills in e.Free and e.Rules, from e.Job and e.Need.
-func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
+// CountNodes fills in e.Free and e.Rules, from e.Job and e.Need. excluded has the reason for each node that a scheduling
+// rule keeps the job off.
+func (m *Matcher) CountNodes(e *core.Explanation, region uint32, excluded map[string]string) {
 	in, spec := &m.regions.all[region], e.Job.Spec
 	counts := []core.RuleCount{
 		byPartition:   {Rule: "are not in partition " + in.partition.Name},
@@ -47,6 +48,12 @@ func (m *Matcher) CountNodes(e *core.Explanation, region uint32) {
 			cause = bySize
 		case !m.regions.leaves(in.ground, node, e.Need):
 			cause = byReservation
+		case excluded[node.Name] != "":
+			text := "are excluded by rule " + excluded[node.Name]
+			cause = rule(slices.IndexFunc(counts, func(c core.RuleCount) bool { return c.Rule == text }))
+			if cause < 0 {
+				cause, counts = rule(len(counts)), append(counts, core.RuleCount{Rule: text})
+			}
 		case !node.Schedulable():
 			cause = byService
 		case !e.Need.FitsIn(m.nodes.Free[row]), NeedsIdleNodes(spec) && node.Jobs > 0:

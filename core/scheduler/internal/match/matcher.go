@@ -139,6 +139,15 @@ func (m *Matcher) SmallestNode(s Shape) uint32 {
 	return m.reasons.census(request{s.Need, s.Region}).smallest
 }
 
+// SetOfRequested returns the set of the nodes that hold a shape from Requested.
+func (m *Matcher) SetOfRequested(s Shape) uint32 {
+	var rows []int
+	for _, node := range m.reasons.census(request{s.Need, s.Region}).large {
+		rows = append(rows, int(m.nodes.Rows[node.Name]))
+	}
+	return m.Sets.AddRows(rows)
+}
+
 // OnCount returns the shape of a request on a given number of nodes.
 func (m *Matcher) OnCount(spec *core.JobSpec, region, nodes uint32) Shape {
 	size := spec.Rounded(spec.PerNode(nodes), m.ChargedThreads(spec.On().Layout, region))

@@ -129,7 +129,7 @@ func TestOnNodesAcceptsOnlyNodesThatCanHoldTheJob(t *testing.T) {
 func TestEachNodeCountsForItsFirstObstacle(t *testing.T) {
 	s, spec := newSite(func(nodes []*core.Node) { nodes[1].Drain, nodes[2].Drain = true, true }), tasks(8, 1, 1, core.Terms{Exclude: "drill-3"})
 	e := core.Explanation{Job: &core.Job{Spec: spec}, Need: core.Resources{CPUs: 8}}
-	s.CountNodes(&e, s.region(spec))
+	s.CountNodes(&e, s.region(spec), nil)
 	var got []string
 	for _, count := range e.Rules {
 		got = append(got, count.Examples...)

@@ -15,3 +15,9 @@ func (w *Window) Drop(drop func(*eligible.Candidate) bool) {
 	})
 	w.assignRows()
 }
+
+// Reorder follows a change of the candidates' partitions.
+func (w *Window) Reorder() {
+	slices.SortFunc(w.Jobs, eligible.InQueueOrder)
+	w.assignRows()
+}

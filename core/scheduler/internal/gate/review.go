@@ -1,0 +1,93 @@
+package gate
+
+import (
+	"context"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// A policy plans all its starts from one order and one set of verdicts, but each start changes what the rules count. So
+// a rule that counts reviews the plan, and the scheduler commits it only as far as the rule would still agree. The next
+// pass, with the new counts, plans the rest.
+
+// reorderShare bounds the passes that a change of scores causes: each commits at least this fraction of its starts.
+const reorderShare = 8
+
+// refusal is a rule's objection to a planned start. It holds until the counts change, for verdictLife at most.
+type refusal struct {
+	reason  string
+	version uint64 // of the counts
+	at      time.Time
+}
+
+// Review returns how many of a plan's starts may be committed. It follows a Select on the same queue.
+func (s *Stage) Review(ctx context.Context, c Cycle, q *eligible.Queue, starts []core.Start) (allowed int) {
+	allowed = len(starts)
+	for i := range c.Gates {
+		if g := &c.Gates[i]; g.Has(abi.InputCounts) && g.Shadow == nil && allowed > 0 {
+			allowed = s.reviewBy(ctx, c, g, q, starts[:allowed])
+		}
+	}
+	if s.Unfinished = allowed < len(starts); s.Unfinished {
+		q.WakeAt(q.Now.Add(refillInterval))
+	}
+	return allowed
+}
+
+func (s *Stage) reviewBy(ctx context.Context, c Cycle, g *Gate, q *eligible.Queue, starts []core.Start) (allowed int) {
+	source := requestSource{Cycle: c, gate: g, assessor: &q.Assessor, priorities: q.Priorities, data: new(plugindata.Reader)}
+	request := source.withoutJobs(len(starts))
+	request.Starting = true
+	for _, start := range starts {
+		request.Jobs = append(request.Jobs, source.plannedJob(start))
+	}
+	answer, err := g.Call(ctx, request)
+	if err != nil { // the verdicts hold for the first start
+		return endOfJob(q, starts, 1)
+	}
+	if answer.Review == nil {
+		return len(starts)
+	}
+	allowed, reason := int(answer.Review.Allowed), answer.Review.Reason
+	for _, e := range answer.Errors {
+		if g.Deny && int(e.Index) < allowed {
+			allowed, reason = int(e.Index), failureText(e.Function, e.Reason)
+		}
+	}
+	for _, index := range answer.Review.Lowered {
+		if end := endOfJob(q, starts, int(index)); end*reorderShare >= len(starts) && end < allowed {
+			return end
+		}
+	}
+	if allowed < len(starts) {
+		at := place{job: starts[allowed].Job, partition: request.Jobs[allowed].Partition}
+		if s.refusals == nil {
+			s.refusals = map[place]refusal{}
+		}
+		s.refusals[at] = refusal{reason: g.Name + ": " + reason, version: c.Counts.versionFor(*g), at: q.Now}
+	}
+	return allowed
+}
+
+// endOfJob returns the least number of starts, from n on, that has at least one and divides no heterogeneous job.
+func endOfJob(q *eligible.Queue, starts []core.Start, n int) int {
+	leaderOf := func(i int) core.JobID { return q.Source.Job(starts[i].Job).HetLeader() }
+	n = max(n, 1)
+	for n < len(starts) && leaderOf(n) != 0 && leaderOf(n) == leaderOf(n-1) {
+		n++
+	}
+	return n
+}
+
+// dropOutdatedRefusals keeps those that hold in a cycle.
+func (s *Stage) dropOutdatedRefusals(c Cycle, now time.Time) {
+	for at, r := range s.refusals {
+		if r.version != c.Counts.versionFor(c.Gates...) || now.Sub(r.at).Abs() >= verdictLife {
+			delete(s.refusals, at)
+		}
+	}
+}
