@@ -129,7 +129,7 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	var outcome plugin.Ruling // counted once, however many calls the review takes
 	reviewed := review{view: view, rule: asked.activation.Name, inputs: inputs, given: c.given}
 	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
-		if outcome.Fault != nil { // one job costs a failing rule one strike and one timeout
+		if outcome.Fault != nil { // one job costs a failing rule at most one strike
 			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
 		request.Job, request.Data = job, data.Clone()
@@ -161,11 +161,16 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	return strings.Join(reviewed.notes, "; "), nil
 }
 
-// call calls a rule once.
+// call calls a rule once. A fault counts toward its circuit breaker only if it also fails for the synthetic job, so that
+// one user cannot switch it off for the others.
 func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
-	ruling, err := asked.guest.plugin.Admit(ctx, request)
+	p := asked.guest.plugin
+	ruling, err := p.AdmitJob(ctx, request)
 	if err != nil {
 		return ruling, core.Refuse(core.Unavailable, "admission_call_failed", asked.activation.Name, err)
+	}
+	if fault, failed := errors.AsType[*plugin.Fault](ruling.Fault); failed && fault.Kind != plugin.FaultOpen {
+		_ = rehearseRule(ctx, p, r.Data(p)) // only its strike matters
 	}
 	return ruling, nil
 }

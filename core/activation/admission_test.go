@@ -83,18 +83,14 @@ func TestRuleCannotMakeAJobThatCannotBe(t *testing.T) {
 func TestFailingRuleDecidesByItsOnFailure(t *testing.T) {
 	s := newSite(t)
 	s.activate(core.ActivatePlugin{Plugin: s.gate("gate"), Config: `{"poison":"bomb"}`})
-	for i := range 3 { // the circuit opens at the second
+	for i := range 3 { // two strikes would open the circuit
 		_, err := s.Admit(t.Context(), "ada", job("bomb"))
 		if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "the rule itself failed") {
 			t.Errorf("at time %d: %v", i, err)
 		}
 	}
-	if _, err := s.Admit(t.Context(), "ada", job("a")); err == nil {
-		t.Error("a rule that says deny and has failed too often lets jobs in")
-	}
-	s.apply(core.ResetPlugin{Name: "gate"})
 	if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
-		t.Errorf("after the reset: %v", err)
+		t.Errorf("one kind of job has disabled the rule: %v", err)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate is an active gate.
+// Gate is an active rule.
 type Gate struct {
 	core.Activation
 	Edition [2]uint64 // changes when another guest answers, or the circuit breaker is reset
@@ -22,11 +22,11 @@ type Gate struct {
 	Deny    bool // a failed call defers its jobs
 	Shadow  bool // it is in core.ShadowSlot
 
-	// Call returns the gate's answer, or why it has none. A gate that is not loaded always fails.
+	// Call returns the rule's answer, or why it has none. A rule that is not loaded always fails.
 	Call func(context.Context, *abi.GateRequest) (abi.GateAnswer, error)
 }
 
-// Gates returns the active gates in call order, a shadow gate last, and what to call after using them.
+// Gates returns the active rules in call order, a shadow rule last, and what to call after using them.
 func (r *Room) Gates() (gates []Gate, done func()) {
 	view, _ := r.seat()
 	r.mu.Lock()
@@ -61,14 +61,14 @@ func gateDenies(view *state.View, a *core.Activation) bool {
 	return installed == nil || cmp.Or(a.OnFailure, installed.OnFailure) == abi.OnFailureDeny
 }
 
-// unloadedGate stands for a gate without a guest. on_failure applies only once loading has failed. r.mu is held.
+// unloadedGate stands for a rule without a guest. on_failure applies only once loading has failed. r.mu is held.
 func unloadedGate(view *state.View, slot *core.PluginSlot, s *seat) Gate {
 	g := Gate{Activation: *slot.Active, Deny: true}
 	if s != nil && s.failed.holds(slot) {
 		g.Edition[1], g.Deny = slot.Active.Index, gateDenies(view, slot.Active)
 	}
 	g.Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
-		return abi.GateAnswer{}, errors.New("the gate is not loaded")
+		return abi.GateAnswer{}, errors.New("the rule is not loaded")
 	}
 	return g
 }
@@ -78,18 +78,22 @@ func (r *Room) loadedGate(view *state.View, s *seat) Gate {
 	p, a := s.guest.plugin, s.at
 	g := Gate{Activation: a, Edition: [2]uint64{a.Index, s.reset}, Inputs: p.Manifest().Inputs, Deny: gateDenies(view, &a)}
 	g.Call = func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
-		answer, failure, err := p.Gate(ctx, request)
+		answer, failure, err := p.GateJobs(ctx, request)
 		var fault *plugin.Fault
 		if errors.As(failure, &fault) && fault.Kind != plugin.FaultOpen {
-			r.log.Warn("gate failed, applying its on_failure", "plugin", a.Name, "plugin_version", a.Version,
+			r.log.Warn("rule failed", "plugin", a.Name, "plugin_version", a.Version, "jobs", len(request.Jobs),
 				"kind", fault.Kind, "error", fault.Cause)
 		}
-		return answer, errors.Join(failure, err)
+		if fault != nil { // users may see it
+			return answer, fault.Cause
+		}
+		return answer, err
 	}
 	return g
 }
 
-// rehearseGate asks a gate about a synthetic job, and drops its effects. Any verdict will do.
+// rehearseGate returns an error if a rule answers neither about a synthetic job nor without jobs. The result does not
+// depend on the cluster, so it can decide whether an active rule starts.
 func rehearseGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	now, inputs := time.Now().UnixMilli(), p.Manifest().Inputs
 	job := abi.GateJob{
@@ -99,21 +103,31 @@ func rehearseGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	if slices.Contains(inputs, abi.InputRequests) {
 		job.Request = &abi.Submission{JobName: job.Name, Partition: job.Partition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeSeconds: job.TimeSeconds}
 	}
-	for _, scoring := range []bool{false, true} {
-		if scoring && !slices.Contains(inputs, abi.InputScoring) || !scoring && slices.Contains(inputs, abi.InputOnlyScoring) {
-			continue
-		}
-		request := &abi.GateRequest{Now: now, Scoring: scoring, Data: data, Jobs: []abi.GateJob{job}}
-		if slices.Contains(inputs, abi.InputNodes) {
-			request.Nodes = []abi.GateNode{{Name: "drill", CPUs: 1}}
-		}
-		_, fault, err := p.Gate(ctx, request)
-		if fault != nil {
-			return fmt.Errorf("test call with a synthetic job: %w", fault)
-		}
-		if err != nil {
-			return err
-		}
+	request := &abi.GateRequest{Now: now, Scoring: slices.Contains(inputs, abi.InputScoring), Data: data, Jobs: []abi.GateJob{job}}
+	if slices.Contains(inputs, abi.InputNodes) {
+		request.Nodes = []abi.GateNode{{Name: "drill", CPUs: 1, Free: &abi.FreeResources{CPUs: 1}}}
 	}
-	return nil
+	_, fault, err := p.GateJobs(ctx, request)
+	if fault == nil {
+		return err
+	}
+	request.Jobs = request.Jobs[:0]
+	if _, general, err := p.GateJobs(ctx, request); general == nil {
+		return err
+	}
+	return fmt.Errorf("test call with a synthetic job: %w", fault)
+}
+
+// tryRule tries a proposed rule on the jobs that a specification allows.
+func (r *Room) tryRule(ctx context.Context, p *plugin.Plugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+	if r.config.TryRule == nil {
+		return nil, nil
+	}
+	defer p.Reset() // trial jobs do not count toward the circuit breaker
+	g := Gate{Activation: core.Activation{PluginRef: core.PluginRef{Name: p.Manifest().Name}}, Inputs: p.Manifest().Inputs}
+	g.Call = func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
+		answer, fault, err := p.GateJobs(ctx, request)
+		return answer, errors.Join(fault, err)
+	}
+	return r.config.TryRule(ctx, g, spec)
 }

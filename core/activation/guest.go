@@ -40,9 +40,15 @@ func keyOf(a *core.Activation) string {
 	return strings.Join(append([]string{a.SHA256, a.Config, a.OnFailure}, a.Grants...), "\x00")
 }
 
+// proposal is an activation that is not in the state yet.
+type proposal struct {
+	spec     *core.ClusterSpec // that comes with it; nil: none
+	warnings []string          // from its trial jobs
+}
+
 // ready sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
 // proposed must also pass the trial jobs.
-func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, proposed bool) error {
+func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
 	if !chans.Await(ctx, r.turn) {
 		return context.Cause(ctx)
 	}
@@ -57,7 +63,11 @@ func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, 
 	}
 	g.plugin.Reset()
 	err := r.rehearse(ctx, g.plugin)
-	if err == nil && proposed {
+	switch {
+	case err != nil || proposed == nil:
+	case g.plugin.Manifest().Kind == abi.KindGate:
+		proposed.warnings, err = r.tryRule(ctx, g.plugin, proposed.spec)
+	default:
 		err = r.tryJobs(ctx, view, g.plugin)
 	}
 	if err != nil {

@@ -13,6 +13,23 @@ import (
 // it, so that it can take its seat as soon as the state says so. Its error says why the
 // command is not to be proposed. It changes nothing that runs.
 func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
+	_, err := r.PrepareFor(ctx, c, nil)
+	return err
+}
+
+// PrepareFor is Prepare for a command that comes with a specification, unless that is nil. It also returns the failures
+// that are no reason to refuse the command.
+func (r *Room) PrepareFor(ctx context.Context, c core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+	proposed := &proposal{spec: spec}
+	err := r.prepareProposal(ctx, c, proposed)
+	for i, warning := range proposed.warnings {
+		r.log.Warn("rule fails for some trial jobs", "plugin", c.Plugin.Name, "error", warning)
+		proposed.warnings[i] = "rule " + c.Plugin.Name + ": " + warning
+	}
+	return proposed.warnings, err
+}
+
+func (r *Room) prepareProposal(ctx context.Context, c core.ActivatePlugin, proposed *proposal) error {
 	view := r.config.View()
 	p := view.Plugin(c.Plugin)
 	if p == nil {
@@ -26,7 +43,7 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	}
 	if c.Partition == core.ShadowSlot && p.Kind != core.PluginPolicy && !view.Has(feature.PluginSafety) {
 		return core.Errorf(core.Conflict, "shadow mode for kind %s requires feature level %d: upgrade all controllers first",
-			p.Kind, feature.PluginSafety)
+			p.Kind.Title(), feature.PluginSafety)
 	}
 	if err := requireGrants(p, c.Grants); err != nil {
 		return err
@@ -46,7 +63,7 @@ func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	if r.sits(place{kind, name}, keyOf(a)) {
 		return nil
 	}
-	return r.ready(ctx, view, a, true)
+	return r.ready(ctx, view, a, proposed)
 }
 
 // requireGrants names all grants that a plugin requests and is not given.

@@ -35,7 +35,9 @@ type Config struct {
 	Trusted []minisign.PublicKey
 	// Rehearse returns why a policy cannot be put to work, or nil.
 	Rehearse func(ctx context.Context, policy *plugin.Plugin) error
-	Logger   hclog.Logger
+	// TryRule is the test of a scheduling rule on a specification, which is the cluster's if nil. Nil: there is none.
+	TryRule func(ctx context.Context, rule Gate, spec *core.ClusterSpec) (warnings []string, err error)
+	Logger  hclog.Logger
 }
 
 // Room looks after the plugins of one controller. It is safe for concurrent use.
@@ -106,7 +108,7 @@ func (r *Room) Run(ctx context.Context) error {
 func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginSlot) {
 	began := time.Now()
 	a := slot.Active
-	err := r.ready(ctx, view, a, false)
+	err := r.ready(ctx, view, a, nil)
 	if ctx.Err() != nil {
 		return
 	}

@@ -15,6 +15,7 @@ type summaryKey struct {
 	partitions  string
 	reason      core.Reason
 	code        core.Code // of the message, where squeue words the reason by it
+	message     string    // of a rule or policy
 	attempt     uint32
 	held        core.Hold
 	interactive bool
@@ -32,6 +33,9 @@ func (k *summaryKey) set(job *core.Job) bool {
 	if job.Reason == core.ReasonNodesNotAvailable {
 		k.code = job.Coded.Code()
 	}
+	if job.Reason == core.ReasonPolicy {
+		k.message = job.Message
+	}
 	spec := &k.spec
 	spec.Name, spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms, spec.Origin = "", "", "", "", "", nil, nil
 	return true
@@ -43,6 +47,7 @@ func (k summaryKey) job() *core.Job {
 	}
 	job := &core.Job{
 		Spec: &k.spec, State: core.JobPending, Reason: k.reason, Attempt: k.attempt, Held: k.held, Interactive: k.interactive,
+		Message: k.message,
 	}
 	if k.code != "" {
 		job.Coded = core.NewMessage(k.code)

@@ -18,32 +18,51 @@ func (s pluginService) activate(ctx context.Context, id identity, q *wire.Activa
 		Grants: q.GetGrants(), Position: q.GetPosition(), Routine: wire.ToRoutine(q.GetRoutine()), By: id.User,
 		OnFailure: q.GetOnFailure(),
 	}
-	activated, err := s.server.ActivatePlugin(ctx, command)
+	activated, warnings, err := s.server.activatePlugin(ctx, command)
 	if err != nil {
 		return nil, err
 	}
-	return &wire.ActivatePluginResponse{Activation: wire.FromActivation(&activated.Activation), Unchanged: activated.Unchanged}, nil
+	return &wire.ActivatePluginResponse{
+		Activation: wire.FromActivation(&activated.Activation), Unchanged: activated.Unchanged, Warnings: warnings,
+	}, nil
 }
 
 // ActivatePlugin puts a plugin to work as Activate does, on the leader and for the
 // controller itself.
 func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (core.Activated, error) {
+	activated, _, err := s.activatePlugin(ctx, command)
+	return activated, err
+}
+
+func (s *Server) activatePlugin(ctx context.Context, command core.ActivatePlugin) (_ core.Activated, warnings []string, err error) {
 	if err := s.config.Replica.Barrier(ctx); err != nil {
-		return core.Activated{}, err
+		return core.Activated{}, nil, err
 	}
 	// A check has one slot in the cluster; its partitions are a scope.
 	if p := s.config.View().Plugin(command.Plugin); p != nil && p.Kind == core.PluginCheck &&
 		command.Partition != core.ShadowSlot && command.Routine.Partitions == "" {
 		command.Routine.Partitions, command.Partition = command.Partition, ""
 	}
-	if err := s.config.Plugins.Prepare(ctx, command); err != nil {
-		return core.Activated{}, err
+	if warnings, err = s.prepare(ctx, command, nil); err != nil {
+		return core.Activated{}, nil, err
 	}
 	result, err := s.config.Replica.Propose(ctx, command)
 	if err != nil {
-		return core.Activated{}, err
+		return core.Activated{}, nil, err
 	}
-	return result.(core.Activated), nil
+	return result.(core.Activated), warnings, nil
+}
+
+// specPreparer is a Plugins that can try a plugin on a specification that is not applied yet, or with nil on the cluster's.
+type specPreparer interface {
+	PrepareFor(context.Context, core.ActivatePlugin, *core.ClusterSpec) (warnings []string, err error)
+}
+
+func (s *Server) prepare(ctx context.Context, command core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+	if preparer, can := s.config.Plugins.(specPreparer); can {
+		return preparer.PrepareFor(ctx, command, spec)
+	}
+	return nil, s.config.Plugins.Prepare(ctx, command)
 }
 
 // deactivate takes a plugin out of its slot.

@@ -103,7 +103,7 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 			partition = "" // there will be one: what is tried is the same
 		}
 		for _, use := range uses {
-			if err := s.config.Plugins.Prepare(ctx, use.Command(partition)); err != nil {
+			if _, err := s.prepare(ctx, use.Command(partition), spec); err != nil {
 				return err
 			}
 		}

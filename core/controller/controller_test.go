@@ -118,6 +118,17 @@ func TestMetricsReference(t *testing.T) {
 		}
 	}
 	runMeasuredJob(t, replica)
+	rule := core.Plugin{Name: "order", Version: "1.0.0", Kind: core.PluginGate, SHA256: strings.Repeat("2", 64), Size: 1, OnFailure: "allow"}
+	for _, command := range []core.Command{
+		core.BeginUpload{Upload: "r", SHA256: rule.SHA256, Packed: 1},
+		core.UploadPiece{Upload: "r", Data: []byte("x")},
+		core.InstallPlugin{Upload: "r", Plugin: rule},
+		core.ActivatePlugin{Plugin: rule.Ref()},
+	} {
+		if _, err := replica.member.Propose(t.Context(), command); err != nil {
+			t.Fatal(err)
+		}
+	}
 	response, err := http.Get("http://" + replica.listeners.Metrics.Addr().String() + "/metrics")
 	if err != nil {
 		t.Fatal(err)

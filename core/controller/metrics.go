@@ -170,6 +170,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("automation_backlog_events", "Events that an automation has not committed as consumed.", "plugin", automationBacklog)
 	gauge("automation_runs", "Runs of an automation's commands: waiting, running, retrying, failed or skipped. Followers count all unfinished ones as waiting.", "plugin,state", automationRuns)
 	gauge("automation_circuit_open", "1 while an automation is not running, because it has failed to start or its circuit breaker is open.", "plugin", automationStopped)
+	gauge("rule_failed_jobs", "Jobs for which a scheduling rule fails.", "plugin", ofRules(ruleFailedJobs))
+	gauge("rule_circuit_open", "1 while a scheduling rule fails for all jobs: it has failed to start, its circuit breaker is open, or its last call has failed.", "plugin", ofRules(ruleStopped))
 	counter("policy_strikes", "Policy faults by kind.", "policy,kind", policyStrikes)
 	gauge("policy_stranded_jobs", "Runnable jobs that the policy leaves pending beside idle nodes without a reason.", "policy", strandedJobs)
 	gauge("scheduler_idle_wait_seconds", "Longest time that a job has been pending beside idle nodes that fit it.", "", idleWaitSeconds)

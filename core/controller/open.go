@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/probe"
@@ -160,6 +161,7 @@ func (c *Controller) openRooms(context.Context) error {
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		Loading: policies{room: c.room}, Gates: policies{room: c.room}, ClusterClock: c.member,
+		TimeZone: inputfile.LocalZoneRule(),
 	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{

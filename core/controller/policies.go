@@ -27,6 +27,7 @@ var (
 	_ scheduler.InputReader = followed{}
 	_ scheduler.InputReader = policy{}
 	_ scheduler.Waiter      = followed{}
+	_ scheduler.Prober      = followed{}
 	_ scheduler.Observed    = followed{}
 	_ scheduler.Waiter      = stalled{}
 	_ scheduler.FaultError  = (*plugin.Fault)(nil)
@@ -86,6 +87,17 @@ func (f followed) Inputs() []string {
 		return input == abi.InputShares || input == abi.InputComponents || input == abi.InputAlternatives
 	})
 	return slices.Concat(f.policy.Inputs(), shadow)
+}
+
+// Open implements scheduler.Policy. The scheduler asks before each call, so that is when a retry is due.
+func (f followed) Open() bool {
+	f.Retry()
+	return f.policy.Open()
+}
+
+// Probe implements scheduler.Prober.
+func (f followed) Probe(ctx context.Context, picture *abi.Picture) error {
+	return f.ProbePolicy(ctx, picture)
 }
 
 // Unobserved implements scheduler.Observed.
@@ -149,7 +161,10 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	c.room = activation.New(activation.Config{
 		Host: c.plugins, Limits: c.limits(), View: c.store.View, Standby: standby, Trusted: trusted,
 		Rehearse: func(ctx context.Context, p *plugin.Plugin) error { return c.scheduler.Rehearse(ctx, policy{p}) },
-		Logger:   c.log.Named("activation"),
+		TryRule: func(ctx context.Context, rule activation.Gate, spec *core.ClusterSpec) ([]string, error) {
+			return c.scheduler.TryRule(ctx, schedulerGate(rule), spec)
+		},
+		Logger: c.log.Named("activation"),
 	})
 	c.audience.shadow = shadow.New(c.room)
 	module, err := c.readPolicyFile()

@@ -111,21 +111,21 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 		rule := s.Kind == core.PluginAdmission
 		switch {
 		case s.State == activation.StandingFailed && s.Slot == core.ShadowSlot:
-			warnings = append(warnings, fmt.Sprintf("shadow %s %s failed to start: %s; see rowel plugin shadow --help", s.Kind, s.PluginRef, s.Fault))
+			warnings = append(warnings, fmt.Sprintf("shadow %s %s failed to start: %s; see rowel plugin shadow --help", s.Kind.Title(), s.PluginRef, s.Fault))
 		case stopsScheduling(c.store.View(), s, leading):
 			warnings = append(warnings, fmt.Sprintf("policy %s has failed and its on_failure is wait, so its jobs do not start: %s; fix it, then run rowel plugin reset %s", s.PluginRef, s.Fault, s.Name))
 		case s.Kind == core.PluginAutomation && (s.State == activation.StandingFailed || s.State == activation.StandingOpen):
 			warnings = append(warnings, automationWarning(&s))
 		case s.Kind == core.PluginCheck && s.Slot != core.ShadowSlot: // see checkWarnings
 		case s.Kind == core.PluginGate && s.Slot != core.ShadowSlot:
-			warnings = append(warnings, gateWarnings(s, leading)...)
+			warnings = append(warnings, c.ruleWarnings(s, leading)...)
 		case s.State == activation.StandingFailed && rule:
 			warnings = append(warnings, fmt.Sprintf("admission rule %s failed to start, so submissions are refused unless its previous version is loaded: %s; roll it back or activate another version", s.PluginRef, s.Fault))
 		case s.State == activation.StandingFailed:
 			warnings = append(warnings, fmt.Sprintf("plugin %s failed to start, so %s decides instead: %s; roll it back or activate another version", s.PluginRef, decides, s.Fault))
 		case s.State != activation.StandingOpen || !leading:
 		case s.Slot == core.ShadowSlot:
-			warnings = append(warnings, fmt.Sprintf("shadow %s %s has failed too often and its circuit breaker is open: see rowel plugin shadow report", s.Kind, s.PluginRef))
+			warnings = append(warnings, fmt.Sprintf("shadow %s %s has failed too often and its circuit breaker is open: see rowel plugin shadow report", s.Kind.Title(), s.PluginRef))
 		case s.Index == 0 && s.SHA256 == c.fallback.current.Load().SHA256():
 			warnings = append(warnings, "the embedded policy has failed too often: report this with the log of this controller")
 		case rule:

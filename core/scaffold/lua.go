@@ -16,7 +16,7 @@ func newLua(dir string, m Module) error {
 		return err
 	}
 	if len(rendered) == 0 {
-		return core.Errorf(core.Invalid, "no Lua template for the kind %s: use rule, gate, check or automation; "+
+		return core.Errorf(core.Invalid, "no Lua template for the kind %s: use rule, check or automation; "+
 			"an admission rule in Lua is a job_submit.lua (docs/plugins/lua.md)", m.Kind)
 	}
 	files := map[string][]byte{}

@@ -58,7 +58,7 @@ func New(dir string, m Module) error {
 		render = func() (map[string][]byte, error) { return m.copyShipped(origin) }
 	}
 	if !m.Kind.Known() && m.Kind != Rule {
-		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use rule, policy, check, admission, gate or automation", m.Kind)
+		return core.Errorf(core.Invalid, "invalid plugin kind %.80q: use rule, policy, check, admission or automation", m.Kind)
 	}
 	if !pluginName().MatchString(m.Name) {
 		return core.Errorf(core.Invalid, "invalid plugin name %.80q: use at most 63 lower-case letters, digits and '-'", m.Name)

@@ -29,7 +29,7 @@ func isRust(dir string) bool {
 // renderRust returns the files of a new crate, without the SDK.
 func (m *Module) renderRust() (map[string][]byte, error) {
 	if m.Kind == core.PluginGate {
-		return nil, core.Errorf(core.Invalid, "the Rust SDK has gates only as rules: use the kind rule, or --lang go")
+		return nil, core.Errorf(core.Invalid, "the Rust SDK has no rule that judges all jobs in one function: use the kind rule, or --lang go")
 	}
 	values, kind := *m, string(m.Kind)
 	if values.SDK = sdkDir; m.SDK != "" {

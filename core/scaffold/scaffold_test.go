@@ -84,7 +84,7 @@ func TestNewRefusesWhatWouldNotBeAPlugin(t *testing.T) {
 		kind   core.Kind
 		says   string
 	}{
-		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "use rule, policy, check, admission, gate or automation"},
+		{"x", Module{Kind: "plugin", Name: "mine"}, core.Invalid, "use rule, policy, check, admission or automation"},
 		{"x", Module{Kind: core.PluginPolicy, Name: "Mine"}, core.Invalid, "lower-case letters"},
 		{"x", Module{Kind: core.PluginPolicy, Name: "mine", SDK: full}, core.Invalid, "not a Rowel checkout"},
 		{full, Module{Kind: core.PluginPolicy, Name: "mine"}, core.Conflict, "is not empty"},

@@ -116,6 +116,20 @@ groups:
         annotations:
           summary: "The circuit breaker of policy {{ $labels.policy }} is open"
           description: "Fix the policy, then run `rowel plugin reset NAME`."
+      - alert: RowelRuleFails
+        expr: max by (plugin) (rowel_rule_failed_jobs) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduling rule {{ $labels.plugin }} fails for {{ $value }} jobs"
+          description: "Other jobs are not affected. `rowel status` names the first job and the line of the rule."
+      - alert: RowelRuleCircuitOpen
+        expr: max by (plugin) (rowel_rule_circuit_open) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduling rule {{ $labels.plugin }} fails for all jobs"
+          description: "Its on_failure decides about new jobs. `rowel status` has the fault. The rule is retried automatically."
       - alert: RowelHealthCheckNotRunning
         expr: max by (check) (rowel_check_fault_nodes) > 0
         for: 10m

@@ -122,6 +122,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="RowelControllerStorageFault", member="ctl-2"}', value: 1}
 
+  - name: scheduling rules fail
+    interval: 15s
+    input_series:
+      - series: 'rowel_rule_failed_jobs{instance="ctl-1", job="rowel", plugin="shares"}'
+        values: 2x30
+      - series: 'rowel_rule_circuit_open{instance="ctl-1", job="rowel", plugin="shares"}'
+        values: 0x30
+      - series: 'rowel_rule_circuit_open{instance="ctl-1", job="rowel", plugin="carbon"}'
+        values: 1x30
+    promql_expr_test:
+      - expr: count by (alertname, plugin) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RowelRuleFails", plugin="shares"}', value: 1}
+          - {labels: '{alertname="RowelRuleCircuitOpen", plugin="carbon"}', value: 1}
+
   - name: automations are stuck
     interval: 15s
     input_series:

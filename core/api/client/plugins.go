@@ -54,6 +54,13 @@ func (c *Client) RemovePlugin(ctx context.Context, ref core.PluginRef) error {
 // whether it was already active with these settings. It keeps no setting of an earlier activation but the
 // position. The command's By is ignored.
 func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (activation *core.Activation, unchanged bool, err error) {
+	return c.ActivatePluginAndWarn(ctx, command, func(string) {})
+}
+
+// ActivatePluginAndWarn is ActivatePlugin, and passes on each warning from the plugin's trial.
+func (c *Client) ActivatePluginAndWarn(
+	ctx context.Context, command core.ActivatePlugin, warn func(string),
+) (activation *core.Activation, unchanged bool, err error) {
 	request := &wire.ActivatePluginRequest{
 		Plugin: wire.FromPluginRef(command.Plugin), Partition: command.Partition, Config: command.Config,
 		Grants: command.Grants, Position: command.Position, Routine: wire.FromRoutine(command.Routine),
@@ -62,6 +69,9 @@ func (c *Client) ActivatePlugin(ctx context.Context, command core.ActivatePlugin
 	response, err := callPluginActivate(ctx, c, request)
 	if err != nil {
 		return nil, false, err
+	}
+	for _, warning := range response.GetWarnings() {
+		warn(warning)
 	}
 	activation, err = toActivation(response.GetActivation())
 	if err == nil && activation != nil && activation.OnFailure != command.OnFailure {

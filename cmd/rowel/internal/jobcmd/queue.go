@@ -112,7 +112,7 @@ func writeQueue(w io.Writer, jobs []*core.Job, now time.Time, long, header bool)
 	return t.Write(w, header)
 }
 
-// nodesOrPolicyReason spells out a policy's reason. squeue keeps the single word, because scripts split its lines.
+// nodesOrPolicyReason spells out a policy's reason.
 func nodesOrPolicyReason(j *core.Job) string {
 	if j.State == core.JobPending && j.Reason == core.ReasonPolicy && j.Message != "" {
 		return "(Policy " + j.Message + ")"

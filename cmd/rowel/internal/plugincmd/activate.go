@@ -86,7 +86,7 @@ func pluginActivate(c *cli.Context) error {
 			verb = "Already active:"
 		}
 		output := pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}
-		return command.Printf(c, output, "%s %s\n", verb, at.PluginRef)
+		return command.Printf(c, output, "%s %s\n", verb, titleOf(at.PluginRef, at.Config))
 	})
 }
 
@@ -118,7 +118,7 @@ func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*cor
 	if err := cmd.Routine.Validate(); err != nil {
 		return nil, false, command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
-	at, unchanged, err := client.ActivatePlugin(c.Context, cmd)
+	at, unchanged, err := client.ActivatePluginAndWarn(c.Context, cmd, func(text string) { command.Warn(c.App.ErrWriter, text) })
 	if len(kept) > 0 && !unchanged && (err != nil || view.IsTerminal(c.App.ErrWriter)) { // a kept setting may be the cause
 		fmt.Fprintf(c.App.ErrWriter, "Keeping the current %s; --clear drops them\n", strings.Join(kept, ", "))
 	}
@@ -222,7 +222,7 @@ eight changes can be undone. The restored plugin is tested first, as by rowel pl
 			output, text := pluginRollbackOutput{}, "Rolled back: the slot has no active plugin now"
 			if at != nil {
 				active := toActivationOutput(at)
-				output.Activation, text = &active, "Rolled back to "+at.PluginRef.String()
+				output.Activation, text = &active, "Rolled back to "+titleOf(at.PluginRef, at.Config)
 				warnOfNames(c, client, at.Command(c.String("partition")))
 			}
 			return command.Printf(c, output, "%s\n", text)

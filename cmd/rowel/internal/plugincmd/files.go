@@ -3,11 +3,14 @@ package plugincmd
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -16,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/plugins/luascript"
 )
 
 func fileFlag() cli.Flag {
@@ -121,15 +125,46 @@ func (s *fileSet) relative() map[string]string {
 
 // configLine formats a configuration for a table, with the sizes of its files in place of their contents.
 func configLine(config string) string {
-	var members map[string]json.RawMessage
-	var files map[string]string
-	if json.Unmarshal([]byte(config), &members) != nil || json.Unmarshal(members["files"], &files) != nil {
+	members, files := filesOf(config)
+	if files == nil {
 		return oneLine(config)
 	}
 	for name, text := range files {
-		files[name] = fmt.Sprintf("(%d bytes)", len(text))
+		files[name] = fmt.Sprintf("(%d bytes, sha256 %s)", len(text), shortSum(text))
 	}
 	members["files"], _ = json.Marshal(files) // both were just decoded
 	line, _ := json.Marshal(members)
 	return string(line)
+}
+
+// filesOf returns the members of a configuration, and the files in it or nil.
+func filesOf(config string) (members map[string]json.RawMessage, files map[string]string) {
+	if json.Unmarshal([]byte(config), &members) != nil || json.Unmarshal(members["files"], &files) != nil {
+		return nil, nil
+	}
+	return members, files
+}
+
+func shortSum(text string) string { return fmt.Sprintf("%.6x", sha256.Sum256([]byte(text))) }
+
+// scriptSum identifies the text of a script, whose version stays the same through most edits. For one file it begins as
+// the output of sha256sum does. It is "" for a plugin that is no script.
+func scriptSum(ref core.PluginRef, config string) string {
+	_, files := filesOf(config)
+	if len(files) == 0 || !strings.HasPrefix(ref.Version, luascript.VersionPrefix) {
+		return ""
+	}
+	var texts []string
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		texts = append(texts, files[name])
+	}
+	return shortSum(strings.Join(texts, "\x00"))
+}
+
+// titleOf names a plugin version, and for a script also its text.
+func titleOf(ref core.PluginRef, config string) string {
+	if sum := scriptSum(ref, config); sum != "" {
+		return ref.String() + " (script " + sum + ")"
+	}
+	return ref.String()
 }

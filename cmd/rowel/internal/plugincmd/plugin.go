@@ -127,7 +127,7 @@ func pluginInstall(c *cli.Context) error {
 			verb = "Already installed:"
 		}
 		output := pluginInstallOutput{Plugin: toPluginOutput(plugin), Duplicate: duplicate}
-		return command.Printf(c, output, "%s %s %s (sha256 %s)\n", verb, plugin.Kind, plugin.Ref(), plugin.SHA256)
+		return command.Printf(c, output, "%s %s %s (sha256 %s)\n", verb, plugin.Kind.Title(), plugin.Ref(), plugin.SHA256)
 	})
 }
 

@@ -15,7 +15,7 @@ import (
 
 // pluginNewOutput is the JSON output of plugin new.
 type pluginNewOutput struct {
-	Kind      core.PluginKind `json:"kind"`      // policy, admission, check, gate or automation
+	Kind      core.PluginKind `json:"kind"`      // policy, admission, check, automation, or gate for a rule
 	Name      string          `json:"name"`      // plugin name
 	Directory string          `json:"directory"` // created directory
 }
@@ -24,7 +24,7 @@ func pluginNewCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "new",
 		Usage:     "create the source code of a new plugin",
-		ArgsUsage: "rule|policy|check|admission|gate|automation NAME | --from SHIPPED NAME",
+		ArgsUsage: "rule|policy|check|admission|automation NAME | --from SHIPPED NAME",
 		Description: command.Manual(`Creates a directory with a small Go or Rust plugin, its configuration schema and a
 test. The SDK is copied into rowel-sdk, so the plugin builds offline. With --lang lua, it holds a script and its test.
 With --from, it starts as a copy of a shipped plugin and its tests.`,

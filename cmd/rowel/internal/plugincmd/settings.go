@@ -28,7 +28,7 @@ func settingFlags() []cli.Flag {
 		},
 		&cli.StringFlag{
 			Name: "on-failure",
-			Usage: "`MODE` effect of a failed call: fallback or wait for a policy, allow or deny for an admission rule or gate, " +
+			Usage: "`MODE` effect of a failed call: fallback or wait for a policy, allow or deny for a scheduling or admission rule, " +
 				"keep or drain for a health check (default: unchanged, or as the plugin declares)",
 		},
 		&cli.StringSliceFlag{

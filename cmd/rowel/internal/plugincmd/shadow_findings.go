@@ -15,7 +15,7 @@ import (
 
 // findingsOutput is what a shadow plugin other than a policy would have done.
 type findingsOutput struct {
-	Kind     core.PluginKind   `json:"kind"`     // admission, check, gate or automation
+	Kind     core.PluginKind   `json:"kind"`     // admission, check, automation, or gate for a rule
 	Name     string            `json:"name"`     // plugin name
 	Version  string            `json:"version"`  // plugin version
 	Outcomes map[string]uint64 `json:"outcomes"` // how often each outcome occurred
@@ -44,7 +44,7 @@ func findingsText(f core.ShadowFindings) string {
 		counts = append(counts, fmt.Sprintf("%s %d", outcome, f.Outcomes[outcome]))
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%-22s %s\n%-22s %s\n", f.Kind, f.Plugin, "outcomes", cmp.Or(strings.Join(counts, ", "), "none yet"))
+	fmt.Fprintf(&text, "%-22s %s\n%-22s %s\n", f.Kind.Title(), f.Plugin, "outcomes", cmp.Or(strings.Join(counts, ", "), "none yet"))
 	for _, last := range f.Last {
 		line := fmt.Sprintf("%s %s: %s", last.Outcome, last.Subject, oneLine(last.Reason))
 		fmt.Fprintf(&text, "  %-20s %s\n", notation.Time(last.At), view.Printable(strings.TrimSuffix(line, ": ")))

@@ -155,7 +155,7 @@ func writePlugins(c *cli.Context, list *api.PluginList) error {
 		view.Left("BY"), view.Left("STATE"), view.Left("ACTIVE AS"),
 	)
 	for _, p := range list.Plugins {
-		t.Add(p.Ref().String(), string(p.Kind), sizeText(p.Size), fmt.Sprintf("%.12s", p.SHA256), notation.Time(p.InstalledAt),
+		t.Add(p.Ref().String(), p.Kind.Title(), sizeText(p.Size), fmt.Sprintf("%.12s", p.SHA256), notation.Time(p.InstalledAt),
 			p.InstalledBy, stateOf(p.Ref(), list.Standings),
 			strings.Join(activeSlots(p.Ref(), list.Slots), ", "))
 	}
@@ -169,13 +169,21 @@ func activeSlots(ref core.PluginRef, slots []*core.PluginSlot) []string {
 		if s.Active == nil || s.Active.PluginRef != ref {
 			continue
 		}
-		place := s.Title()
+		place := slotTitle(s)
 		if s.Kind != core.PluginPolicy && s.Name != core.ShadowSlot {
-			place = fmt.Sprintf("%s %d", s.Kind, s.Position)
+			place = fmt.Sprintf("%s %d", s.Kind.Title(), s.Position)
+		}
+		if sum := scriptSum(ref, s.Active.Config); sum != "" {
+			place += " (script " + sum + " since " + notation.Time(s.Active.At) + ")"
 		}
 		places = append(places, place)
 	}
 	return places
+}
+
+// slotTitle is a slot's Title with the manual's name for its kind.
+func slotTitle(s *core.PluginSlot) string {
+	return strings.Replace(s.Title(), string(s.Kind), s.Kind.Title(), 1)
 }
 
 // stateOf returns a plugin version's state in each slot where it is active.
@@ -230,7 +238,7 @@ configuration.`,
 // writePlugin prints a plugin in scontrol's format.
 func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 	lines := view.Details{
-		fmt.Sprintf("Plugin=%s Kind=%s", p.Ref(), p.Kind),
+		fmt.Sprintf("Plugin=%s Kind=%s", p.Ref(), p.Kind.Title()),
 		"Description=" + p.Description,
 		fmt.Sprintf("SHA256=%s Size=%d Signed=%t", p.SHA256, p.Size, p.Signature != ""),
 		fmt.Sprintf("InstalledBy=%s InstalledAt=%s", p.InstalledBy, notation.Time(p.InstalledAt)),
@@ -242,7 +250,7 @@ func writePlugin(w io.Writer, p *core.Plugin, list *api.PluginList) error {
 	}
 	for _, s := range list.Slots {
 		if a := s.Active; a != nil && a.PluginRef == p.Ref() {
-			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", s.Title(), a.By, notation.Time(a.At)))
+			lines = append(lines, fmt.Sprintf("ActiveAs=%s By=%s At=%s", slotTitle(s), a.By, notation.Time(a.At)))
 			lines.Optional("ActiveOnFailure", a.OnFailure)
 			if a.Config != "" {
 				lines = append(lines, "Config="+configLine(a.Config))

@@ -58,7 +58,7 @@ same trace. --automation and --faults add automations and node faults, and repor
 				Name:  "against-config",
 				Usage: "`FILE.json` configuration of the --against policy (default: its active configuration, if any)",
 			},
-			gateFlag(),
+			ruleFlag(), gateFlag(),
 			feedFlag(),
 			&cli.StringFlag{
 				Name:  "trace",
@@ -369,9 +369,12 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 	return results, group.Wait()
 }
 
-func gateFlag() cli.Flag {
+// gateFlag is an earlier name of --rule.
+func gateFlag() cli.Flag { return &cli.StringSliceFlag{Name: "gate", Hidden: true} }
+
+func ruleFlag() cli.Flag {
 	return &cli.StringSliceFlag{
-		Name:  "gate",
-		Usage: "`FILE[=CONFIG.json]` gate to run in front of each policy, in the order given; repeatable (default: none)",
+		Name:  "rule",
+		Usage: "`FILE[=CONFIG.json]` scheduling rule to run in front of each policy, in the order given; repeatable (default: none)",
 	}
 }

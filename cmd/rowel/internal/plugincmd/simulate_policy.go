@@ -38,7 +38,7 @@ func newPolicyLoader(c *cli.Context, host *plugin.Host) *policyLoader {
 	return &policyLoader{c: c, host: host, found: map[string]foundPolicy{}}
 }
 
-// loadAll returns a policy and a fallback for each pair of name and configuration file. A gate in place of a policy
+// loadAll returns a policy and a fallback for each pair of name and configuration file. A rule in place of a policy
 // runs in front of the default one.
 func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Config, err error) {
 	feeds, err := readFeedFlag(l.c)
@@ -102,7 +102,8 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 		grants, article = p.Manifest().Grants, "an"
 	}
 	if kind := p.Manifest().Kind; kind != want && (want != abi.KindPolicy || kind != abi.KindGate) {
-		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not %s %s", name, kind, article, want)
+		return nil, core.Errorf(core.Invalid, "%s is a plugin of kind %s, not %s %s", name, core.PluginKind(kind).Title(), article,
+			core.PluginKind(want).Title())
 	}
 	if config != "" {
 		if settings, err = readPluginConfig(config); err != nil {
@@ -187,9 +188,14 @@ func fetchPolicy(ctx context.Context, client *api.Client, name string) (module [
 	return module, config, err
 }
 
-// loadFlag loads the plugins of --gate or --automation, each of which is named after its kind.
+// loadFlag loads the plugins of --rule or --automation, each of which is named after its kind.
 func (l *policyLoader) loadFlag(kind string) (plugins []*plugin.Plugin, _ error) {
-	for _, value := range l.c.StringSlice(kind) {
+	flag := core.PluginKind(kind).Title()
+	values := l.c.StringSlice(flag)
+	if flag != kind {
+		values = slices.Concat(l.c.StringSlice(kind), values)
+	}
+	for _, value := range values {
 		name, config, _ := strings.Cut(value, "=")
 		p, err := l.loadKind(kind, name, config)
 		if err != nil {
@@ -197,7 +203,7 @@ func (l *policyLoader) loadFlag(kind string) (plugins []*plugin.Plugin, _ error)
 		}
 		name = p.Manifest().Name
 		if slices.ContainsFunc(plugins, func(other *plugin.Plugin) bool { return other.Manifest().Name == name }) {
-			return nil, command.UsageErrorf("%s: duplicate --%s %s: give each plugin once", command.Name(l.c), kind, name)
+			return nil, command.UsageErrorf("%s: duplicate --%s %s: give each plugin once", command.Name(l.c), flag, name)
 		}
 		plugins, l.inputs = append(plugins, p), append(l.inputs, p.Manifest().Inputs...)
 	}

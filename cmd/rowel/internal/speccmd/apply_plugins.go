@@ -111,7 +111,7 @@ func (p *pluginPlan) announce(c *cli.Context) {
 			strings.Join(p.shipped, ", "))
 	}
 	for _, f := range p.fetched {
-		command.Warn(c.App.ErrWriter, fmt.Sprintf("%s %s to install; it is tried on installation", f.plugin.Kind, f.plugin.Ref()))
+		command.Warn(c.App.ErrWriter, fmt.Sprintf("%s %s to install; it is tried on installation", f.plugin.Kind.Title(), f.plugin.Ref()))
 	}
 }
 

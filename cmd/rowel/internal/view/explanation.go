@@ -1,6 +1,7 @@
 package view
 
 import (
+	"math"
 	"strconv"
 	"time"
 
@@ -52,4 +53,9 @@ func ToExplanation(e *core.Explanation) Explanation {
 }
 
 // Score formats the score from a site's rule.
-func Score(score float64) string { return strconv.FormatFloat(score, 'g', 10, 64) }
+func Score(score float64) string {
+	if math.Abs(score) == math.MaxFloat64 { // which stands for infinity in JSON
+		score = math.Copysign(math.Inf(1), score)
+	}
+	return strconv.FormatFloat(score, 'g', 14, 64)
+}

@@ -57,6 +57,9 @@ func stateFields() []jobField {
 		field("State STATE T", func(j job) string { return j.State.String() }),
 		field("Reason REASON r", func(j job) string { return j.ReasonText() }),
 		field("ReasonList NODELIST(REASON) R", func(j job) string {
+			if j.State == core.JobPending && j.Reason == core.ReasonPolicy && j.Message != "" {
+				return "(" + j.ReasonText() + ", " + j.Message + ")"
+			}
 			switch j.State {
 			case core.JobPending, core.JobFailed, core.JobTimeout, core.JobOutOfMemory, core.JobDeadline:
 				return "(" + j.ReasonText() + ")"
