@@ -79,7 +79,16 @@ func TestLuaScriptsOfTheManual(t *testing.T) {
 func (c scriptCluster) awaitOutput(line, pattern string) {
 	c.t.Helper()
 	matches := regexp.MustCompile(pattern).MatchString
-	eventually(c.t, hangTimeout, "rowel "+line+" prints "+pattern, func() bool { return matches(c.rowel(strings.Fields(line)...)) })
+	last := ""
+	defer func() {
+		if !matches(last) {
+			c.t.Logf("it prints:\n%s", last)
+		}
+	}()
+	eventually(c.t, hangTimeout, "rowel "+line+" prints "+pattern, func() bool {
+		last = c.rowel(strings.Fields(line)...)
+		return matches(last)
+	})
 }
 
 func (c scriptCluster) wrap(script string, options ...string) (id core.JobID) {

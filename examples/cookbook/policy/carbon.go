@@ -11,6 +11,8 @@ import (
 
 // Carbon defers jobs with --policy-hint flexible=yes, for up to a day, while the feed carbon reports a high
 // intensity, such as {"grams_per_kwh": 410}. A missing, invalid or stale feed defers nothing.
+//
+// Deprecated: ../rule/carbon.lua does this under any policy.
 var Carbon = sdk.Policy{
 	Info:   sdk.Info{Name: "carbon", Version: "1.0.0"},
 	Inputs: []string{abi.InputJobs, "feed:carbon"},

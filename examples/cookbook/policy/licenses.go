@@ -11,6 +11,8 @@ import (
 
 // SharedLicenses leaves room for the licenses in use outside the cluster. The feed licenses counts those, such as
 // {"matlab": 7}; the cluster specification has the totals.
+//
+// Deprecated: ../rule/licenses.lua does this under any policy.
 var SharedLicenses = sdk.Policy{
 	Info:   sdk.Info{Name: "shared-licenses", Version: "1.0.0"},
 	Inputs: []string{abi.InputJobs, abi.InputUsage, "feed:licenses"},

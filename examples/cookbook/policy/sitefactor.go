@@ -6,6 +6,8 @@ import (
 )
 
 // SiteFactor adds to the cluster's job priority by account and QOS.
+//
+// Deprecated: ../rule/site_factor.lua does this under any policy.
 var SiteFactor = sdk.Policy{
 	Info:   sdk.Info{Name: "site-factor", Version: "1.0.0"},
 	Inputs: []string{abi.InputJobs},
