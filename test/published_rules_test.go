@@ -145,14 +145,17 @@ func TestPublishedRulesDeferJobs(t *testing.T) {
 		c.rowel("plugin", "data", "put", "carbon", writeFile(t, c.dir, "grid", `{"grams_per_kwh": 90}`, 0o644))
 		c.awaitJob(flexible, "%T", "RUNNING")
 	})
-	c.with("prime_time", `{"from_hour": 0, "to_hour": 48, "weekends_too": true}`, func() {
-		ends := func() string { return time.Now().AddDate(0, 0, 2).Format("2006-01-02") + "T00:00:00" }
-		before, long := ends(), c.stay("-t 600")
+	eventually(t, 5*time.Minute, "the day does not end during the test", func() bool {
+		return time.Now().Day() == time.Now().Add(3*time.Minute).Day()
+	})
+	now := time.Now()
+	evening := time.Date(now.Year(), now.Month(), now.Day(), now.Hour()+2, 0, 0, 0, time.Local).Format("2006-01-02T15:04:05")
+	c.with("prime_time", fmt.Sprintf(`{"from_hour": %d, "to_hour": %d, "weekends_too": true}`, now.Hour(), now.Hour()+2), func() {
+		long := c.stay("-t 600")
 		c.awaitJob(c.stay("-t 5"), "%T", "RUNNING")
-		c.awaitJob(long, "%S", before+"|"+ends())
-		_, stderr, _ := cli(t, c.cluster, "", "sbatch", "--test-only", "-t600", "--wrap", "true")
-		if !strings.Contains(stderr, before) && !strings.Contains(stderr, ends()) {
-			t.Errorf("sbatch --test-only prints %q, want the time %s", stderr, before)
+		c.awaitJob(long, "%S", evening)
+		if _, stderr, _ := cli(t, c.cluster, "", "sbatch", "--test-only", "-t600", "--wrap", "true"); !strings.Contains(stderr, evening) {
+			t.Errorf("sbatch --test-only prints %q, want the time %s", stderr, evening)
 		}
 	})
 }

@@ -112,7 +112,7 @@ func (d *Dispatch) Warnings() []string {
 	if t == nil {
 		return nil
 	}
-	names := t.strangers.names()
+	names := t.refusedNodes.names()
 	if len(names) == 0 {
 		return nil
 	}

@@ -45,7 +45,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func()
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
 	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()
 	if err := s.tenure.checkCluster(hello); err != nil {
-		s.tenure.strangers.note(s.node)
+		s.tenure.refusedNodes.note(s.node)
 		return err
 	}
 	if err := s.tenure.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
@@ -87,7 +87,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func()
 	if node := s.tenure.view().Node(s.node); node != nil {
 		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
 	}
-	s.tenure.strangers.forget(s.node)
+	s.tenure.refusedNodes.forget(s.node)
 	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())

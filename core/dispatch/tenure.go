@@ -20,18 +20,18 @@ const (
 // tenure for good, so that nothing of an old one can leak into the next.
 type tenure struct {
 	*Dispatch
-	done      <-chan struct{} // closed when Run's time is over
-	joining   chan joining    // to the router
-	reports   *reports
-	routed    *routed
-	steps     *steps
-	clients   *clients
-	users     users
-	endings   endings
-	refusals  loglimit.Refusals
-	strangers refusedNodes
-	began     time.Time
-	outage    time.Time // when the previous leader was last at work; zero: unknown
+	done         <-chan struct{} // closed when Run's time is over
+	joining      chan joining    // to the router
+	reports      *reports
+	routed       *routed
+	steps        *steps
+	clients      *clients
+	users        users
+	endings      endings
+	refusals     loglimit.Refusals
+	refusedNodes refusedNodes
+	began        time.Time
+	outage       time.Time // when the previous leader was last at work; zero: unknown
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node

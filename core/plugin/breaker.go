@@ -18,7 +18,7 @@ const (
 )
 
 // breaker counts strikes. It opens when so many fall within a window, and stays open until a trial call succeeds or
-// somebody resets it.
+// it is reset.
 type breaker struct {
 	strikes int
 	window  time.Duration

@@ -36,7 +36,8 @@ func (c *call) declareRule(l *lua.LState) int {
 	}{c.newDeclaration(l, abi.KindGate), &functions}
 	bridge.Must(l, bridge.Fill(reflect.ValueOf(&declared).Elem(), l.CheckTable(1), "rowel.rule"))
 	decides := functions != ruleFunctions{Count: functions.Count}
-	if decides == (declared.Run != nil) || declared.Run != nil && functions.Count != nil {
+	onlyRuns := declared.Run != nil && functions == ruleFunctions{}
+	if !onlyRuns && (!decides || declared.Run != nil) {
 		l.RaiseError("rowel.rule requires one of the functions score, defer, exclude and prefer, or else only run")
 	}
 	c.accept(l, declared.declaration, abi.OnFailureAllow, abi.OnFailureDeny)

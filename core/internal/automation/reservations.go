@@ -50,7 +50,8 @@ func nodesOf(view *state.View, r *core.Reservation) (names []string) {
 // nodes begins. An operator may do that.
 func checkExtension(view *state.View, job *core.Job, limit time.Duration, now time.Time) (refusal error) {
 	old := job.Spec.TimeLimit
-	if !job.State.Allocated() || old == core.Unlimited || limit != core.Unlimited && limit <= old {
+	isLonger := old != core.Unlimited && (limit == core.Unlimited || limit > old)
+	if !job.State.Allocated() || !isLonger {
 		return nil
 	}
 	oldEnd, newEnd := now.Add(old-job.Ran(now)), now.Add(limit-job.Ran(now))

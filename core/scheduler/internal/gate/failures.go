@@ -242,8 +242,15 @@ func (f *Failures) Prune(c Cycle, now time.Time) {
 		}
 		maps.DeleteFunc(log.jobs, func(at place, known failure) bool {
 			job := c.View.Job(at.job)
-			gone := job == nil || job.Spec != known.spec || job.State.Terminal() || (job.State == core.JobPending) == (key.purpose == forCounts)
-			return gone || known.state != isolated && now.Sub(known.since) > reportLife
+			if job == nil || job.Spec != known.spec {
+				return true
+			}
+			isAskedAbout := job.State == core.JobPending
+			if key.purpose == forCounts {
+				isAskedAbout = job.State.Allocated()
+			}
+			isOld := known.state != isolated && now.Sub(known.since) > reportLife
+			return !isAskedAbout || isOld
 		})
 	}
 }

@@ -65,7 +65,8 @@ func (p *partitionChoices) chooseNext(c *eligible.Candidate, deferred map[*eligi
 	q, original := p.queue, p.originals[c]
 	deferral, refused := deferred[c]
 	choice := p.choices[c]
-	if !refused && (c.Set == original.Set && choice == nil || q.HasRoom(c)) {
+	untouched := c.Set == original.Set && choice == nil
+	if !refused && (untouched || q.HasRoom(c)) {
 		return false
 	}
 	if choice == nil {

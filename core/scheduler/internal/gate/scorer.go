@@ -78,7 +78,7 @@ func (s *Scorer) Update(ctx context.Context, take func() (Cycle, func()), scope 
 		counts := c.Counts.versionFor(active...)
 		follows := counts != s.counted && (!s.Background || isShort(c.View))
 		switch {
-		case follows || due && !s.Background:
+		case follows || (due && !s.Background):
 			s.scoreAll(ctx, c, active, scope)
 			s.counted = counts
 		case !s.scoreNew(ctx, c, active, scope) && !due:

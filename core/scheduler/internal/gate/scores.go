@@ -40,7 +40,7 @@ func (s *Scores) Priority(job *core.Job, partition string) (priority uint32, val
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	known, found := s.jobs[place{job: job.ID, partition: partition}]
-	if !found || known.isDefault && s.scale == nil || cluster.Override(job) != 0 {
+	if !found || (known.isDefault && s.scale == nil) || cluster.Override(job) != 0 {
 		return 0, 0, false
 	}
 	return s.priorityOf(known.value), known.value, true
