@@ -244,3 +244,32 @@ func TestActivationTriesRealNamesAndRecentJobs(t *testing.T) {
 		t.Errorf("a division by the time limit gives %q", warnings)
 	}
 }
+
+func TestFailingReviewCostsACycleOneCall(t *testing.T) {
+	for name, test := range map[string]struct {
+		traps       func(*abi.GateRequest) bool
+		deny        bool
+		wantRunning int
+		wantFailed  int
+	}{
+		"a job that is isolated": {traps: func(r *abi.GateRequest) bool { return !r.Counting && hasOddJob(r) }, deny: true, wantRunning: 5},
+		"allow":                  {traps: func(r *abi.GateRequest) bool { return r.Starting }, wantRunning: 5, wantFailed: 1},
+		"deny":                   {traps: func(r *abi.GateRequest) bool { return r.Starting }, deny: true, wantRunning: 1, wantFailed: 1},
+	} {
+		c, failed := newCluster(t, size(8, 0)), 0
+		rule := ruleGate("site", sdk.Rule{Count: countCPUs, Score: func(*sdk.Job, *sdk.Cluster) float64 { return 1 }})
+		rule = trapping(rule, func(r *abi.GateRequest) bool {
+			if r.Starting && test.traps(r) {
+				failed++
+			}
+			return test.traps(r)
+		})
+		rule.Deny = test.deny
+		c.submit(1, array("1-4"))
+		c.submit(1, named("odd"))
+		c.cycles(c.ruled(nativePolicy(sdk.Policy{}), rule), 1)
+		if running := c.runningOf()[c.job(2).Spec.User]; running != test.wantRunning || failed != test.wantFailed {
+			t.Errorf("%s: %d jobs run after %d failed reviews", name, running, failed)
+		}
+	}
+}

@@ -80,6 +80,19 @@ func (f *Failures) logOf(g *Gate, purpose purpose) *failureLog {
 	return f.logs[key]
 }
 
+// omits reports whether any calls of a rule leave out a job. f may be nil.
+func (f *Failures) omits(g *Gate, at place) bool {
+	if f == nil {
+		return false
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc([]purpose{forScores, forVerdicts}, func(purpose purpose) bool {
+		log := f.logs[logKey{ruleKey: g.key(), purpose: purpose}]
+		return log != nil && (log.jobs[at].state == suspected || log.jobs[at].state == isolated)
+	})
+}
+
 // snapshot returns a log of its own for some jobs, whose requests may be copies.
 func (l *failureLog) snapshot(jobs []*eligible.Candidate) *failureLog {
 	l.mu.Lock()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -26,13 +27,14 @@ type refusal struct {
 
 // Review returns how many of a plan's starts may be committed. It follows a Select on the same queue.
 func (s *Stage) Review(ctx context.Context, c Cycle, q *eligible.Queue, starts []core.Start) (allowed int) {
-	allowed = len(starts)
+	allowed, s.failedReview = len(starts), false
 	for i := range c.Gates {
 		if g := &c.Gates[i]; g.Has(abi.InputCounts) && g.Shadow == nil && allowed > 0 {
 			allowed = s.reviewBy(ctx, c, g, q, starts[:allowed])
 		}
 	}
-	if s.Unfinished = allowed < len(starts); s.Unfinished {
+	if allowed < len(starts) {
+		s.Unfinished = !s.failedReview
 		q.WakeAt(q.Now.Add(refillInterval))
 	}
 	return allowed
@@ -42,33 +44,36 @@ func (s *Stage) reviewBy(ctx context.Context, c Cycle, g *Gate, q *eligible.Queu
 	source := requestSource{Cycle: c, gate: g, assessor: &q.Assessor, priorities: q.Priorities, data: new(plugindata.Reader)}
 	request := source.withoutJobs(len(starts))
 	request.Starting = true
-	for _, start := range starts {
-		request.Jobs = append(request.Jobs, source.plannedJob(start))
-	}
-	answer, err := g.Call(ctx, request)
-	if err != nil { // the verdicts hold for the first start
-		return endOfJob(q, starts, 1)
-	}
-	if answer.Review == nil {
-		return len(starts)
-	}
-	allowed, reason := int(answer.Review.Allowed), answer.Review.Reason
-	for _, e := range answer.Errors {
-		if g.Deny && int(e.Index) < allowed {
-			allowed, reason = int(e.Index), failureText(e.Function, e.Reason)
+	var positions []int // in starts, of each job in the request
+	for i, start := range starts {
+		job := source.plannedJob(start)
+		if !c.Failures.omits(g, place{job: start.Job, partition: job.Partition}) {
+			request.Jobs, positions = append(request.Jobs, job), append(positions, i)
 		}
 	}
+	answer, err := g.Call(ctx, request)
+	if err != nil && g.Deny { // the verdicts hold for the first start, and a further pass could fail as slowly
+		s.failedReview = true
+		return endOfJob(q, starts, 1)
+	}
+	if err != nil || answer.Review == nil {
+		return len(starts)
+	}
+	refused, reason := int(answer.Review.Allowed), answer.Review.Reason
+	for _, e := range answer.Errors {
+		if g.Deny && int(e.Index) < refused {
+			refused, reason = int(e.Index), failureText(e.Function, e.Reason)
+		}
+	}
+	allowed = append(positions, len(starts))[refused]
 	for _, index := range answer.Review.Lowered {
-		if end := endOfJob(q, starts, int(index)); end*reorderShare >= len(starts) && end < allowed {
+		if end := endOfJob(q, starts, positions[index]); end*reorderShare >= len(starts) && end < allowed {
 			return end
 		}
 	}
 	if allowed < len(starts) {
-		at := place{job: starts[allowed].Job, partition: request.Jobs[allowed].Partition}
-		if s.refusals == nil {
-			s.refusals = map[place]refusal{}
-		}
-		s.refusals[at] = refusal{reason: g.Name + ": " + reason, version: c.Counts.versionFor(*g), at: q.Now}
+		at := place{job: starts[allowed].Job, partition: request.Jobs[refused].Partition}
+		lazymap.Set(&s.refusals, at, refusal{reason: g.Name + ": " + reason, version: c.Counts.versionFor(*g), at: q.Now})
 	}
 	return allowed
 }

@@ -30,10 +30,12 @@ type Stage struct {
 	Unfinished bool       // the last Review has left starts to another pass
 
 	memories map[memoryKey]*memory
-	refusals map[place]refusal
 	parked   map[core.JobID]*parkedJob
 	turn     uint64
 	rotated  time.Time // when the parked jobs last took turns
+
+	refusals     map[place]refusal
+	failedReview bool // a call of the last Review has failed
 }
 
 // Deferral is a deferred job, with the nodes that it could use without that rule.
