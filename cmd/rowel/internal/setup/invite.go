@@ -31,7 +31,15 @@ func (m *Machine) invite(ctx context.Context, p Plan, roles map[string][]string)
 		return nil, err
 	}
 	defer local.Close()
-	if _, err = local.EditSpec(ctx, client.SpecFilter{}, func(spec *core.ClusterSpec) error { return m.completeSpec(spec, p) }); err != nil {
+	if m.founded && p.Rebuild == nil && p.From == "" { // a backup or an import has the name
+		err := nameCluster(ctx, local, strings.ToLower(m.Holder.Cluster))
+		if core.KindOf(err) == core.Invalid {
+			m.Warn("Slurm's commands cannot call the cluster by its name: " + err.Error())
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	if _, err = local.EditSpec(ctx, client.SpecFilter{}, func(spec *core.ClusterSpec) error { return m.trustLoginNodes(spec, p) }); err != nil {
 		return nil, err
 	}
 	controllers, agents, err := local.RunningMembers(ctx, slices.Sorted(maps.Keys(roles)))
@@ -57,16 +65,26 @@ func (m *Machine) invite(ctx context.Context, p Plan, roles map[string][]string)
 	return all, nil
 }
 
-// completeSpec trusts the login nodes, and gives a new cluster its name in Slurm's commands.
-func (m *Machine) completeSpec(spec *core.ClusterSpec, p Plan) error {
+// nameCluster gives a new cluster its name in Slurm's commands. An edit cannot set that key.
+func nameCluster(ctx context.Context, local *client.Client, name string) error {
+	const attempts = 5 // the controller may be activating its first plugins
+	for attempt := 1; ; attempt++ {
+		spec, seen, err := local.Spec(ctx)
+		if err != nil || spec.Slurm.ClusterName != "" || spec.Slurm.Name() == name {
+			return err
+		}
+		spec.Slurm.ClusterName = name
+		if _, err = local.ReplaceSpec(ctx, spec, seen, false); core.KindOf(err) != core.Conflict || attempt == attempts {
+			return err
+		}
+	}
+}
+
+func (m *Machine) trustLoginNodes(spec *core.ClusterSpec, p Plan) error {
 	known, _ := core.ExpandHosts(spec.Rights.LoginNodes) // it may be empty
 	added := slices.DeleteFunc(slices.Clone(p.Hosts[Login]), func(name string) bool { return slices.Contains(known, name) })
 	if len(added) > 0 {
 		spec.Rights.LoginNodes, m.Changed = core.FoldHosts(append(known, added...)), true
-	}
-	name := strings.ToLower(m.Holder.Cluster)
-	if m.founded && p.Rebuild == nil && spec.Slurm.Name() != name && spec.Slurm.ClusterName == "" {
-		spec.Slurm.ClusterName = name
 	}
 	return nil
 }
