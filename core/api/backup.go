@@ -52,7 +52,7 @@ func (s backupService) Preview(
 }
 
 // record stores the outcome of a scheduled backup.
-func (s backupService) record(ctx context.Context, _ identity, q *wire.RecordBackupRequest) (*wire.RecordBackupResponse, error) {
+func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.RecordBackupRequest) (*wire.RecordBackupResponse, error) {
 	sent := q.GetBackup()
 	c := core.RecordBackup{
 		Host: sent.GetHost(), Interval: time.Duration(sent.GetIntervalNanoseconds()), Records: sent.GetRecords(), Failure: sent.GetFailure(),

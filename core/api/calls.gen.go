@@ -112,7 +112,7 @@ var rights = map[string]right{
 	wireconnect.SnapshotServiceRestoreProcedure:         {does: "restore a snapshot", takes: core.RoleAdmin},
 	wireconnect.BackupServiceHistoryProcedure:           {does: "back up the job history", takes: core.RoleAdmin, aside: true, recovery: true},
 	wireconnect.BackupServicePreviewProcedure:           {does: "preview a restore", takes: core.RoleAdmin},
-	wireconnect.BackupServiceRecordProcedure:            {does: "record the outcome of a backup", takes: core.RoleAdmin},
+	wireconnect.BackupStatusServiceRecordProcedure:      {does: "record the outcome of a backup", takes: core.RoleAdmin},
 	wireconnect.StepServiceListProcedure:                {does: "list job steps", takes: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure:              {does: "signal or cancel job steps", takes: core.RoleUser, scope: owned},
 	wireconnect.StepServiceEndedProcedure:               {does: "copy the history of job steps", takes: core.RoleViewer, scope: shown},
@@ -164,7 +164,7 @@ var writes = map[string]writeKind{
 	wireconnect.PluginServiceResetProcedure:             replicated,
 	wireconnect.QueueImportServiceMoveProcedure:         replicated,
 	wireconnect.SnapshotServiceRestoreProcedure:         replicated,
-	wireconnect.BackupServiceRecordProcedure:            replicated,
+	wireconnect.BackupStatusServiceRecordProcedure:      replicated,
 	wireconnect.StepServiceSignalProcedure:              delivered,
 	wireconnect.LiveJobServiceNotifyProcedure:           delivered,
 	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: repeatable,
@@ -197,6 +197,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewSetupServiceHandler(setupService{s}, options...))
 	handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
 	handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
+	handle(wireconnect.NewBackupStatusServiceHandler(backupStatusService{s}, options...))
 	handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	handle(wireconnect.NewLiveJobServiceHandler(liveJobService{s}, options...))
 }
@@ -569,8 +570,10 @@ func (s snapshotService) Save(ctx context.Context, request *connect.Request[wire
 
 type backupService struct{ server *Server }
 
-func (s backupService) Record(ctx context.Context, request *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.BackupServiceClient.Record, s.record)
+type backupStatusService struct{ server *Server }
+
+func (s backupStatusService) Record(ctx context.Context, request *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.BackupStatusServiceClient.Record, s.record)
 }
 
 type stepService struct{ server *Server }

@@ -61,9 +61,13 @@ type Config struct {
 	Terms     Terms         // nil: the jobs of a rebooted node end when it registers
 	History   History       // nil: the state cannot drop steps to make room for newer ones
 	Members   Members       // nil: agents discover no controllers
+	Records   Records       // nil: after a rebuild, the nodes are not asked for the results that they have kept
+}
 
-	// Unrecorded is history.History's; nil: after a rebuild, the nodes are not asked for the results that they have kept.
-	Unrecorded func(ctx context.Context, index uint64, jobs []*core.Job) ([]*core.Job, error)
+// Records knows which results the job history has.
+type Records interface {
+	// Unrecorded returns those of some ended attempts that the history lacks, once it is complete up to a log index.
+	Unrecorded(ctx context.Context, index uint64, jobs []*core.Job) ([]*core.Job, error)
 }
 
 // Terms knows the history of leadership.

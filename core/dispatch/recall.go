@@ -15,7 +15,7 @@ import (
 func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) error {
 	t, rebuild := s.tenure, s.tenure.view().Rebuild()
 	ofLostCluster := rebuild.ClusterID != "" && hello.GetCluster().GetId() == rebuild.ClusterID
-	if !ofLostCluster || rebuild.Rerun || !hello.GetRecalls() || t.config.Unrecorded == nil {
+	if !ofLostCluster || rebuild.Rerun || !hello.GetRecalls() || t.config.Records == nil {
 		return nil
 	}
 	s.outbox.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Recall{Recall: &wire.Recall{}}})
@@ -25,7 +25,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	}
 	view := t.view()
 	reports, records := s.sortResults(view, answer.GetRecalled().GetResults())
-	if records, err = t.config.Unrecorded(ctx, view.Index(), records); err != nil {
+	if records, err = t.config.Records.Unrecorded(ctx, view.Index(), records); err != nil {
 		return err
 	}
 	var commands []core.Command

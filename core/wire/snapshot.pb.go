@@ -680,10 +680,11 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\trecovered\x18\x06 \x01(\x04R\trecovered2\xac\x01\n" +
 	"\x0fSnapshotService\x12G\n" +
 	"\x04Save\x12\x1d.rowel.v1.SaveSnapshotRequest\x1a\x1e.rowel.v1.SaveSnapshotResponse0\x01\x12P\n" +
-	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xed\x01\n" +
+	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xa4\x01\n" +
 	"\rBackupService\x12B\n" +
 	"\aHistory\x12\x1e.rowel.v1.BackupHistoryRequest\x1a\x15.rowel.v1.ImportBatch0\x01\x12O\n" +
-	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x01\x12G\n" +
+	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x012^\n" +
+	"\x13BackupStatusService\x12G\n" +
 	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
@@ -725,12 +726,12 @@ var file_core_wire_snapshot_proto_depIdxs = []int32{
 	7,  // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
 	0,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
 	7,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
-	1,  // 8: rowel.v1.BackupService.Record:input_type -> rowel.v1.RecordBackupRequest
+	1,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
 	6,  // 9: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
 	9,  // 10: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
 	11, // 11: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
 	3,  // 12: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
-	2,  // 13: rowel.v1.BackupService.Record:output_type -> rowel.v1.RecordBackupResponse
+	2,  // 13: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
 	9,  // [9:14] is the sub-list for method output_type
 	4,  // [4:9] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
@@ -761,7 +762,7 @@ func file_core_wire_snapshot_proto_init() {
 			NumEnums:      0,
 			NumMessages:   10,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_core_wire_snapshot_proto_goTypes,
 		DependencyIndexes: file_core_wire_snapshot_proto_depIdxs,

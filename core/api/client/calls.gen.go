@@ -98,7 +98,7 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.SnapshotServiceRestoreProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
-	case wireconnect.BackupServiceRecordProcedure:
+	case wireconnect.BackupStatusServiceRecordProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.StepServiceSignalProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
@@ -718,9 +718,9 @@ func callSetupListRunning(ctx context.Context, c *Client, request *wire.ListRunn
 	return response, err
 }
 
-func callBackupRecord(ctx context.Context, c *Client, request *wire.RecordBackupRequest) (response *wire.RecordBackupResponse, err error) {
-	err = attemptCall(ctx, c, wireconnect.BackupServiceRecordProcedure, func(ctx context.Context, e *endpoint) (err error) {
-		response, err = message(e.BackupService().Record(ctx, connect.NewRequest(request)))
+func callBackupStatusRecord(ctx context.Context, c *Client, request *wire.RecordBackupRequest) (response *wire.RecordBackupResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.BackupStatusServiceRecordProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.BackupStatusService().Record(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

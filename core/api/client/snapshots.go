@@ -121,7 +121,7 @@ func (c *Client) SaveHistory(ctx context.Context, index uint64, stale bool, begi
 
 // RecordBackup stores the outcome of a scheduled backup, so that the cluster can warn of a failure or of a missing one.
 func (c *Client) RecordBackup(ctx context.Context, outcome core.RecordBackup) error {
-	_, err := callBackupRecord(ctx, c, &wire.RecordBackupRequest{Backup: &wire.RecordBackup{
+	_, err := callBackupStatusRecord(ctx, c, &wire.RecordBackupRequest{Backup: &wire.RecordBackup{
 		Host: outcome.Host, IntervalNanoseconds: int64(outcome.Interval), Records: outcome.Records, Failure: wire.ValidText(outcome.Failure),
 	}})
 	return err

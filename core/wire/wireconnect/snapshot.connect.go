@@ -27,6 +27,8 @@ const (
 	SnapshotServiceName = "rowel.v1.SnapshotService"
 	// BackupServiceName is the fully-qualified name of the BackupService service.
 	BackupServiceName = "rowel.v1.BackupService"
+	// BackupStatusServiceName is the fully-qualified name of the BackupStatusService service.
+	BackupStatusServiceName = "rowel.v1.BackupStatusService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -45,8 +47,9 @@ const (
 	BackupServiceHistoryProcedure = "/rowel.v1.BackupService/History"
 	// BackupServicePreviewProcedure is the fully-qualified name of the BackupService's Preview RPC.
 	BackupServicePreviewProcedure = "/rowel.v1.BackupService/Preview"
-	// BackupServiceRecordProcedure is the fully-qualified name of the BackupService's Record RPC.
-	BackupServiceRecordProcedure = "/rowel.v1.BackupService/Record"
+	// BackupStatusServiceRecordProcedure is the fully-qualified name of the BackupStatusService's
+	// Record RPC.
+	BackupStatusServiceRecordProcedure = "/rowel.v1.BackupStatusService/Record"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -160,8 +163,6 @@ type BackupServiceClient interface {
 	History(context.Context, *connect.Request[wire.BackupHistoryRequest]) (*connect.ServerStreamForClient[wire.ImportBatch], error)
 	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
 	Preview(context.Context) *connect.ClientStreamForClient[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
-	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
-	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
 }
 
 // NewBackupServiceClient constructs a client for the rowel.v1.BackupService service. By default, it
@@ -187,12 +188,6 @@ func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(backupServiceMethods.ByName("Preview")),
 			connect.WithClientOptions(opts...),
 		),
-		record: connect.NewClient[wire.RecordBackupRequest, wire.RecordBackupResponse](
-			httpClient,
-			baseURL+BackupServiceRecordProcedure,
-			connect.WithSchema(backupServiceMethods.ByName("Record")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
@@ -200,7 +195,6 @@ func NewBackupServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 type backupServiceClient struct {
 	history *connect.Client[wire.BackupHistoryRequest, wire.ImportBatch]
 	preview *connect.Client[wire.RestoreSnapshotRequest, wire.PreviewRestoreResponse]
-	record  *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
 }
 
 // History calls rowel.v1.BackupService.History.
@@ -213,11 +207,6 @@ func (c *backupServiceClient) Preview(ctx context.Context) *connect.ClientStream
 	return c.preview.CallClientStream(ctx)
 }
 
-// Record calls rowel.v1.BackupService.Record.
-func (c *backupServiceClient) Record(ctx context.Context, req *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
-	return c.record.CallUnary(ctx, req)
-}
-
 // BackupServiceHandler is an implementation of the rowel.v1.BackupService service.
 type BackupServiceHandler interface {
 	// History streams the leader's job history as it was at a log index, with steps, stored scripts and imported jobs;
@@ -225,8 +214,6 @@ type BackupServiceHandler interface {
 	History(context.Context, *connect.Request[wire.BackupHistoryRequest], *connect.ServerStream[wire.ImportBatch]) error
 	// Preview takes what SnapshotService.Restore does, and says what that would do. It changes nothing.
 	Preview(context.Context, *connect.ClientStream[wire.RestoreSnapshotRequest]) (*connect.Response[wire.PreviewRestoreResponse], error)
-	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
-	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
 }
 
 // NewBackupServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -248,20 +235,12 @@ func NewBackupServiceHandler(svc BackupServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(backupServiceMethods.ByName("Preview")),
 		connect.WithHandlerOptions(opts...),
 	)
-	backupServiceRecordHandler := connect.NewUnaryHandler(
-		BackupServiceRecordProcedure,
-		svc.Record,
-		connect.WithSchema(backupServiceMethods.ByName("Record")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/rowel.v1.BackupService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case BackupServiceHistoryProcedure:
 			backupServiceHistoryHandler.ServeHTTP(w, r)
 		case BackupServicePreviewProcedure:
 			backupServicePreviewHandler.ServeHTTP(w, r)
-		case BackupServiceRecordProcedure:
-			backupServiceRecordHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -279,6 +258,74 @@ func (UnimplementedBackupServiceHandler) Preview(context.Context, *connect.Clien
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.Preview is not implemented"))
 }
 
-func (UnimplementedBackupServiceHandler) Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupService.Record is not implemented"))
+// BackupStatusServiceClient is a client for the rowel.v1.BackupStatusService service.
+type BackupStatusServiceClient interface {
+	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
+	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
+}
+
+// NewBackupStatusServiceClient constructs a client for the rowel.v1.BackupStatusService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewBackupStatusServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BackupStatusServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	backupStatusServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupStatusService").Methods()
+	return &backupStatusServiceClient{
+		record: connect.NewClient[wire.RecordBackupRequest, wire.RecordBackupResponse](
+			httpClient,
+			baseURL+BackupStatusServiceRecordProcedure,
+			connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// backupStatusServiceClient implements BackupStatusServiceClient.
+type backupStatusServiceClient struct {
+	record *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
+}
+
+// Record calls rowel.v1.BackupStatusService.Record.
+func (c *backupStatusServiceClient) Record(ctx context.Context, req *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return c.record.CallUnary(ctx, req)
+}
+
+// BackupStatusServiceHandler is an implementation of the rowel.v1.BackupStatusService service.
+type BackupStatusServiceHandler interface {
+	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
+	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
+}
+
+// NewBackupStatusServiceHandler builds an HTTP handler from the service implementation. It returns
+// the path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewBackupStatusServiceHandler(svc BackupStatusServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	backupStatusServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupStatusService").Methods()
+	backupStatusServiceRecordHandler := connect.NewUnaryHandler(
+		BackupStatusServiceRecordProcedure,
+		svc.Record,
+		connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.BackupStatusService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case BackupStatusServiceRecordProcedure:
+			backupStatusServiceRecordHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedBackupStatusServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedBackupStatusServiceHandler struct{}
+
+func (UnimplementedBackupStatusServiceHandler) Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupStatusService.Record is not implemented"))
 }

@@ -6,63 +6,65 @@ import "github.com/rowelhq/rowel/core/wire/wireconnect"
 
 // Clients creates each generated client on first use.
 type Clients struct {
-	AccessService      func() wireconnect.AccessServiceClient
-	DataService        func() wireconnect.DataServiceClient
-	CertificateService func() wireconnect.CertificateServiceClient
-	SpecService        func() wireconnect.SpecServiceClient
-	SpecEditService    func() wireconnect.SpecEditServiceClient
-	StepLinkService    func() wireconnect.StepLinkServiceClient
-	AttachedJobService func() wireconnect.AttachedJobServiceClient
-	AgentService       func() wireconnect.AgentServiceClient
-	MemberService      func() wireconnect.MemberServiceClient
-	JobService         func() wireconnect.JobServiceClient
-	JobChangeService   func() wireconnect.JobChangeServiceClient
-	NodeService        func() wireconnect.NodeServiceClient
-	NodeAdminService   func() wireconnect.NodeAdminServiceClient
-	NodePowerService   func() wireconnect.NodePowerServiceClient
-	AutomationService  func() wireconnect.AutomationServiceClient
-	ClusterService     func() wireconnect.ClusterServiceClient
-	StatisticsService  func() wireconnect.StatisticsServiceClient
-	CycleService       func() wireconnect.CycleServiceClient
-	HistoryService     func() wireconnect.HistoryServiceClient
-	JobTableService    func() wireconnect.JobTableServiceClient
-	PluginService      func() wireconnect.PluginServiceClient
-	QueueImportService func() wireconnect.QueueImportServiceClient
-	SetupService       func() wireconnect.SetupServiceClient
-	SnapshotService    func() wireconnect.SnapshotServiceClient
-	BackupService      func() wireconnect.BackupServiceClient
-	StepService        func() wireconnect.StepServiceClient
-	LiveJobService     func() wireconnect.LiveJobServiceClient
+	AccessService       func() wireconnect.AccessServiceClient
+	DataService         func() wireconnect.DataServiceClient
+	CertificateService  func() wireconnect.CertificateServiceClient
+	SpecService         func() wireconnect.SpecServiceClient
+	SpecEditService     func() wireconnect.SpecEditServiceClient
+	StepLinkService     func() wireconnect.StepLinkServiceClient
+	AttachedJobService  func() wireconnect.AttachedJobServiceClient
+	AgentService        func() wireconnect.AgentServiceClient
+	MemberService       func() wireconnect.MemberServiceClient
+	JobService          func() wireconnect.JobServiceClient
+	JobChangeService    func() wireconnect.JobChangeServiceClient
+	NodeService         func() wireconnect.NodeServiceClient
+	NodeAdminService    func() wireconnect.NodeAdminServiceClient
+	NodePowerService    func() wireconnect.NodePowerServiceClient
+	AutomationService   func() wireconnect.AutomationServiceClient
+	ClusterService      func() wireconnect.ClusterServiceClient
+	StatisticsService   func() wireconnect.StatisticsServiceClient
+	CycleService        func() wireconnect.CycleServiceClient
+	HistoryService      func() wireconnect.HistoryServiceClient
+	JobTableService     func() wireconnect.JobTableServiceClient
+	PluginService       func() wireconnect.PluginServiceClient
+	QueueImportService  func() wireconnect.QueueImportServiceClient
+	SetupService        func() wireconnect.SetupServiceClient
+	SnapshotService     func() wireconnect.SnapshotServiceClient
+	BackupService       func() wireconnect.BackupServiceClient
+	BackupStatusService func() wireconnect.BackupStatusServiceClient
+	StepService         func() wireconnect.StepServiceClient
+	LiveJobService      func() wireconnect.LiveJobServiceClient
 }
 
 func newClients(e *endpoint) Clients {
 	return Clients{
-		AccessService:      lazily(wireconnect.NewAccessServiceClient, e, wireconnect.AccessServiceName),
-		DataService:        lazily(wireconnect.NewDataServiceClient, e, wireconnect.DataServiceName),
-		CertificateService: lazily(wireconnect.NewCertificateServiceClient, e, wireconnect.CertificateServiceName),
-		SpecService:        lazily(wireconnect.NewSpecServiceClient, e, wireconnect.SpecServiceName),
-		SpecEditService:    lazily(wireconnect.NewSpecEditServiceClient, e, wireconnect.SpecEditServiceName),
-		StepLinkService:    lazily(wireconnect.NewStepLinkServiceClient, e, wireconnect.StepLinkServiceName),
-		AttachedJobService: lazily(wireconnect.NewAttachedJobServiceClient, e, wireconnect.AttachedJobServiceName),
-		AgentService:       lazily(wireconnect.NewAgentServiceClient, e, wireconnect.AgentServiceName),
-		MemberService:      lazily(wireconnect.NewMemberServiceClient, e, wireconnect.MemberServiceName),
-		JobService:         lazily(wireconnect.NewJobServiceClient, e, wireconnect.JobServiceName),
-		JobChangeService:   lazily(wireconnect.NewJobChangeServiceClient, e, wireconnect.JobChangeServiceName),
-		NodeService:        lazily(wireconnect.NewNodeServiceClient, e, wireconnect.NodeServiceName),
-		NodeAdminService:   lazily(wireconnect.NewNodeAdminServiceClient, e, wireconnect.NodeAdminServiceName),
-		NodePowerService:   lazily(wireconnect.NewNodePowerServiceClient, e, wireconnect.NodePowerServiceName),
-		AutomationService:  lazily(wireconnect.NewAutomationServiceClient, e, wireconnect.AutomationServiceName),
-		ClusterService:     lazily(wireconnect.NewClusterServiceClient, e, wireconnect.ClusterServiceName),
-		StatisticsService:  lazily(wireconnect.NewStatisticsServiceClient, e, wireconnect.StatisticsServiceName),
-		CycleService:       lazily(wireconnect.NewCycleServiceClient, e, wireconnect.CycleServiceName),
-		HistoryService:     lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
-		JobTableService:    lazily(wireconnect.NewJobTableServiceClient, e, wireconnect.JobTableServiceName),
-		PluginService:      lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),
-		QueueImportService: lazily(wireconnect.NewQueueImportServiceClient, e, wireconnect.QueueImportServiceName),
-		SetupService:       lazily(wireconnect.NewSetupServiceClient, e, wireconnect.SetupServiceName),
-		SnapshotService:    lazily(wireconnect.NewSnapshotServiceClient, e, wireconnect.SnapshotServiceName),
-		BackupService:      lazily(wireconnect.NewBackupServiceClient, e, wireconnect.BackupServiceName),
-		StepService:        lazily(wireconnect.NewStepServiceClient, e, wireconnect.StepServiceName),
-		LiveJobService:     lazily(wireconnect.NewLiveJobServiceClient, e, wireconnect.LiveJobServiceName),
+		AccessService:       lazily(wireconnect.NewAccessServiceClient, e, wireconnect.AccessServiceName),
+		DataService:         lazily(wireconnect.NewDataServiceClient, e, wireconnect.DataServiceName),
+		CertificateService:  lazily(wireconnect.NewCertificateServiceClient, e, wireconnect.CertificateServiceName),
+		SpecService:         lazily(wireconnect.NewSpecServiceClient, e, wireconnect.SpecServiceName),
+		SpecEditService:     lazily(wireconnect.NewSpecEditServiceClient, e, wireconnect.SpecEditServiceName),
+		StepLinkService:     lazily(wireconnect.NewStepLinkServiceClient, e, wireconnect.StepLinkServiceName),
+		AttachedJobService:  lazily(wireconnect.NewAttachedJobServiceClient, e, wireconnect.AttachedJobServiceName),
+		AgentService:        lazily(wireconnect.NewAgentServiceClient, e, wireconnect.AgentServiceName),
+		MemberService:       lazily(wireconnect.NewMemberServiceClient, e, wireconnect.MemberServiceName),
+		JobService:          lazily(wireconnect.NewJobServiceClient, e, wireconnect.JobServiceName),
+		JobChangeService:    lazily(wireconnect.NewJobChangeServiceClient, e, wireconnect.JobChangeServiceName),
+		NodeService:         lazily(wireconnect.NewNodeServiceClient, e, wireconnect.NodeServiceName),
+		NodeAdminService:    lazily(wireconnect.NewNodeAdminServiceClient, e, wireconnect.NodeAdminServiceName),
+		NodePowerService:    lazily(wireconnect.NewNodePowerServiceClient, e, wireconnect.NodePowerServiceName),
+		AutomationService:   lazily(wireconnect.NewAutomationServiceClient, e, wireconnect.AutomationServiceName),
+		ClusterService:      lazily(wireconnect.NewClusterServiceClient, e, wireconnect.ClusterServiceName),
+		StatisticsService:   lazily(wireconnect.NewStatisticsServiceClient, e, wireconnect.StatisticsServiceName),
+		CycleService:        lazily(wireconnect.NewCycleServiceClient, e, wireconnect.CycleServiceName),
+		HistoryService:      lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
+		JobTableService:     lazily(wireconnect.NewJobTableServiceClient, e, wireconnect.JobTableServiceName),
+		PluginService:       lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),
+		QueueImportService:  lazily(wireconnect.NewQueueImportServiceClient, e, wireconnect.QueueImportServiceName),
+		SetupService:        lazily(wireconnect.NewSetupServiceClient, e, wireconnect.SetupServiceName),
+		SnapshotService:     lazily(wireconnect.NewSnapshotServiceClient, e, wireconnect.SnapshotServiceName),
+		BackupService:       lazily(wireconnect.NewBackupServiceClient, e, wireconnect.BackupServiceName),
+		BackupStatusService: lazily(wireconnect.NewBackupStatusServiceClient, e, wireconnect.BackupStatusServiceName),
+		StepService:         lazily(wireconnect.NewStepServiceClient, e, wireconnect.StepServiceName),
+		LiveJobService:      lazily(wireconnect.NewLiveJobServiceClient, e, wireconnect.LiveJobServiceName),
 	}
 }
