@@ -11,14 +11,9 @@ func TestBackupGoesThroughPipes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.rowel("scancel", strings.TrimSpace(c.rowel("sbatch", "--parsable", "--hold", "--wrap", "true")))
-	snapshots := func() int {
-		found, _ := filepath.Glob(filepath.Join(c.replicas[0].data, "raft/snapshots/*"))
-		return len(found)
-	}
-	before := snapshots()
 	stream, message, code := cli(t, c, "", "backup", "save", "-")
-	if code != 0 || !strings.Contains(message, "1 records of history") || snapshots() != before {
-		t.Fatalf("exit %d, and %d new snapshots on the controller: %s", code, snapshots()-before, message)
+	if code != 0 || !strings.Contains(message, "1 records of history") {
+		t.Fatalf("exit %d: %s", code, message)
 	}
 	if out, _, code := cli(t, c, stream, "backup", "inspect", "-"); code != 0 || !strings.Contains(out, "format 2") {
 		t.Errorf("exit %d: %s", code, out)
@@ -41,6 +36,15 @@ func TestBackupGoesThroughPipes(t *testing.T) {
 	eventually(t, hangTimeout, "the next one is overdue", func() bool { return strings.Contains(c.rowel("status"), "backup overdue") })
 }
 
+func TestBackupWritesNothingToAControllerWithoutFreeSpace(t *testing.T) {
+	t.Parallel()
+	c := newClusterWith(t, 1, "  disk_reserve = \"1000000GiB\"\n", "")
+	c.rowel("backup", "save", "b.backup")
+	if found, _ := filepath.Glob(filepath.Join(c.replicas[0].data, "raft/snapshots/*")); len(found) > 0 {
+		t.Errorf("the controller has stored %q", found)
+	}
+}
+
 func TestRestoreShowsTheSpecificationAndCanTakeTheHistoryAlone(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, `jobs { retention = "1s" }`)
@@ -52,7 +56,7 @@ func TestRestoreShowsTheSpecificationAndCanTakeTheHistoryAlone(t *testing.T) {
 	c.rowel("backup", "save", "b.backup")
 	apply("ann")
 	out := c.rowel("backup", "restore", "--dry-run", "b.backup")
-	for _, want := range []string{"eve gains the admin role", "ann loses the admin role", "rights {", "1 records"} {
+	for _, want := range []string{"eve gains the admin role", "ann loses the admin role", "rights {", "of 1 in the backup"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the dry run lacks %q:\n%s", want, out)
 		}
