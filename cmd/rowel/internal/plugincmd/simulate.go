@@ -370,7 +370,9 @@ func (s *workload) run(c *cli.Context, policies [][2]string) ([]*simulation.Resu
 }
 
 // gateFlag is an earlier name of --rule.
-func gateFlag() cli.Flag { return &cli.StringSliceFlag{Name: "gate", Hidden: true} }
+func gateFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "gate", Usage: "`FILE[=CONFIG.json]` like --rule (default: none)", Hidden: true}
+}
 
 func ruleFlag() cli.Flag {
 	return &cli.StringSliceFlag{

@@ -9,9 +9,9 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion   = "0.3.0"
-	exportVersion   = "0.1.2"
-	powerVersion    = "0.2.1"
+	budgetVersion   = "0.3.1"
+	exportVersion   = "0.1.3"
+	powerVersion    = "0.2.2"
 	scrontabVersion = "0.2.0"
 )
 
