@@ -103,6 +103,8 @@ func TestAgentFollowsAForeignRestore(t *testing.T) {
 	successor.rowel("snapshot", "restore", "--foreign", snapshot)
 	successor.dir = lost.dir
 	successor.finishGated("saved", id)
+	// That result may have come before the agent's welcome. A new job starts only after the agent has stored its cluster.
+	successor.finish(successor.submit(successor.script("later", "true"))[0], hangTimeout)
 	lost.restartAgent(node, lost)
 	node.awaitLogged("cluster ID mismatch")
 }
