@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 )
 
@@ -39,11 +38,7 @@ func TestBackupGoesThroughPipes(t *testing.T) {
 
 func TestBackupWritesNothingToAControllerWithoutFreeSpace(t *testing.T) {
 	t.Parallel()
-	var disk syscall.Statfs_t
-	if err := syscall.Statfs(t.TempDir(), &disk); err != nil || disk.Bavail*uint64(disk.Bsize) >= 1<<40 {
-		t.Skip("the disk may have more free space than the largest reserve:", err)
-	}
-	c := newClusterWith(t, 1, "  disk_reserve = \"1TiB\"\n", "")
+	c := newClusterWith(t, 1, "  disk_reserve = \"1GiB\"\n", "", newDisk(t, 256))
 	c.rowel("backup", "save", "b.backup")
 	if found, _ := filepath.Glob(filepath.Join(c.replicas[0].data, "raft/snapshots/*")); len(found) > 0 {
 		t.Errorf("the controller has stored %q", found)
