@@ -105,7 +105,7 @@ func TestSnapshotRestoreReplacesTheQueue(t *testing.T) {
 		t.Errorf("queued are\n%s", queue)
 	}
 	other, _ := runningController(t)
-	rowel(t, "--address", other, "snapshot", "restore", path).fails(t, core.ExitFailure, "the snapshot belongs to another cluster")
+	rowel(t, "--address", other, "snapshot", "restore", path).fails(t, core.ExitFailure, "the file belongs to another cluster")
 	rowel(t, "--address", other, "snapshot", "restore", path, "--foreign", "--next-job", "500").ok(t)
 	if out := rowel(t, "--address", other, "submit", "--wrap", "true").ok(t); !strings.Contains(out, "500") {
 		t.Errorf("the next job is %s", out)

@@ -91,6 +91,7 @@ func TestDryRunListsWhatTheRestoreThenDoes(t *testing.T) {
 	c.Await("the job", func() bool { return queue() == "3 R\n" })
 
 	prints(t, c, `kill  job 3 of \S+ \(new\)\nrerun job 2 of \S+ \(held\)\n`+
+		`The history would gain [^\n]*\n`+
 		`Nothing was changed. The restore would leave 2 jobs, with the next job ID 4\n`, "restore", "--dry-run", backup)
 	if got := queue(); got != "3 R\n" {
 		t.Fatalf("after the dry run, the queue is %q", got)
@@ -108,7 +109,7 @@ func TestHistoryEntersANewClusterOnlyWithItsState(t *testing.T) {
 	if err := c.Execute(Backup(), "", "restore", backup).Err; core.KindOf(err) != core.Conflict {
 		t.Errorf("without --foreign: %v", err)
 	}
-	const tokens = `The snapshot's tokens were dropped[^\n]*\n`
+	const tokens = `The saved tokens were dropped[^\n]*\n`
 	prints(t, c, `[^\n]*from 3 on after the save[^\n]*\nRestored \S+: 2 jobs; the next job ID is 3\nAdded 1 records of jobs and steps to the history\n`+tokens,
 		"restore", "--foreign", backup)
 	if script := c.Rowel("sacct", "--batch-script", "--jobs=1"); !strings.Contains(script, "exit 3") {
