@@ -174,6 +174,8 @@ func mirrorsEveryField(t *testing.T, module []byte) {
 		"Scope":   {Kind: abi.ActionSignal, Job: 1, Reason: "r", Signal: 10, Scope: abi.ScopeAll},
 		"Undrain": {Kind: abi.ActionPower, Nodes: []string{"n"}, Reason: "r", Power: abi.PoweringDown},
 		"Split":   {Kind: abi.ActionRun, Command: "c", Retry: true},
+
+		"Reservation": {Kind: abi.ActionEndReservation, Reason: "r"},
 	}
 	var want []abi.Action
 	for i := range reflect.TypeFor[abi.Action]().NumField() {
