@@ -265,12 +265,16 @@ func TestEveryWriteSurvivesALostReply(t *testing.T) {
 func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 	testenv.Slow(t)
 	const rollback, hold = wireconnect.PluginServiceRollbackProcedure, wireconnect.JobServiceHoldProcedure
+	ofLaterLevels := []string{
+		wireconnect.QueueImportServiceMoveProcedure,
+		wireconnect.JobTableServicePutProcedure,
+		wireconnect.BackupStatusServiceRecordProcedure,
+	}
 	for _, call := range slices.Sorted(maps.Keys(writes)) {
 		s := newLossySite(t, 5)
 		s.populate()
 		write := everyWrite(t.Context(), s, s.admin(s.other.address))[call]
-		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) ||
-			call == wireconnect.QueueImportServiceMoveProcedure || call == wireconnect.JobTableServicePutProcedure { // of later levels
+		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) || slices.Contains(ofLaterLevels, call) {
 			continue
 		}
 		if call == rollback || call == hold {
