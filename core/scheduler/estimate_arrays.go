@@ -96,7 +96,11 @@ func (p *pipeline) dropBehindUnplanned(view *state.View, starts []core.ExpectedS
 
 // wantsMoreStarts reports whether a job, which may be nil, is an array with more waiting elements than were planned.
 func wantsMoreStarts(job *core.Job, planned uint32) bool {
-	return job != nil && job.ArrayMaster() && job.State == core.JobPending && job.Held == core.NotHeld && job.ArrayPending.Len() > planned
+	if job == nil || !job.ArrayMaster() {
+		return false
+	}
+	waits := job.State == core.JobPending && job.Held == core.NotHeld
+	return waits && job.ArrayPending.Len() > planned
 }
 
 func rankOf(job *core.Job, priorities *cluster.Priorities) eligible.Rank {

@@ -36,8 +36,12 @@ func (v *View) ResolveExternal(ref core.JobRef) (jobs []*core.Job) {
 		return nil
 	}
 	for _, job := range db.ExternalRecords(x) {
-		named := ref.Index == nil || job.ArrayPending.Contains(*ref.Index) || (x.Array && !job.ArrayMaster() && job.ArrayIndex == *ref.Index)
-		if named {
+		if ref.Index == nil {
+			jobs = append(jobs, job)
+			continue
+		}
+		isElement := x.Array && !job.ArrayMaster() && job.ArrayIndex == *ref.Index
+		if isElement || job.ArrayPending.Contains(*ref.Index) {
 			jobs = append(jobs, job)
 		}
 	}

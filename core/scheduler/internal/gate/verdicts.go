@@ -32,7 +32,12 @@ func placeOf(c *eligible.Candidate) place { return place{job: c.ID, partition: c
 
 // covers reports whether a verdict, which may be nil, is about a candidate as it is now.
 func (v *verdict) covers(c *eligible.Candidate, now time.Time) bool {
-	return v != nil && v.spec == c.Job.Spec && v.elements == c.Count && (v.until.IsZero() || now.Before(v.until))
+	if v == nil {
+		return false
+	}
+	sameRequest := v.spec == c.Job.Spec && v.elements == c.Count
+	expired := !v.until.IsZero() && !now.Before(v.until)
+	return sameRequest && !expired
 }
 
 // exclusion is the nodes that a rule keeps jobs off, for one reason.
