@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -32,7 +33,7 @@ func TestComponentsAreCountedTogetherOnlyOnTheSameNodes(t *testing.T) {
 	f := newFixture(t)
 	f.register("n1")
 	finish := func(jobs []core.Submission) ([]string, error) {
-		return f.drafterAs(asAlice).finishComponents(jobs, nil)
+		return admit.FinishComponents(f.drafterAs(asAlice).view, jobs, nil)
 	}
 	same(t, "notes for two components on one node", len(valueOf(finish(twoComponents()))), 1)
 	same(t, "with partition lists", len(valueOf(finish(twoComponents(withTerms(core.Terms{Partitions: "a,b"}))))), 0)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -51,44 +52,21 @@ func (s jobService) draft(
 	return command, &wire.SubmitResponse{Notes: notes}, nil
 }
 
-// admit lets the admission rules refuse or amend the jobs, completes them with their partitions' defaults, and checks the
-// result against the nodes. It returns the notes for the caller.
+// admit runs the admission rules and the checks that follow them. It returns the notes for the caller.
 func (d drafter) admit(ctx context.Context, jobs []core.Submission) (notes []string, err error) {
-	for i := range jobs {
-		said, err := d.admitJob(ctx, &jobs[i])
-		if err != nil && len(jobs) > 1 {
-			return nil, core.Refuse(core.KindOf(err), "in_request", i+1, err)
-		}
-		if err != nil {
-			return nil, err
-		}
-		notes = append(notes, said...)
-	}
-	if notes, err = d.finishComponents(jobs, notes); err != nil {
-		return nil, err
-	}
-	slices.Sort(notes)
-	return slices.Compact(notes), nil
+	return admit.Jobs(ctx, d.view, d.askRules, jobs)
 }
 
 func (d drafter) admitJob(ctx context.Context, job *core.Submission) (notes []string, err error) {
-	user, rules := job.Spec.User, d.view.Rules()
+	return admit.Job(ctx, d.view, d.askRules, job)
+}
+
+func (d drafter) askRules(ctx context.Context, job *core.Submission) (notes []string, err error) {
+	user := job.Spec.User
 	if job.Spec.UID == d.caller.UID {
 		user = d.caller.User // whatever the job says
 	}
-	if err := rules.ChooseQOS(&job.Spec); err != nil {
-		return nil, err
-	}
-	if notes, err = d.server.config.Plugins.Admit(ctx, user, job); err != nil {
-		return nil, err
-	}
-	rules.Redirect(&job.Spec)
-	rules.Assign(&job.Spec)
-	rules.ApplyDefaults(job)
-	if err := rules.CheckAllocation(job.Spec, d.view.Nodes()); err != nil {
-		return nil, err
-	}
-	return checkFeasible(d.view, &job.Spec, notes)
+	return d.server.config.Plugins.Admit(ctx, user, job)
 }
 
 // forecast says when a job would start if it were queued.

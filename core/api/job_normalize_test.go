@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -132,17 +131,4 @@ func TestMinimumTimeIsRoundedAndANegativeLimitIsNot(t *testing.T) {
 	job.Options, job.Spec.TimeLimit = []string{}, -time.Second
 	f.drafterAs(asAlice).normalizeJob(&job)
 	sameList(t, "times", []time.Duration{job.Spec.Terms.MinTime, job.Spec.TimeLimit}, time.Minute, -time.Second)
-}
-
-func TestNodeRangeKeepsTheShareOfANodeOnlyForItsOwnTasks(t *testing.T) {
-	for _, c := range []struct {
-		most, perNode, tasks uint32
-		spread               bool
-		cpus                 uint32
-	}{{2, 2, 4, false, 0}, {3, 2, 4, true, 2}, {3, 1, 2, true, 0}, {3, 2, 3, true, 0}} {
-		job := jobWith(withTerms(core.Terms{TasksPerNode: c.perNode}))
-		job.Options, job.Spec.Nodes, job.Spec.MaxNodes, job.Spec.Tasks = []string{"nodes"}, 2, c.most, c.tasks
-		preferMostNodes(&job)
-		same(t, fmt.Sprint(c), *job.Spec.Terms, core.Terms{TasksPerNode: c.perNode, Spread: c.spread, CPUsPerNode: c.cpus})
-	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -39,7 +40,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, errAdminComment
 	}
 	resolveNames(view.Rules(), &asked.Changes)
-	roundTimes(view.Rules(), "", asked.Changes.TimeLimit)
+	admit.RoundTimes(view.Rules(), "", asked.Changes.TimeLimit)
 	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
 	if err != nil {
@@ -152,7 +153,7 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
 		}
 		if err == nil && asked.Changes.Size != (core.SizeChanges{}) {
-			said, err = checkFeasible(view, &submission.Spec, said)
+			said, err = admit.CheckFeasible(view, &submission.Spec, said)
 		}
 		if err == nil && asked.Changes.MailTo != nil {
 			_, err = submission.Spec.Recipients()

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -138,5 +139,5 @@ func (d drafter) draftAdopted(job *core.Submission) error {
 	d.normalizeJob(job)
 	rules.Assign(spec)
 	rules.ApplyDefaults(job)
-	return cmp.Or(checkRecipients(spec), checkShards(d.view, spec), d.checkHints(spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
+	return cmp.Or(checkRecipients(spec), admit.CheckShards(d.view, spec), d.checkHints(spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
 }

@@ -33,6 +33,7 @@ var parts = []part{
 		"core/config": 1, "core/oidc": 1, "core/pki": 1,
 		"core/api/internal/rpc": 2,
 		"core/api/client":       3,
+		"core/internal/admit":   4,
 		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,
 		"core/api": 5, "core/internal/automation": 5,
 		"core/controller": 6,
