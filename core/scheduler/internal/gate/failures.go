@@ -67,10 +67,10 @@ func failureText(function, reason string) string {
 	return cmp.Or(function, "the rule") + " fails for this job: " + reason
 }
 
-func (f *Failures) logOf(g *Gate, purpose purpose) *failureLog {
+func (f *Failures) logOf(g *Gate, calls purpose) *failureLog {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	key := logKey{ruleKey: g.key(), purpose: purpose}
+	key := logKey{ruleKey: g.key(), purpose: calls}
 	if f.logs == nil {
 		f.logs = map[logKey]*failureLog{}
 	}
@@ -87,8 +87,8 @@ func (f *Failures) omits(g *Gate, at place) bool {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.ContainsFunc([]purpose{forScores, forVerdicts}, func(purpose purpose) bool {
-		log := f.logs[logKey{ruleKey: g.key(), purpose: purpose}]
+	return slices.ContainsFunc([]purpose{forScores, forVerdicts}, func(calls purpose) bool {
+		log := f.logs[logKey{ruleKey: g.key(), purpose: calls}]
 		return log != nil && (log.jobs[at].state == suspected || log.jobs[at].state == isolated)
 	})
 }
