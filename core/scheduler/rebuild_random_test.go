@@ -57,6 +57,12 @@ func newLife(t *testing.T, seed uint64) *life {
 	return l
 }
 
+type withDetails struct{ *policy }
+
+func (withDetails) Inputs() []string {
+	return []string{abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputAges}
+}
+
 func (l *life) live(cycles int) {
 	var s *scheduler.Scheduler
 	checked := func(p *abi.Picture) (*abi.Plan, error) {
@@ -66,7 +72,7 @@ func (l *life) live(cycles int) {
 		}
 		return pick(l, firstFit, easy)(p)
 	}
-	seat := newSeat(newPolicy("one@1.0.0", checked))
+	seat := newSeat(withDetails{newPolicy("one@1.0.0", checked)})
 	seat.own = map[string]scheduler.Policy{"second": newPolicy("two@1.0.0", checked)}
 	s = scheduler.New(scheduler.Config{MaxJobs: l.window}, l.store.View, l, seat, newPolicy("fallback@1.0.0", firstFit), l.clock, hclog.NewNullLogger())
 	for range cycles {
@@ -169,7 +175,7 @@ func (l *life) ruled() {
 func (l *life) spec() core.JobSpec {
 	nodes := uint32(1 + l.IntN(2))
 	spec := core.JobSpec{
-		Name: "job", User: pick(l, "ada", "bob", "cy"), Partition: pick(l, "main", "main", "second"), QOS: pick(l, "", "", "small", "boss"),
+		Name: fmt.Sprint("job", l.IntN(50)), User: pick(l, "ada", "bob", "cy"), Partition: pick(l, "main", "main", "second"), QOS: pick(l, "", "", "small", "boss"),
 		Nodes: nodes, Tasks: nodes, CPUsPerTask: uint32(1 + l.IntN(9)), MemoryMiB: uint64(l.IntN(3) * 400), TimeLimit: time.Duration(1+l.IntN(5)) * time.Hour,
 		Nice: l.Uint32N(l.nices), Gres: pick[core.Gres](l, "", "", "gpu:1", "nic:1"), Exclusive: l.IntN(8) == 0,
 	}

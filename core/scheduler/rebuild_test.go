@@ -56,6 +56,7 @@ func (s *Scheduler) Rebuild(input *abi.Picture) string {
 func (s *Scheduler) rebuilt(cached *pipeline) *pipeline {
 	fresh := &pipeline{turn: cached.turn}
 	fresh.queue.Backfill = cached.queue.Backfill
+	fresh.input.Optional.Names, fresh.input.Optional.View = cached.input.Optional.Names, cached.input.Optional.View
 	fresh.selectJobs(cached.queue.Scope, s.config.MaxJobs)
 	fresh.input.Build(&fresh.window, cached.input.Picture.Cycle)
 	return fresh

@@ -44,7 +44,7 @@ func (q *Queue) affordableOnly(requests []Request) []Request {
 // Alternatives returns the number of further candidates that ExpandAlternative makes of an entry.
 func (q *Queue) Alternatives(e *Entry) int {
 	r := &q.records.list[e.Record]
-	if !q.SeesAlternatives || r.job.HetLeader() != 0 {
+	if len(r.cohort.others) == 0 || !q.SeesAlternatives || r.job.HetLeader() != 0 { // the job's record is far away in memory
 		return 0
 	}
 	return len(r.cohort.others)

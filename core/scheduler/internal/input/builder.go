@@ -139,12 +139,21 @@ func (b *Builder) addJobs(w *window.Window) {
 		if q.NeedsEmptyNodes(job) {
 			c.Level[i] = b.levels.row(b.levels.all[shared.level].Level, true)
 		}
-		c.Demand[i] = b.gres.demandRow(&p.Demands, b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec, job.Allocation().CPUs))
+		c.Demand[i] = b.demandOf(job)
 		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
 		}
 	}
+}
+
+// demandOf returns a job's row in the demands.
+func (b *Builder) demandOf(job *eligible.Candidate) uint32 {
+	if job.Need.Gres == "" && !job.Whole && len(b.gres.limited) == 0 { // most jobs; copying their values is slow
+		return 0
+	}
+	d := b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec, job.Allocation().CPUs)
+	return b.gres.demandRow(&b.Picture.Demands, d)
 }
 
 // addPreferences adds the priorities that operators have set, and the nodes that gates prefer.

@@ -6,64 +6,128 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// dictionary writes a picture's strings and its lists of pairs.
+// spareEntries is how many texts and lists a dictionary keeps beyond four times those of the last cycle.
+const spareEntries = 4096
+
+// dictionary writes a picture's strings and its lists of pairs. Each cycle numbers them anew, in the order of their
+// first use. A caller that keeps a *text or a *pairList saves hashing its contents in later cycles.
 type dictionary struct {
 	picture   *abi.Picture
-	numbers   map[string]uint32            // of the strings of this cycle
-	lists     map[string]uint32            // by their contents
+	texts     map[string]*text
+	lists     map[string]*pairList         // by their contents
 	permanent struct{ strings, bytes int } // the prefix that nextCycle keeps
+
+	cycle      uint64
+	generation uint64 // changes when the texts and lists that callers have kept become invalid
+}
+
+// numbering is the number that an entry has in one cycle.
+type numbering struct {
+	cycle  uint64
+	number uint32
+}
+
+type text struct {
+	numbering
+	value []byte
+	short [24]byte // backs a value that fits, which is then in the same cache line
+}
+
+// pairList has alternating keys and values. nil is the empty list.
+type pairList struct {
+	numbering
+	pairs []*text
 }
 
 func (d *dictionary) reset(p *abi.Picture) {
-	*d = dictionary{picture: p, numbers: map[string]uint32{}, lists: map[string]uint32{}}
+	*d = dictionary{picture: p, generation: d.generation}
+	d.forget()
 	d.nextCycle()
+}
+
+func (d *dictionary) forget() {
+	d.texts, d.lists = map[string]*text{}, map[string]*pairList{}
+	d.generation++
 }
 
 func (d *dictionary) nextCycle() {
 	p := d.picture
+	if used := len(p.StringEnds) + len(p.Pairs.End); len(d.texts)+len(d.lists) > 4*used+spareEntries {
+		d.forget()
+	}
 	p.StringEnds, p.StringBytes = p.StringEnds[:d.permanent.strings], p.StringBytes[:d.permanent.bytes]
-	clear(d.numbers)
-	clear(d.lists)
+	d.cycle++
 }
 
 // addPermanent adds a string that lasts until reset. It must precede the first add.
 func (d *dictionary) addPermanent(s string) uint32 {
-	number := d.append(s)
+	number := d.append([]byte(s))
 	d.permanent.strings, d.permanent.bytes = len(d.picture.StringEnds), len(d.picture.StringBytes)
 	return number
 }
 
 // add returns the number of a string in this cycle. Equal strings have equal numbers.
-func (d *dictionary) add(s string) uint32 {
-	number, known := d.numbers[s]
-	if !known {
-		number = d.append(s)
-		d.numbers[s] = number
+func (d *dictionary) add(s string) uint32 { return d.addText(d.textOf(s)) }
+
+// textOf returns the entry of a string, which is not in the picture before addText.
+func (d *dictionary) textOf(s string) *text {
+	t := d.texts[s]
+	if t == nil {
+		t = &text{}
+		t.value = append(t.short[:0], s...)
+		d.texts[s] = t
 	}
-	return number
+	return t
 }
 
-func (d *dictionary) append(s string) uint32 {
+func (d *dictionary) addText(t *text) uint32 {
+	if t.cycle != d.cycle {
+		t.numbering = numbering{cycle: d.cycle, number: d.append(t.value)}
+	}
+	return t.number
+}
+
+func (d *dictionary) append(s []byte) uint32 {
 	p := d.picture
 	p.StringBytes = append(p.StringBytes, s...)
 	p.StringEnds = append(p.StringEnds, uint32(len(p.StringBytes)))
 	return uint32(len(p.StringEnds) - 1)
 }
 
-// addPairs returns the number of a list of alternating keys and values.
-func (d *dictionary) addPairs(pairs []string) uint32 {
+// listOf returns the entry of a list of alternating keys and values, which is not in the picture before addList.
+func (d *dictionary) listOf(pairs []string) *pairList {
 	if len(pairs) == 0 {
-		return 0
+		return nil
 	}
 	contents := strings.Join(pairs, "\x00")
-	list, known := d.lists[contents]
-	if !known {
-		c := &d.picture.Pairs
-		for i := 0; i < len(pairs); i += 2 {
-			c.Key, c.Value = append(c.Key, d.add(pairs[i])), append(c.Value, d.add(pairs[i+1]))
+	list := d.lists[contents]
+	if list == nil {
+		list = &pairList{}
+		for _, s := range pairs {
+			list.pairs = append(list.pairs, d.textOf(s))
 		}
-		list, c.End = uint32(len(c.End)), append(c.End, uint32(len(c.Key)))
 		d.lists[contents] = list
 	}
 	return list
+}
+
+// addList returns the number of a list in this cycle.
+func (d *dictionary) addList(list *pairList) uint32 {
+	if list == nil {
+		return 0
+	}
+	if list.cycle != d.cycle {
+		d.appendList(list)
+	}
+	return list.number
+}
+
+func (d *dictionary) appendList(list *pairList) {
+	c := &d.picture.Pairs
+	for i := 0; i < len(list.pairs); i += 2 {
+		c.Key = append(c.Key, d.addText(list.pairs[i]))
+		c.Value = append(c.Value, d.addText(list.pairs[i+1]))
+	}
+	list.numbering = numbering{cycle: d.cycle, number: uint32(len(c.End))}
+	c.End = append(c.End, uint32(len(c.Key)))
 }

@@ -1,16 +1,11 @@
 package input
 
 import (
-	"maps"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
-	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -29,8 +24,12 @@ type Optional struct {
 	View     *state.View // needed only with Names
 	Finished FinishedJobs
 
-	data plugindata.Reader
+	data    plugindata.Reader
+	details detailCache
 }
+
+// detailInputs are those that detailCache writes.
+var detailInputs = []string{abi.InputJobs, abi.InputRunning, abi.InputLabels, abi.InputAges}
 
 // Has reports whether the policy declares an input.
 func (o *Optional) Has(name string) bool { return slices.Contains(o.Names, name) }
@@ -43,25 +42,23 @@ func (o *Optional) add(p *abi.Picture, d *dictionary, w *window.Window) {
 	}
 	q := w.Queue
 	p.Pairs.End, p.Data = []uint32{0}, o.data.Read(o.View, o.Plugin, o.Names)
+	if slices.ContainsFunc(detailInputs, o.Has) {
+		o.details.begin(d, q, len(w.Jobs)+p.Running.Len())
+	}
 	if o.Has(abi.InputJobs) {
-		p.Jobs.JobDetails = newDetails(len(w.Jobs))
-		for _, c := range w.Jobs {
-			addDetails(&p.Jobs.JobDetails, d, c.Job.Spec, c.Spec.Partition) // c.Spec may be that of a similar job
-		}
+		o.details.addPending(&p.Jobs.JobDetails, w.Jobs)
 	}
 	if o.Has(abi.InputRunning) {
-		addRunningDetails(&p.Running, d, q.Source)
+		o.details.addRunning(&p.Running, q.Source)
 	}
 	if o.Has(abi.InputLabels) {
-		addLabels(&p.Nodes, d, q)
+		o.details.addLabels(&p.Nodes, q)
 	}
 	if o.Has(abi.InputPeers) {
 		addPeers(p, w)
 	}
 	if o.Has(abi.InputAges) {
-		for _, c := range w.Jobs {
-			p.Jobs.AgesSince = append(p.Jobs.AgesSince, agesSince(q.Priorities, c.Job))
-		}
+		o.details.addAges(&p.Jobs, w.Jobs)
 	}
 	if o.Has(abi.InputLoad) {
 		addLoad(&p.Nodes, q.Nodes.List, o.Loads)
@@ -74,57 +71,6 @@ func (o *Optional) add(p *abi.Picture, d *dictionary, w *window.Window) {
 			addUsage(&p.Usage, d, view, q.Now)
 			addQuotas(&p.Quotas, d, view)
 		}
-	}
-}
-
-func newDetails(rows int) (c abi.JobDetails) {
-	for _, column := range []*[]uint32{&c.Account, &c.QOS, &c.Partition, &c.Name, &c.Comment, &c.Hints, &c.Licenses} {
-		*column = make([]uint32, 0, rows)
-	}
-	return c
-}
-
-func addDetails(c *abi.JobDetails, d *dictionary, spec *core.JobSpec, partition string) {
-	c.Account, c.QOS = append(c.Account, d.add(spec.Account)), append(c.QOS, d.add(spec.QOS))
-	c.Partition, c.Name = append(c.Partition, d.add(partition)), append(c.Name, d.add(spec.Name))
-	c.Comment = append(c.Comment, d.add(spec.Comment))
-	var hints, licenses []string
-	if spec.Terms != nil {
-		for _, hint := range spec.Terms.Hints {
-			key, value, _ := strings.Cut(hint, "=")
-			hints = append(hints, key, value)
-		}
-		for _, license := range spec.Terms.Licenses.Items() {
-			licenses = append(licenses, license.Name, strconv.FormatUint(uint64(license.Count), 10))
-		}
-	}
-	c.Hints, c.Licenses = append(c.Hints, d.addPairs(hints)), append(c.Licenses, d.addPairs(licenses))
-}
-
-func addRunningDetails(c *abi.RunningColumns, d *dictionary, source eligible.Source) {
-	c.JobDetails, c.User, c.Start = newDetails(c.Len()), make([]uint32, c.Len()), make([]int64, c.Len())
-	row := 0
-	for job := range source.Allocated() {
-		for ; row < c.Len() && c.Job[row] == uint64(job.ID); row++ {
-			addDetails(&c.JobDetails, d, job.Spec, job.Spec.Partition)
-			c.User[row], c.Start[row] = d.add(job.Spec.User), job.StartedAt.UnixMilli()
-		}
-	}
-}
-
-func addLabels(c *abi.NodeColumns, d *dictionary, q *eligible.Queue) {
-	c.Labels, c.Features = make([]uint32, c.Len()), make([]uint32, c.Len())
-	var keys, labels, features []string
-	for row, node := range q.Nodes.List {
-		keys, labels, features = slices.AppendSeq(keys[:0], maps.Keys(node.Labels)), labels[:0], features[:0]
-		slices.Sort(keys)
-		for _, key := range keys {
-			labels = append(labels, key, node.Labels[key])
-		}
-		for _, feature := range q.Limits.Rules.Features(node) {
-			features = append(features, feature, "")
-		}
-		c.Labels[row], c.Features[row] = d.addPairs(labels), d.addPairs(features)
 	}
 }
 
@@ -157,12 +103,4 @@ func addLoad(c *abi.NodeColumns, nodes []*core.Node, loads Loads) {
 			c.Load[row] = uint32(min(math.Round(100*load), float64(abi.Unmeasured-1)))
 		}
 	}
-}
-
-func agesSince(priorities *cluster.Priorities, job *core.Job) int64 {
-	since, ages := priorities.AgesSince(job)
-	if !ages {
-		return abi.Never
-	}
-	return since.UnixMilli()
 }
