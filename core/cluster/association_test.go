@@ -23,7 +23,7 @@ func TestParentSharesRankAsTheParent(t *testing.T) {
 	order := []Payer{{"lab", "parent"}, {"sub", "light"}, {"lab", "medium"}, {"sub", "heavy"}}
 	tree := New(&spec).newFairTree(maps.All(map[Payer]uint64{order[0]: 900, order[1]: 1, order[2]: 10, order[3]: 100}))
 	for i, payer := range order {
-		if got := tree.users[payer].rank; int(got) != len(order)-i {
+		if got := tree.find(payer).rank; int(got) != len(order)-i {
 			t.Errorf("%s has rank %d", payer.User, got)
 		}
 	}

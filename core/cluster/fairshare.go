@@ -5,6 +5,8 @@ import (
 	"iter"
 	"math"
 	"slices"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 // Fair share is Slurm's Fair Tree. Siblings are compared by how far what they have used is
@@ -31,10 +33,26 @@ type FairShare struct {
 
 // fairTree is everybody who has shares, ranked.
 type fairTree struct {
-	root     *sharer
-	accounts map[string]*sharer
-	users    map[Payer]*sharer
-	left     uint32 // ranks to give
+	layout  *fairLayout
+	root    *sharer
+	sharers []sharer          // as in layout
+	others  map[Payer]*sharer // users who have a bill and no membership
+	users   uint32            // how many there are
+	left    uint32            // ranks to give
+}
+
+// fairLayout is the part of the tree that depends only on the specification. The scheduler ranks in every cycle.
+type fairLayout struct {
+	members  []fairMember  // the root comes first
+	position map[Payer]int // in members
+	users    uint32
+}
+
+type fairMember struct {
+	payer    Payer
+	shares   uint32
+	parent   int
+	children int
 }
 
 // sharer is an account or a user in one.
@@ -42,6 +60,7 @@ type sharer struct {
 	payer  Payer
 	shares uint32 // 0: its parent's
 	cost   uint64
+	above  *sharer
 	below  []*sharer // of an account
 
 	part, used float64 // of its parent's shares, and of what all below that have used
@@ -52,6 +71,8 @@ type sharer struct {
 
 func (s *sharer) isUser() bool { return s.payer.User != "" }
 
+func (s *sharer) isTransparent() bool { return s.shares == 0 && !s.isUser() }
+
 func sharesOf(shares uint32, ofParent bool) uint32 {
 	if ofParent {
 		return 0
@@ -60,9 +81,13 @@ func sharesOf(shares uint32, ofParent bool) uint32 {
 }
 
 // competitors returns an account's children. Those of a sub-account with its parent's shares stand in for it.
+// The result may be below itself.
 func (s *sharer) competitors() (all []*sharer) {
+	if !slices.ContainsFunc(s.below, (*sharer).isTransparent) {
+		return s.below
+	}
 	for _, child := range s.below {
-		if child.shares == 0 && !child.isUser() {
+		if child.isTransparent() {
 			all = append(all, child.competitors()...)
 		} else {
 			all = append(all, child)
@@ -71,53 +96,98 @@ func (s *sharer) competitors() (all []*sharer) {
 	return all
 }
 
-// newFairTree ranks all members of accounts, and whoever else has a bill.
-func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
-	t := &fairTree{root: &sharer{shares: 1, part: 1, used: 1}, accounts: make(map[string]*sharer, len(r.accounts)), users: map[Payer]*sharer{}}
-	t.accounts[""] = t.root
-	for i := range r.spec.Accounts {
-		a := &r.spec.Accounts[i]
-		t.accounts[a.Name] = &sharer{payer: Payer{Account: a.Name}, shares: sharesOf(a.Shares, a.ParentShares)}
+func newFairLayout(spec *core.ClusterSpec) *fairLayout {
+	l := &fairLayout{members: []fairMember{{shares: 1}}, position: map[Payer]int{{}: 0}}
+	for i := range spec.Accounts {
+		a := &spec.Accounts[i]
+		l.member(Payer{Account: a.Name}).shares = sharesOf(a.Shares, a.ParentShares)
 	}
-	for i := range r.spec.Accounts {
-		parent := t.accounts[r.spec.Accounts[i].Parent]
-		parent.below = append(parent.below, t.accounts[r.spec.Accounts[i].Name])
+	for i := range spec.Accounts {
+		l.member(Payer{Account: spec.Accounts[i].Name}).parent = l.position[Payer{Account: spec.Accounts[i].Parent}]
 	}
-	for i := range r.spec.Users {
-		u := &r.spec.Users[i]
-		for j := range u.Accounts {
-			if m := &u.Accounts[j]; m.Partition == "" || t.users[Payer{m.Account, u.Name}] == nil {
-				t.user(Payer{m.Account, u.Name}).shares = sharesOf(m.Shares, m.ParentShares)
+	for i := range spec.Users {
+		for j := range spec.Users[i].Accounts {
+			m := &spec.Users[i].Accounts[j]
+			payer := Payer{Account: m.Account, User: spec.Users[i].Name}
+			if _, known := l.position[payer]; m.Partition == "" || !known {
+				user := l.member(payer)
+				user.shares, user.parent = sharesOf(m.Shares, m.ParentShares), l.position[Payer{Account: m.Account}]
 			}
 		}
 	}
-	for payer, cost := range bills {
-		if t.accounts[payer.Account] == nil {
-			continue // gone from the specification
-		}
-		if payer.User != "" { // otherwise it is imported usage of the account itself
-			t.user(payer).cost = cost
-		}
-		for name := payer.Account; name != ""; name = r.accounts[name].Parent {
-			t.accounts[name].cost = plus(t.accounts[name].cost, cost)
-		}
-		t.root.cost = plus(t.root.cost, cost)
+	for _, m := range l.members[1:] {
+		l.members[m.parent].children++
 	}
-	t.left = uint32(len(t.users))
+	l.users = uint32(len(l.members) - 1 - len(spec.Accounts))
+	return l
+}
+
+// member returns a payer's entry, and adds it if it is new. It is valid until the next call.
+func (l *fairLayout) member(payer Payer) *fairMember {
+	position, known := l.position[payer]
+	if !known {
+		position = len(l.members)
+		l.position[payer], l.members = position, append(l.members, fairMember{payer: payer})
+	}
+	return &l.members[position]
+}
+
+// newTree returns the tree without costs and ranks.
+func (l *fairLayout) newTree() *fairTree {
+	t := &fairTree{layout: l, sharers: make([]sharer, len(l.members)), others: map[Payer]*sharer{}, users: l.users}
+	children := make([]*sharer, len(l.members))
+	for i := range l.members {
+		m, s := &l.members[i], &t.sharers[i]
+		s.payer, s.shares = m.payer, m.shares
+		s.below, children = children[:0:m.children], children[m.children:]
+	}
+	for i := 1; i < len(l.members); i++ {
+		t.sharers[l.members[i].parent].adopt(&t.sharers[i])
+	}
+	t.root = &t.sharers[0]
+	t.root.part, t.root.used = 1, 1
+	return t
+}
+
+func (s *sharer) adopt(child *sharer) { s.below, child.above = append(s.below, child), s }
+
+// newFairTree ranks all members of accounts, and whoever else has a bill.
+func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
+	t := r.fairLayout().newTree()
+	for payer, cost := range bills { // one without a user is imported usage of the account itself
+		s := t.find(payer)
+		if s == nil {
+			s = t.addUser(payer)
+		}
+		for ; s != nil; s = s.above {
+			s.cost = plus(s.cost, cost)
+		}
+	}
+	t.left = t.users
 	t.root.rank = t.left
 	weighLevel(t.root)
 	t.order(t.root.competitors(), 0)
 	return t
 }
 
-func (t *fairTree) user(payer Payer) *sharer {
-	u := t.users[payer]
-	if u == nil {
-		u = &sharer{payer: payer, shares: 1}
-		t.users[payer] = u
-		t.accounts[payer.Account].below = append(t.accounts[payer.Account].below, u)
+func (t *fairTree) find(payer Payer) *sharer {
+	if position, known := t.layout.position[payer]; known {
+		return &t.sharers[position]
 	}
-	return u
+	return t.others[payer]
+}
+
+// addUser adds a payer without a membership. It returns nil if the account is gone from the specification.
+func (t *fairTree) addUser(payer Payer) *sharer {
+	account := t.find(Payer{Account: payer.Account})
+	if account == nil {
+		return nil
+	}
+	user := &sharer{payer: payer, shares: 1}
+	account.adopt(user)
+	t.others[payer] = user
+	t.users++
+	return user
 }
 
 // weighLevel finds the level of all who are below an account.
@@ -153,7 +223,11 @@ func (t *fairTree) order(siblings []*sharer, tied uint32) {
 			if s.isUser() {
 				t.left--
 			}
-			below = append(below, s.competitors()...)
+			if below == nil {
+				below = slices.Clip(s.competitors())
+			} else {
+				below = append(below, s.competitors()...)
+			}
 		}
 		t.order(below, rank)
 		siblings, tied = siblings[n:], 0
@@ -163,11 +237,11 @@ func (t *fairTree) order(siblings []*sharer, tied uint32) {
 // rankOf returns a payer's place from the end, also of one who never paid for anything, and
 // how many places there are.
 func (t *fairTree) rankOf(payer Payer) (rank, of uint32) {
-	of = max(uint32(len(t.users)), 1)
-	if u := t.users[payer]; u != nil {
+	of = max(t.users, 1)
+	if u := t.find(payer); u != nil && u.isUser() {
 		return u.rank, of
 	}
-	if a := t.accounts[payer.Account]; a != nil {
+	if a := t.find(Payer{Account: payer.Account}); a != nil {
 		return max(a.rank, 1), of
 	}
 	return of, of
@@ -182,7 +256,7 @@ func (r *Rules) FairShares(bills iter.Seq2[Payer, uint64]) []FairShare {
 	walk = func(s *sharer, depth uint32) {
 		f := FairShare{Payer: s.payer, Depth: depth, Shares: s.shares, Part: s.part, Cost: s.cost, PartUsed: s.used}
 		if s.isUser() {
-			f.Factor = float64(s.rank) / float64(len(t.users))
+			f.Factor = float64(s.rank) / float64(t.users)
 		}
 		all = append(all, f)
 		slices.SortFunc(s.below, usersFirst)

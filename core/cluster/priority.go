@@ -210,7 +210,7 @@ func (p *Priorities) ClusterSize() [2]uint64 { return [2]uint64{p.nodes, p.cpus}
 
 // OfClass returns what the priorities of all jobs of a job's class have in common.
 func (p *Priorities) OfClass(job *core.JobSpec) uint64 {
-	f := p.ofClass(job)
+	f := p.weighClass(job) // callers ask once for each class
 	return uint64(f.FairShare) + uint64(f.Partition) + uint64(f.QOS)
 }
 

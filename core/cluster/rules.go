@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -33,7 +34,8 @@ type Rules struct {
 	reservations []reservation             // by name
 	parts        map[string][]reservedPart // by node
 
-	reaches map[string]func() *reach // by QOS; see Preempts
+	reaches    map[string]func() *reach // by QOS; see Preempts
+	fairLayout func() *fairLayout
 
 	highest struct{ partition, qos uint32 }            // priorities
 	listed  struct{ partitions, accounts, qos string } // for messages
@@ -87,6 +89,7 @@ func NewDenying(spec *core.ClusterSpec, denies bool) *Rules {
 	r.parts = indexParts(r.reservations)
 	r.findBudgets()
 	r.reaches = r.prepareReaches()
+	r.fairLayout = sync.OnceValue(func() *fairLayout { return newFairLayout(spec) })
 	r.listed.partitions, r.listed.accounts, r.listed.qos = listed(r.partitions), listed(r.accounts), listed(r.qos)
 	return r
 }
