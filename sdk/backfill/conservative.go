@@ -1,7 +1,9 @@
 package backfill
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/cycle"
@@ -48,10 +50,8 @@ func (s *scheduler) newBookings() *bookings {
 
 func newBookings(now int64, free []room, releases []release) *bookings {
 	counts := make([]int, len(free))
-	pairs := make([]pair, len(releases))
 	for i := range releases {
 		counts[releases[i].node]++
-		pairs[i] = pair{uint64(releases[i].end), uint64(i)}
 	}
 	b := &bookings{nodes: make([][]step, len(free))}
 	// Each node has room for the steps of a promise before it needs memory of its own.
@@ -59,16 +59,48 @@ func newBookings(now int64, free []room, releases []release) *bookings {
 	all := make([]step, len(releases)+len(b.nodes)*(1+promise))
 	for n := range b.nodes {
 		size := 1 + promise + counts[n]
-		b.nodes[n] = append(all[:0:size], step{now, free[n]})
+		b.nodes[n] = append(all[:0:size], step{at: now, free: free[n]})
 		all = all[size:]
 	}
-	pairs, _ = sortPairs(pairs, make([]pair, len(pairs)))
-	for _, at := range pairs {
-		freed := &releases[at.second]
-		i := b.split(freed.node, freed.end)
-		b.nodes[freed.node][i].free += freed.held
+	for i := range releases {
+		freed := &releases[i]
+		b.nodes[freed.node] = append(b.nodes[freed.node], step{at: freed.end, free: freed.held})
+	}
+	for n, count := range counts {
+		if count > 0 {
+			b.nodes[n] = accumulate(b.nodes[n])
+		}
 	}
 	return b
+}
+
+// accumulate turns what becomes free at each time into what is free from then on. The first step is the earliest.
+func accumulate(steps []step) []step {
+	sortSteps(steps[1:])
+	last := 0
+	for _, next := range steps[1:] {
+		next.free += steps[last].free
+		if next.at != steps[last].at {
+			last++
+		}
+		steps[last] = next
+	}
+	return steps[:last+1]
+}
+
+// sortSteps sorts by time. Most nodes have few jobs, for which insertion is fastest.
+func sortSteps(steps []step) {
+	if len(steps) > 48 {
+		slices.SortFunc(steps, func(a, b step) int { return cmp.Compare(a.at, b.at) })
+		return
+	}
+	for i := 1; i < len(steps); i++ {
+		next, j := steps[i], i
+		for ; j > 0 && steps[j-1].at > next.at; j-- {
+			steps[j] = steps[j-1]
+		}
+		steps[j] = next
+	}
 }
 
 // split returns the number of the step that starts at that time, and makes it if need be.

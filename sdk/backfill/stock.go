@@ -10,12 +10,28 @@ import (
 // a count stands where memory does. nil has no end.
 type stock struct {
 	c     *cycle.Cycle
-	kinds []*bookings
+	kinds []kindStock
 
 	reserved map[uint32][]gpuBooking // by node, for divided GPUs
 
 	times  []int64 // of bound, kept for their memory
 	merged []step
+}
+
+// kindStock is one kind's part of a stock. Few cycles ask for its bookings.
+type kindStock struct {
+	free   []room // by node
+	freed  []release
+	booked *bookings // nil until needed
+}
+
+// of returns the bookings of a kind.
+func (s *stock) of(kind int) *bookings {
+	k := &s.kinds[kind]
+	if k.booked == nil {
+		k.booked = newBookings(s.c.Now, k.free, k.freed)
+	}
+	return k.booked
 }
 
 func newStock(c *cycle.Cycle, releases []release) *stock {
@@ -41,7 +57,7 @@ func newStock(c *cycle.Cycle, releases []release) *stock {
 				freed = append(freed, release{end: r.end, node: r.node, held: room(held)})
 			}
 		}
-		s.kinds = append(s.kinds, newBookings(c.Now, free, freed))
+		s.kinds = append(s.kinds, kindStock{free: free, freed: freed})
 	}
 	return s
 }
@@ -52,8 +68,8 @@ func (s *stock) holds(n, demand uint32, from, duration int64) bool {
 		return true
 	}
 	g := s.c.GPUs(n)
-	for kind, b := range s.kinds {
-		if need := s.c.Needs(demand, n, kind); need > 0 && !g.Counts(kind) && !b.holds(n, request{need: room(need)}, from, duration) {
+	for kind := range s.kinds {
+		if need := s.c.Needs(demand, n, kind); need > 0 && !g.Counts(kind) && !s.of(kind).holds(n, request{need: room(need)}, from, duration) {
 			return false
 		}
 	}
@@ -73,9 +89,9 @@ func (s *stock) book(n, demand uint32, from, duration int64, change room) {
 	if g.Concerns(demand) {
 		s.bookGPUs(n, gpuBooking{demand, from, after(from, duration)}, change)
 	}
-	for kind, b := range s.kinds {
+	for kind := range s.kinds {
 		if need := s.c.Needs(demand, n, kind); need > 0 && !g.Counts(kind) {
-			b.book(n, request{need: room(need)}, from, duration, change)
+			s.of(kind).book(n, request{need: room(need)}, from, duration, change)
 		}
 	}
 }
@@ -110,9 +126,9 @@ func (s *stock) bound(n, demand uint32, steps []step) []step {
 
 func (s *stock) stepsOf(n, demand uint32) [][]step {
 	var all [][]step
-	for kind, b := range s.kinds {
+	for kind := range s.kinds {
 		if s.c.Needs(demand, n, kind) > 0 {
-			all = append(all, b.nodes[n])
+			all = append(all, s.of(kind).nodes[n])
 		}
 	}
 	return all
