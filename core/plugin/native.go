@@ -44,8 +44,8 @@ func nativeInputs() []string {
 	return []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives}
 }
 
-// Native reports whether the plugin came from LoadNative and runs outside the WebAssembly sandbox.
-func (p *Plugin) Native() bool { return p.native != nil }
+// Native reports whether the plugin came from LoadNative or LoadDirect, and runs outside the WebAssembly sandbox.
+func (p *Plugin) Native() bool { return p.native != nil || p.direct != nil }
 
 // plan runs one cycle. Native code cannot be interrupted, so it works on a copy of the input in a goroutine that plan
 // can abandon. At most one such goroutine exists.

@@ -29,7 +29,8 @@ type Plugin struct {
 	ledger   ledger
 	symbols  symbols
 	schema   *jsonschema.Schema // nil: it takes no configuration
-	native   *nativePolicy      // nil: a WebAssembly guest
+	native   *nativePolicy      // see LoadNative
+	direct   *directPolicy      // see LoadDirect; without either, it is a WebAssembly guest
 	stale    atomic.Bool        // the next call throws the instance away first
 
 	turn    chan struct{} // holds a token while nobody calls; who has it owns what is below
@@ -128,9 +129,12 @@ func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture)
 	data := picture.Data.Select(p.manifest.Inputs)
 	err := p.work(ctx, mode, func(ctx context.Context, i *instance) (err error) {
 		p.imports.data = data
-		if p.Native() {
+		switch {
+		case p.direct != nil:
+			plan, err = p.direct.plan(picture)
+		case p.native != nil:
 			plan, err = p.native.plan(ctx, picture, p.settings.Config, p.limits)
-		} else {
+		default:
 			plan, err = i.plan(ctx, picture, p.limits.Answer)
 		}
 		return err

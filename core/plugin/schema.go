@@ -16,7 +16,7 @@ import (
 // MaxConfig is the largest configuration that a plugin takes, in bytes, without its member "files".
 const MaxConfig = 64 << 10
 
-const schemaURL = "schema.json" // a name for the only one there is
+const schemaURL = "file:///schema.json" // a name for the only one there is; a relative one needs a working directory
 
 // compileSchema reads the JSON Schema of a manifest. It knows every draft, and nothing
 // outside the schema itself.

@@ -71,6 +71,11 @@ func (p *Plugin) configure(ctx context.Context, settings Settings) error {
 		return err
 	}
 	defer p.release()
+	if p.direct != nil {
+		if err := p.direct.setUp(settings.Config); err != nil {
+			return err
+		}
+	}
 	before := p.settings
 	p.discard(ctx) // what it may read is decided when an instance starts
 	p.settings = settings
