@@ -23,6 +23,9 @@ var zoneRulePattern = sync.OnceValue(func() *regexp.Regexp {
 // Valid reports whether z is a rule. One with daylight saving time must say when that begins and ends.
 func (z ZoneRule) Valid() bool { return zoneRulePattern().MatchString(string(z)) }
 
+// Location returns the zone for package time.
+func (z ZoneRule) Location() *time.Location { return z.clock().zone }
+
 // localClock converts between Unix times and local times. A local time is the Unix time at which UTC shows the same.
 type localClock struct{ zone *time.Location }
 

@@ -38,7 +38,7 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 		}
 		return c
 	})
-	if err != nil || c.readsHints {
+	if err != nil || c.readsHints || r.simulated != nil {
 		return notes, err
 	}
 	return append(notes, r.hintWarnings(&job.Spec)...), nil
@@ -93,6 +93,9 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 // takeRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only to
 // calls: a rule that was not called has not judged the job.
 func (r *Room) takeRules() ([]rule, *state.View, error) {
+	if r.simulated != nil {
+		return r.simulated, r.config.View(), nil
+	}
 	view, _ := r.seat()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -28,7 +28,7 @@ type candidate struct {
 
 // admissionRequest builds the parts of a request that all calls of one review share.
 func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string) *abi.AdmissionRequest {
-	request := plugin.AdmissionContext(&c.job.Spec, inputs, time.Now())
+	request := plugin.AdmissionContext(&c.job.Spec, inputs, r.clock())
 	request.User, request.Update, request.Partitions = c.user, c.update, r.partitions(view)
 	byUser := core.JobSpec{User: c.job.Spec.User}
 	byAccount := core.JobSpec{User: byUser.User, Account: c.job.Spec.Account, Partition: c.job.Spec.Partition}
@@ -40,18 +40,18 @@ func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string)
 		request.AllowedQOS = rules.Inherit(byAccount.Account, rules.Membership(cluster.KeyOf(&byAccount))).QOS
 	}
 	if slices.Contains(inputs, abi.InputAccess) {
-		addAccess(request, view.Rules().Spec())
+		addAccess(request, view.Rules().Spec(), r.clock())
 	}
 	return request
 }
 
-func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec) {
+func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec, now time.Time) {
 	request.Partitions = slices.Clone(request.Partitions)
 	for i, p := range spec.Partitions {
 		request.Partitions[i].Allow, request.Partitions[i].Deny = new(abi.Access(p.Allow)), new(abi.Access(p.Deny))
 	}
 	for _, reserved := range spec.Reservations {
-		reserved = reserved.At(time.Now())
+		reserved = reserved.At(now)
 		request.Reservations = append(request.Reservations, abi.Reservation{
 			Name: reserved.Name, Start: reserved.Start.UnixMilli(), End: reserved.End.UnixMilli(), NodeList: reserved.Nodes,
 			Users: reserved.Users, Accounts: reserved.Accounts, Maintenance: reserved.Maintenance,
@@ -63,7 +63,7 @@ func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec) {
 func (r *Room) partitions(view *state.View) []abi.Partition {
 	spec := view.Rules().Spec()
 	r.mu.Lock()
-	if r.countedFor == spec && time.Since(r.countedAt) < partitionsLife {
+	if r.countedFor == spec && r.clock().Sub(r.countedAt) < partitionsLife {
 		defer r.mu.Unlock()
 		return r.counted
 	}
@@ -74,7 +74,7 @@ func (r *Room) partitions(view *state.View) []abi.Partition {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.counted, r.countedFor, r.countedAt = counted, spec, time.Now()
+	r.counted, r.countedFor, r.countedAt = counted, spec, r.clock()
 	return counted
 }
 

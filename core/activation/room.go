@@ -69,6 +69,9 @@ type Room struct {
 	shadowed chan *candidate // jobs that wait for the shadow admission rule
 
 	transaction chan struct{} // full while a Transaction uses the state of admission rules
+
+	clock     func() time.Time // for admission rules
+	simulated []rule           // not nil: the admission rules, in place of those of the state
 }
 
 // New returns a room; Run keeps it.
@@ -77,7 +80,7 @@ func New(config Config) *Room {
 	r := &Room{
 		config: config, log: config.Logger, turn: make(chan struct{}, 1), transaction: make(chan struct{}, 1),
 		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},
-		findings: map[core.PluginKind]*core.ShadowFindings{},
+		findings: map[core.PluginKind]*core.ShadowFindings{}, clock: time.Now,
 	}
 	r.shadowed = make(chan *candidate, maxShadowed)
 	r.turn <- struct{}{}

@@ -106,6 +106,6 @@ func (s *Scheduler) findCulprits(ctx context.Context, p *pipeline, r pass) {
 		s.log.Warn("policy fails for one job, which waits", "plugin", r.policy.Name(), "job", c.Job.DisplayID(), "error", cause)
 	}
 	p.culprits.edition++
-	p.queue.WakeAt(now.Add(backlogInterval))
+	p.queue.PollAt(now.Add(backlogInterval))
 	prober.Reset()
 }

@@ -114,6 +114,24 @@ func (s *Scheduler) idleTimeout(waiting bool, decided time.Time) time.Duration {
 	return timeout
 }
 
+// Due returns the next time at which the last cycle knows that a job may start or expire without another event, or zero.
+// polls reports that time may also change the plan at a moment that is not known. Only the caller of Cycle may use it.
+func (s *Scheduler) Due() (at time.Time, polls bool) {
+	earlier := func(other time.Time) {
+		if at.IsZero() || (!other.IsZero() && other.Before(at)) {
+			at = other
+		}
+	}
+	for _, p := range s.pipelines {
+		earlier(p.queue.Due)
+		polls = polls || p.queue.Polls
+	}
+	if s.accrual.deferred {
+		earlier(s.accrual.next)
+	}
+	return at, polls
+}
+
 // idle waits for the next view, for another policy, or until the timeout, after which the next
 // cycle is to be forced. An error means that ctx is done.
 func (s *Scheduler) idle(ctx context.Context, changed, replaced <-chan struct{}, timeout time.Duration) (force bool, _ error) {

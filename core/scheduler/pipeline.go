@@ -160,7 +160,7 @@ func (p *pipeline) setBacklogReasons(started bool) {
 		usage = p.validator.Usage
 	}
 	if p.window.SetBacklogReasons(usage) {
-		p.queue.WakeAt(p.queue.Now.Add(backlogInterval))
+		p.queue.PollAt(p.queue.Now.Add(backlogInterval))
 	}
 }
 

@@ -31,7 +31,7 @@ func setsAllowances(a Automation) bool {
 }
 
 func (o *operations) beginAutomations() error {
-	for _, a := range o.Automations {
+	for _, a := range o.s.automations() {
 		m := a.Manifest()
 		activation, err := o.activate(core.Plugin{Name: m.Name, Version: m.Version, Kind: core.PluginAutomation, Grants: m.Grants})
 		if err != nil {
@@ -123,7 +123,7 @@ func (o *operations) react(ctx context.Context) error {
 			return fmt.Errorf("automation %s failed: %w", r.Slot, err)
 		}
 		if r.due = none; !again.IsZero() {
-			r.due = max(again.Sub(epoch), o.now())
+			r.due = max(again.Sub(o.s.epoch), o.now())
 		}
 	}
 	if err := o.finishCalls(); err != nil {
@@ -153,19 +153,18 @@ func (o *operations) Propose(_ context.Context, command core.Command) (core.Resu
 			jobs = append(jobs, c.Actions[i].Job)
 		}
 	}
-	jobs = o.s.leaders(jobs)
-	for _, id := range jobs {
+	for _, id := range o.s.leaders(jobs) {
 		o.noteInterruption(id)
 	}
-	return result, o.follow(append(jobs, o.held...))
+	return result, o.s.follow()
 }
 
 // dueTime returns when a queued command ends: at once, unless it holds a job's end open.
-func dueTime(call *core.CommandCall) time.Duration {
+func (o *operations) dueTime(call *core.CommandCall) time.Duration {
 	if call.Command != core.EndCommand {
 		return none
 	}
-	return call.At.Add(call.Wait).Sub(epoch)
+	return call.At.Add(call.Wait).Sub(o.s.epoch)
 }
 
 // finishCalls ends the queued commands without running them. They succeed, except for an automation's on a node with
@@ -173,7 +172,7 @@ func dueTime(call *core.CommandCall) time.Duration {
 func (o *operations) finishCalls() error {
 	var command core.FinishCalls
 	for call := range o.s.store.View().CommandCalls() {
-		if dueTime(call) > o.now() {
+		if o.dueTime(call) > o.now() {
 			continue
 		}
 		outcome := core.CommandOutcome{ID: call.ID}
@@ -188,5 +187,5 @@ func (o *operations) finishCalls() error {
 	if _, err := o.s.apply(command); err != nil {
 		return err
 	}
-	return o.follow(slices.Clone(o.held))
+	return o.s.follow()
 }

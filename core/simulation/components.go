@@ -34,21 +34,10 @@ func (t *Trace) requests() iter.Seq[*Job] {
 	}
 }
 
-// duration returns for how long a job or a component would run by itself.
-func (j *Job) duration() time.Duration {
-	if j.Limit == core.Unlimited {
-		return j.Run
-	}
-	return min(j.Run, j.Limit)
-}
-
 // SplitJobs turns a random fraction of the jobs that need several of the largest nodes into heterogeneous jobs. Each gets
 // two components, which share its nodes and tasks.
 func (t *Trace) SplitJobs(nodes []Nodes, fraction float64, seed uint64) {
-	rng, widest := rand.New(rand.NewPCG(seed, 4)), uint32(0)
-	for _, group := range nodes {
-		widest = max(widest, group.Capacity.CPUs)
-	}
+	rng, widest := rand.New(rand.NewPCG(seed, 4)), widestOf(nodes)
 	for i := range t.Jobs {
 		job := &t.Jobs[i]
 		spec := job.spec(widest)
@@ -62,19 +51,6 @@ func (t *Trace) SplitJobs(nodes []Nodes, fraction float64, seed uint64) {
 			job.Nodes, second.Nodes = first, spec.Nodes-first
 		}
 	}
-}
-
-// submissionsOf returns a submission for each component of a job.
-func (s *simulation) submissionsOf(job *Job) (all []core.Submission) {
-	for part := range job.components() {
-		owned := *part
-		owned.User = job.User
-		all = append(all, core.Submission{Spec: s.specOf(&owned), Payload: core.Payload{Argv: []string{"true"}}})
-	}
-	if len(all) > 1 {
-		core.JoinComponents(all)
-	}
-	return all
 }
 
 // records returns the records of a job's components, or its only one.
@@ -102,14 +78,13 @@ func (s *simulation) leaders(ids []core.JobID) (all []core.JobID) {
 	return all
 }
 
-// planComponentEnds makes an event of each component that ends before its leader does at the given time.
-func (s *simulation) planComponentEnds(id core.JobID, at time.Duration) {
-	leader := &s.trace.Jobs[s.indices[id]]
-	for part := range leader.components() {
-		if earlier := leader.duration() - part.duration(); earlier > 0 && at != hanging {
-			heap.Push(&s.componentEnds, end{max(at-earlier, s.now.Sub(epoch)), id})
+// planComponentEnds makes an event of each component that ends before its leader, which runs so long and ends at a time.
+func (s *simulation) planComponentEnds(j *job, run, at time.Duration) {
+	for offset := 1; offset < len(j.arrival.request.Parts) && at != hanging; offset++ {
+		id := j.id + core.JobID(offset)
+		if own, _ := s.runTime(s.store.View().Job(id), &j.arrival.request.Runs[offset]); own < run {
+			heap.Push(&s.componentEnds, end{at: max(at-(run-own), s.elapsed()), job: id})
 		}
-		id++
 	}
 }
 
@@ -120,7 +95,7 @@ func (s *simulation) endComponents(now time.Duration) error {
 		if _, err := s.apply(core.ReportJobs{Reports: []core.JobReport{s.report(id, core.JobCompleted)}}); err != nil {
 			return err
 		}
-		if err := s.exit(s.store.View().Job(id).HetLeader()); err != nil {
+		if err := s.exit(s.jobs[s.store.View().Job(id).HetLeader()]); err != nil {
 			return err
 		}
 	}
@@ -128,19 +103,19 @@ func (s *simulation) endComponents(now time.Duration) error {
 }
 
 // exit reports the components of a job that have been told to stop, or the job itself. Each can stop further ones.
-func (s *simulation) exit(id core.JobID) error {
+func (s *simulation) exit(j *job) error {
 	for {
 		var report core.ReportJobs
-		for _, job := range s.records(id) {
+		for _, job := range s.records(j.id) {
 			if job.State == core.JobCompleting && !job.EndHeld() {
 				report.Reports = append(report.Reports, s.report(job.ID, core.JobCancelled))
 			}
-			if at := s.componentEnds.find(job.ID); at >= 0 && job.State != core.JobRunning {
-				heap.Remove(&s.componentEnds, at)
+			if job.State != core.JobRunning {
+				s.componentEnds.remove(job.ID)
 			}
 		}
 		if len(report.Reports) == 0 {
-			s.account.recount(s, id)
+			s.account.recount(s, j)
 			return nil
 		}
 		if _, err := s.apply(report); err != nil {

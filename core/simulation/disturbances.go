@@ -16,9 +16,21 @@ const (
 	failingUsers = 8
 )
 
-// beginDisturbances adds what looks like node faults, but is none: shared outages and users' failing jobs. They fall
-// into the time that the trace would take without waits.
-func (o *operations) beginDisturbances() error {
+// Shared outages and users' failing jobs look like node faults, but are none.
+
+// span returns the time that a workload would take without waits, into which the disturbances fall.
+func (w *Workload) span() time.Duration {
+	span := time.Second
+	for r, run := range w.Jobs() {
+		if !r.injected {
+			span = max(span, r.Submit.Sub(w.Start)+run.Time)
+		}
+	}
+	return span
+}
+
+// beginOutages plans the shared outages.
+func (o *operations) beginOutages() error {
 	nodes := slices.Collect(o.s.store.View().Nodes())
 	switch {
 	case min(o.Outages, o.OutageNodes, o.FailingJobs) < 0 || o.Outages > 0 && o.OutageTime <= 0:
@@ -26,17 +38,13 @@ func (o *operations) beginDisturbances() error {
 	case o.OutageNodes > len(nodes):
 		return core.Errorf(core.Invalid, "an outage has %d nodes, and the cluster has %d: simulate more nodes", o.OutageNodes, len(nodes))
 	}
-	span := time.Second
-	for i := range o.s.trace.Jobs {
-		span = max(span, o.s.trace.Jobs[i].Submit+o.s.trace.Jobs[i].Run)
-	}
-	o.addFailingJobs(span)
 	if o.Outages == 0 {
 		return nil
 	}
 	rng, size := rand.New(rand.NewPCG(o.Seed, 2)), cmp.Or(o.OutageNodes, len(nodes))
+	span := o.s.workload.span()
 	for range o.Outages {
-		start, first := randomTime(rng, span), rng.IntN(len(nodes)-size+1)
+		start, first := o.s.opens+randomTime(rng, span), rng.IntN(len(nodes)-size+1)
 		o.nodes.events = append(o.nodes.events, faultEvent{at: start, shared: true})
 		for _, node := range nodes[first : first+size] {
 			seen := start + randomTime(rng, checkSeconds*time.Second)
@@ -51,42 +59,34 @@ func randomTime(rng *rand.Rand, limit time.Duration) time.Duration {
 	return time.Duration(rng.Int64N(int64(limit/time.Second))) * time.Second
 }
 
-// addFailingJobs adds bursts to a copy of the trace. Half of them follow another within a minute, as in a course.
-func (o *operations) addFailingJobs(span time.Duration) {
-	if o.FailingJobs == 0 || len(o.s.trace.Jobs) == 0 {
-		return
+// withFailingJobs adds bursts to a copy of the workload. Half of them follow another within a minute, as in a course.
+// They come after the workload's own requests, whose positions stay.
+func (o *Operations) withFailingJobs(w *Workload) *Workload {
+	if o == nil || o.FailingJobs <= 0 || len(w.Requests) == 0 {
+		return w
 	}
-	rng, trace, at := rand.New(rand.NewPCG(o.Seed, 3)), *o.s.trace, none
-	trace.Jobs = slices.Clone(trace.Jobs)
+	rng, span, at, more := rand.New(rand.NewPCG(o.Seed, 3)), w.span(), none, *w
+	more.Requests = slices.Clip(w.Requests)
 	for left := o.FailingJobs; left > 0; {
 		if at == none || rng.IntN(2) == 0 {
 			at = randomTime(rng, span)
 		} else {
 			at += randomTime(rng, time.Minute)
 		}
-		job := Job{
-			Submit: at, Limit: 10 * time.Minute, Tasks: 1, CPUsPerTask: 1,
-			User: fmt.Sprint("failing", 1+rng.IntN(failingUsers)), Account: trace.Jobs[rng.IntN(len(trace.Jobs))].Account,
-		}
+		part := &core.Submission{Payload: core.Payload{Argv: []string{"false"}}, Spec: core.JobSpec{
+			Name: "trace", TimeLimit: 10 * time.Minute, Nodes: 1, Tasks: 1, CPUsPerTask: 1,
+			User: fmt.Sprint("failing", 1+rng.IntN(failingUsers)), Account: w.Requests[rng.IntN(len(w.Requests))].Parts[0].Spec.Account,
+		}}
 		count := min(left, 1+rng.IntN(maxBurst))
 		for range count {
-			job.Run = time.Second + randomTime(rng, 10*time.Second)
-			trace.Jobs = append(trace.Jobs, job)
+			more.Requests = append(more.Requests, Request{
+				Submit: w.Start.Add(at), Parts: []*core.Submission{part}, injected: true,
+				Runs: []Execution{{Time: time.Second + randomTime(rng, 10*time.Second), Fails: true}},
+			})
 		}
 		left -= count
 	}
-	order := make([]int, len(trace.Jobs))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(trace.Jobs[a].Submit, trace.Jobs[b].Submit) })
-	sorted := make([]Job, len(order))
-	o.s.failing = map[int]bool{}
-	for to, from := range order {
-		sorted[to], o.s.failing[to] = trace.Jobs[from], from >= len(o.s.trace.Jobs)
-	}
-	trace.Jobs = sorted
-	o.s.trace = &trace
+	return &more
 }
 
 func (o *operations) replayOutage(e faultEvent) error {
@@ -94,7 +94,7 @@ func (o *operations) replayOutage(e faultEvent) error {
 		o.totals.Outages++
 		return nil
 	}
-	o.active = o.now()
+	o.s.active = o.now()
 	switch o.nodes.outages[e.node] += e.change; o.nodes.outages[e.node] {
 	case 0:
 		return o.judge(e.node, outageCheck, core.VerdictFit)

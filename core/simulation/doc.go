@@ -1,5 +1,6 @@
-// Package simulation runs a job trace through a controller's real scheduler and state machine in simulated
-// time, event by event, to evaluate a policy. It replaces only the agents, the log and the network.
+// Package simulation replays a workload through a controller's real admission, scheduler and state machine in simulated
+// time, event by event. It replaces only the agents, the log and the network, and has no scheduling logic of its own.
 //
-// A trace is read from the Standard Workload Format, built from a cluster's history, or generated.
+// Its input is a [Workload]: ordinary submissions with their run times. [History.Rebuild] makes one from the records of a
+// history. A [Trace], which has only the sizes of jobs, is converted to one.
 package simulation

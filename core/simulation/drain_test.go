@@ -35,21 +35,21 @@ func BenchmarkCycle(b *testing.B) {
 		b.Run(fmt.Sprintf("nodes=%d/jobs=%d", size.nodes, size.jobs), func(b *testing.B) {
 			policy := backfill(b, "")
 			config := Config{Nodes: []Nodes{{size.nodes, core.Resources{CPUs: nodeCPUs}}}, Policy: policy, Fallback: policy}
-			s, sched, err := begin(queue(size.jobs), config, &observed{Plugin: policy})
+			s, err := begin(queue(size.jobs).Workload(config.Nodes, nil), config)
 			if err != nil {
 				b.Fatal(err)
 			}
-			if err := s.advance(); err != nil {
+			if err := s.advance(b.Context(), 0); err != nil {
 				b.Fatal(err)
 			}
 			began := time.Now()
-			out, err := sched.Cycle(b.Context())
+			out, err := s.sched.Cycle(b.Context())
 			if err != nil {
 				b.Fatal(err)
 			}
 			first := time.Since(began)
 			for b.Loop() {
-				if _, err := sched.Cycle(b.Context()); err != nil {
+				if _, err := s.sched.Cycle(b.Context()); err != nil {
 					b.Fatal(err)
 				}
 			}

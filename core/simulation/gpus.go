@@ -52,14 +52,13 @@ func countGPUs(nodes []Nodes) (count uint64) {
 	return count
 }
 
-func (j *Job) gpuShape(widest uint32) gpuShape {
-	spec := j.spec(widest)
+func gpuShapeOf(spec *core.JobSpec) gpuShape {
 	perNode := func(total uint32) uint32 { return (total + spec.Nodes - 1) / max(spec.Nodes, 1) }
 	count := func(name string) uint32 {
-		return j.Gres.Count(name) + perNode(spec.Tasks*spec.On().GresPerTask.Count(name)+spec.On().GresPerJob.Count(name))
+		return spec.Gres.Count(name) + perNode(spec.Tasks*spec.On().GresPerTask.Count(name)+spec.On().GresPerJob.Count(name))
 	}
-	cpus := perNode(spec.Tasks) * j.CPUsPerTask
-	return gpuShape{cpus, count(core.GresGPU), count(core.GresShard), max(j.MemoryMiB, j.MemPerCPU*uint64(cpus))}
+	cpus := perNode(spec.Tasks) * spec.CPUsPerTask
+	return gpuShape{cpus, count(core.GresGPU), count(core.GresShard), max(spec.MemoryMiB, spec.MemPerCPU*uint64(cpus))}
 }
 
 func (m *gpuMeter) begin(s *simulation) {
@@ -67,8 +66,8 @@ func (m *gpuMeter) begin(s *simulation) {
 		return
 	}
 	var all []gpuShape
-	for job := range s.trace.requests() {
-		if shape := job.gpuShape(s.widest); shape.gpus+shape.shards > 0 {
+	for part := range s.workload.parts() {
+		if shape := gpuShapeOf(&part.Spec); shape.gpus+shape.shards > 0 {
 			all = append(all, shape)
 		}
 	}
@@ -82,8 +81,9 @@ func (m *gpuMeter) note(s *simulation) {
 	if m.count == 0 {
 		return
 	}
-	m.total.add(m.now, (s.now.Sub(epoch) - m.at).Seconds())
-	if m.at, m.now = s.now.Sub(epoch), (gpuAmounts{}); m.at == s.account.last {
+	now := s.elapsed() - s.opens
+	m.total.add(m.now, (now - m.at).Seconds())
+	if m.at, m.now = now, (gpuAmounts{}); m.at == s.account.last {
 		m.untilLastEnd = m.total
 	}
 	i := 0

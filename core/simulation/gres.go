@@ -13,7 +13,39 @@ import (
 // change. Fractions become shards. An unknown type is dropped, shards become one GPU if no GPU is divided, and nodes without any generic resource
 // run the jobs without theirs. Types are matched regardless of case.
 func (t *Trace) AdaptGres(nodes []Nodes) (warnings []string) {
-	a := gresAdapter{offered: map[string]string{}, changes: map[string]int{}, perGPU: map[string]int{}}
+	a := newGresAdapter(nodes)
+	for job := range t.requests() {
+		a.adaptAll(&job.Gres, &job.Terms, &job.MilliGPU)
+	}
+	if len(a.offered) == 0 {
+		t.IgnoreGres()
+	}
+	for _, change := range slices.Sorted(maps.Keys(a.changes)) {
+		warnings = append(warnings, fmt.Sprintf("%s: %d", change, a.changes[change]))
+	}
+	return warnings
+}
+
+// AdaptGres is Trace.AdaptGres for a workload. It counts the changes in Gaps.
+func (w *Workload) AdaptGres(nodes []Nodes) {
+	a := newGresAdapter(nodes)
+	w.rewrite(func(spec *core.JobSpec, milliGPU uint32) []string {
+		clear(a.changes)
+		a.adaptAll(&spec.Gres, &spec.Terms, &milliGPU)
+		return slices.Collect(maps.Keys(a.changes))
+	})
+}
+
+const roundedToGPU = "requests for part of a GPU rounded up to one GPU because the nodes have no shards"
+
+type gresAdapter struct {
+	offered map[string]string // NAME or NAME:TYPE, as the nodes spell it
+	changes map[string]int    // requests by warning
+	perGPU  map[string]int    // the most shards of a GPU, by type in lower case; "": any
+}
+
+func newGresAdapter(nodes []Nodes) *gresAdapter {
+	a := &gresAdapter{offered: map[string]string{}, changes: map[string]int{}, perGPU: map[string]int{}}
 	for _, group := range nodes {
 		capacity := group.Capacity.Divided()
 		for _, gpus := range capacity.Shards.Items() {
@@ -25,29 +57,17 @@ func (t *Trace) AdaptGres(nodes []Nodes) (warnings []string) {
 			a.offered[strings.ToLower(kind)], a.offered[item.Name] = kind, item.Name
 		}
 	}
-	for job := range t.requests() {
-		job.Gres = a.adapt(job.Gres)
-		if a.divide(job); job.Terms != nil {
-			terms := *job.Terms
-			terms.GresPerTask, terms.GresPerJob = a.adapt(terms.GresPerTask), a.adapt(terms.GresPerJob)
-			job.Terms = &terms
-		}
-	}
-	if len(a.offered) == 0 {
-		t.IgnoreGres()
-	}
-	for _, change := range slices.Sorted(maps.Keys(a.changes)) {
-		warnings = append(warnings, fmt.Sprintf("%s: %d", change, a.changes[change]))
-	}
-	return warnings
+	return a
 }
 
-const roundedToGPU = "requests for part of a GPU rounded up to one GPU because the nodes have no shards"
-
-type gresAdapter struct {
-	offered map[string]string // NAME or NAME:TYPE, as the nodes spell it
-	changes map[string]int    // requests by warning
-	perGPU  map[string]int    // the most shards of a GPU, by type in lower case; "": any
+// adaptAll changes all requests of one job.
+func (a *gresAdapter) adaptAll(perNode *core.Gres, terms **core.Terms, milliGPU *uint32) {
+	*perNode = a.adapt(*perNode)
+	a.divide(perNode, milliGPU)
+	if on := *terms; on != nil && on.GresPerTask+on.GresPerJob != "" {
+		*terms = new(*on)
+		(*terms).GresPerTask, (*terms).GresPerJob = a.adapt(on.GresPerTask), a.adapt(on.GresPerJob)
+	}
 }
 
 func kindOf(item core.GresItem) string { return strings.TrimSuffix(item.Name+":"+item.Type, ":") }
@@ -64,6 +84,7 @@ func (a *gresAdapter) adapt(request core.Gres) (adapted core.Gres) {
 			kind = spelled
 		case len(a.offered) == 0:
 			a.changes["requests for "+item.Name+" dropped because the nodes have no generic resources"]++
+			continue
 		case a.offered[item.Name] == "":
 			a.changes["requests that never start because no node has "+item.Name]++
 		default:
@@ -77,18 +98,18 @@ func (a *gresAdapter) adapt(request core.Gres) (adapted core.Gres) {
 }
 
 // divide turns a job's fraction into shards of the most finely divided GPU, which are enough on any other.
-func (a *gresAdapter) divide(job *Job) {
-	if job.MilliGPU == 0 || len(job.Gres.Items()) != 1 || a.offered[core.GresGPU] == "" {
+func (a *gresAdapter) divide(gres *core.Gres, milliGPU *uint32) {
+	if *milliGPU == 0 || len(gres.Items()) != 1 || a.offered[core.GresGPU] == "" {
 		return
 	}
-	shard := core.GresItem{Name: core.GresShard, Type: job.Gres.Items()[0].Type}
-	parts := int(min(job.MilliGPU, 1000)) * a.perGPU[strings.ToLower(shard.Type)]
-	if job.MilliGPU = 0; parts == 0 {
+	shard := core.GresItem{Name: core.GresShard, Type: gres.Items()[0].Type}
+	parts := int(min(*milliGPU, 1000)) * a.perGPU[strings.ToLower(shard.Type)]
+	if *milliGPU = 0; parts == 0 {
 		a.changes[roundedToGPU]++
 		return
 	}
 	if parts%1000 != 0 {
 		a.changes["requests for part of a GPU rounded up to whole shards"]++
 	}
-	job.Gres, _ = core.ParseGres(fmt.Sprintf("%s:%d", kindOf(shard), (parts+999)/1000)) // no more than a node offers
+	*gres, _ = core.ParseGres(fmt.Sprintf("%s:%d", kindOf(shard), (parts+999)/1000)) // no more than a node offers
 }

@@ -59,7 +59,7 @@ func (o *operations) beginFaults() error {
 		if !named {
 			f.Node = nodes[numbers[f.Node]*len(nodes)/len(numbers)].Name
 		}
-		o.nodes.events = append(o.nodes.events, faultEvent{f.Start, f.Node, 1, false}, faultEvent{f.End, f.Node, -1, false})
+		o.nodes.events = append(o.nodes.events, faultEvent{o.s.opens + f.Start, f.Node, 1, false}, faultEvent{o.s.opens + f.End, f.Node, -1, false})
 	}
 	return o.activateCheck(faultCheck)
 }
@@ -81,7 +81,7 @@ func (o *operations) replayFaults() (err error) {
 		}
 		n.open[e.node] += e.change
 		o.totals.Faults += max(e.change, 0)
-		switch o.active = o.now(); {
+		switch o.s.active = o.now(); {
 		case n.open[e.node] == 0:
 			err = o.repair(e.node)
 		case n.open[e.node] == e.change:
@@ -99,9 +99,8 @@ func (o *operations) jobsOn(node string) (ids []core.JobID) {
 }
 
 func (o *operations) fail(node string) error {
-	jobs := o.jobsOn(node)
 	if !o.Crash {
-		for _, id := range slices.DeleteFunc(jobs, o.isHeld) {
+		for _, id := range slices.DeleteFunc(o.jobsOn(node), o.isHeld) {
 			o.hang(id)
 		}
 		return o.judge(node, faultCheck, core.VerdictUnfit)
@@ -109,7 +108,7 @@ func (o *operations) fail(node string) error {
 	if _, err := o.s.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: node, Down: true, Reason: "simulated fault"}}}); err != nil {
 		return err
 	}
-	return o.follow(jobs)
+	return o.s.follow()
 }
 
 func (o *operations) repair(name string) error {
@@ -201,7 +200,7 @@ func (o *operations) bootEnd(node *core.Node) time.Duration {
 	if state := node.Power.State; state != core.PoweringUp && state != core.Rebooting || o.Crash && o.nodes.open[node.Name] > 0 {
 		return none
 	}
-	return max(node.Power.Since.Sub(epoch)+o.Boot, o.now())
+	return max(node.Power.Since.Sub(o.s.epoch)+o.Boot, o.now())
 }
 
 // boot registers the nodes that have booted.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/scheduler"
 )
 
 // Operations adds automations, node faults and restarts to a simulation.
@@ -61,35 +61,25 @@ type OperationsResult struct {
 }
 
 const (
-	// none is a time that is not set.
-	none = time.Duration(-1)
-
-	// giveUpAfter ends a simulation in which only timers of automations are left, and no pending job starts.
-	giveUpAfter = 35 * 24 * time.Hour
-
 	// maxRounds bounds the calls of an automation at one instant.
 	maxRounds = 10_000
 
 	highPartition = "high"
-	firstUID      = 1000
 )
 
 // operations is the part of a simulation that Operations describes.
 type operations struct {
 	*Operations
-	s      *simulation
-	policy *observed
+	s *simulation
 
 	runners []runner
 	nodes   nodeFaults
 	jobs    map[core.JobID]*progress // of those that have started and are not over
 	held    []core.JobID             // those whose end is held open
 	users   map[string]*userTime
-	uids    map[string]uint32
 
 	next      time.Duration // of the next event here, or none
 	recovery  time.Duration // when a requeued job next stops keeping its nodes, or none
-	active    time.Duration // when a job or a fault last came, started or ended
 	scheduled uint64        // the state's index after the last cycle
 
 	measured            time.Duration // totals is complete up to here
@@ -98,90 +88,74 @@ type operations struct {
 	backfilled          int // without the planned starts that wait for power, which are planned again
 }
 
-// beginOperations sets up Config.Operations, if there are any.
-func (s *simulation) beginOperations() error {
+// automations returns those of the specification, and then those of the operations.
+func (s *simulation) automations() []Automation {
 	if s.config.Operations == nil {
+		return s.config.Automations
+	}
+	return slices.Concat(s.config.Automations, s.config.Operations.Automations)
+}
+
+// beginOperations sets up Config.Operations and the automations, if there are any.
+func (s *simulation) beginOperations() error {
+	if s.config.Operations == nil && len(s.config.Automations) == 0 {
 		return nil
 	}
 	o := &operations{
-		Operations: s.config.Operations, s: s, jobs: map[core.JobID]*progress{}, users: map[string]*userTime{}, recovery: none,
-		uids: map[string]uint32{},
+		Operations: cmp.Or(s.config.Operations, &Operations{}), s: s, jobs: map[core.JobID]*progress{}, users: map[string]*userTime{},
+		next: none, recovery: none, measured: s.opens,
 	}
 	if s.ops = o; min(o.Checkpoint, o.Restart, o.Boot) < 0 {
 		return core.Errorf(core.Invalid, "the checkpoint interval, the restart time and the boot time must not be negative")
 	}
-	if err := o.specify(); err != nil {
-		return err
-	}
 	if err := o.beginFaults(); err != nil {
 		return err
 	}
-	if err := o.beginDisturbances(); err != nil {
+	if err := o.beginOutages(); err != nil {
 		return err
 	}
 	return o.beginAutomations()
 }
 
-// specify adds the partition of the preempting users, and the trace's accounts if an automation can give them budgets.
-func (o *operations) specify() error {
-	spec, index := o.s.store.View().Spec()
-	if len(o.PreemptingUsers) > 0 {
-		spec.Partitions = append([]core.Partition{{Name: highPartition, Tier: 1}}, spec.Partitions...)
+// addHighPartition adds the partition of the preempting users, if there are any.
+func (o *Operations) addHighPartition(s *simulation, spec *core.ClusterSpec) error {
+	if o == nil || len(o.PreemptingUsers) == 0 {
+		return nil
+	}
+	if s.config.Spec != nil {
+		return core.Errorf(core.Invalid, "preempting users cannot be added to a specification: give it a partition of a higher tier")
 	}
 	for _, user := range o.PreemptingUsers {
-		if !slices.ContainsFunc(o.s.trace.Jobs, func(j Job) bool { return j.User == user }) {
+		if !slices.ContainsFunc(s.workload.Requests, func(r Request) bool { return r.Parts[0].Spec.User == user }) {
 			return core.Errorf(core.Invalid, "the preempting user %.80q has no job in the workload", user)
 		}
 	}
-	if slices.ContainsFunc(o.Automations, setsAllowances) {
-		seen := map[string]bool{"": true}
-		for job := range o.s.trace.requests() {
-			if name := job.Account; !seen[name] {
-				spec.Accounts, seen[name] = append(spec.Accounts, core.Account{Name: name}), true
-			}
-		}
-	}
-	spec.Normalize()
-	_, err := o.s.apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "simulation"})
-	return err
+	spec.Partitions = slices.DeleteFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == highPartition })
+	spec.Partitions = append([]core.Partition{{Name: highPartition, Tier: 1}}, spec.Partitions...)
+	return nil
 }
 
-// specOf returns what a job of the trace asks for.
-func (s *simulation) specOf(job *Job) core.JobSpec {
-	spec := job.spec(s.widest)
-	if o := s.ops; o != nil {
-		if spec.Requeue, o.active = true, o.now(); slices.Contains(o.PreemptingUsers, job.User) {
-			spec.Partition = highPartition
-		}
-		if o.uids[job.User] == 0 {
-			o.uids[job.User] = firstUID + uint32(len(o.uids))
-		}
-		spec.UID = o.uids[job.User]
+// amend makes a job restart after a fault, and gives it the partition of its user.
+func (o *Operations) amend(spec *core.JobSpec) {
+	if o == nil {
+		return
 	}
-	return spec
-}
-
-// unfinished reports whether an event is left that matters.
-func (s *simulation) unfinished() bool {
-	switch o := s.ops; {
-	case s.submitted < len(s.trace.Jobs) || len(s.ends)+len(s.delays) > 0:
-		return true
-	case o == nil || o.next == none:
-		return s.retry > 0
-	default:
-		return s.waiting() > 0 && (len(o.nodes.events) > 0 || o.now() < o.active+giveUpAfter)
+	if spec.Requeue = !spec.NoRequeue; slices.Contains(o.PreemptingUsers, spec.User) {
+		spec.Partition = highPartition
+		if spec.Terms != nil {
+			spec.Terms.Partitions = ""
+		}
 	}
 }
 
 // settle lets the nodes, the automations and the scheduler react to each other until they have no more to do now.
-func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, policy *observed) error {
+func (s *simulation) settle(ctx context.Context) error {
 	o := s.ops
 	if o == nil {
-		return s.schedule(ctx, sched, policy)
+		return s.schedule(ctx)
 	}
-	o.policy = policy
 	o.measure()
-	due := policy.deferred || s.delayed || o.recovery != none && o.recovery <= o.now() // time alone can change the plan
+	due := s.policies.deferred || s.timers.rang || (o.recovery != none && o.recovery <= o.now()) // time alone can change the plan
 	if err := errors.Join(o.replayFaults(), o.expireHung()); err != nil {
 		return err
 	}
@@ -191,7 +165,7 @@ func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, pol
 			return err
 		}
 		if due || s.store.View().Index() != o.scheduled {
-			if err := s.schedule(ctx, sched, policy); err != nil {
+			if err := s.schedule(ctx); err != nil {
 				return err
 			}
 			due, o.scheduled = false, s.store.View().Index()
@@ -204,7 +178,7 @@ func (s *simulation) settle(ctx context.Context, sched *scheduler.Scheduler, pol
 	return fmt.Errorf("the automations are still acting after %d calls at the same instant", maxRounds)
 }
 
-func (o *operations) now() time.Duration { return o.s.now.Sub(epoch) }
+func (o *operations) now() time.Duration { return o.s.elapsed() }
 
 // measure adds the time since the last event to the totals.
 func (o *operations) measure() {
@@ -235,10 +209,10 @@ func (o *operations) survey() {
 		o.next = earlier(o.next, o.runners[i].due)
 	}
 	for call := range o.s.store.View().CommandCalls() {
-		o.next = earlier(o.next, dueTime(call))
+		o.next = earlier(o.next, o.dueTime(call))
 	}
 	o.surveyJobs()
-	if o.s.account.last == o.now() {
+	if o.s.opens+o.s.account.last == o.now() {
 		o.result = o.totals
 	}
 }
@@ -251,12 +225,4 @@ func (o *operations) outcome() *OperationsResult {
 		}
 	}
 	return &o.result
-}
-
-// earlier returns the earlier of two times, each of which may be none.
-func earlier(a, b time.Duration) time.Duration {
-	if a == none || b != none && b < a {
-		return b
-	}
-	return a
 }

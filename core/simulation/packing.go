@@ -24,10 +24,9 @@ const maxResampled = 1_000_000
 // Resample returns the jobs of a packing test, which request a multiple of the nodes' GPUs. As in Weng et al. (USENIX ATC
 // 2023), the trace is shuffled, and then cut short or extended by jobs drawn from it at random.
 func (t *Trace) Resample(nodes []Nodes, fill float64, seed uint64) (*Trace, error) {
-	var widest uint32
+	widest := widestOf(nodes)
 	var shards, divided float64
 	for _, group := range nodes {
-		widest = max(widest, group.Capacity.CPUs)
 		if gres := group.Capacity.Gres; gres.Count(core.GresShard) > 0 {
 			shards += float64(group.Count) * float64(gres.Count(core.GresShard))
 			divided += float64(group.Count) * float64(gres.Count(core.GresGPU))
@@ -35,8 +34,9 @@ func (t *Trace) Resample(nodes []Nodes, fill float64, seed uint64) (*Trace, erro
 	}
 	size := func(job Job) (gpus float64) {
 		for part := range job.components() {
-			shape := part.gpuShape(widest)
-			gpus += float64(part.spec(widest).Nodes) * (float64(shape.gpus) + float64(shape.shards)*divided/max(shards, 1))
+			spec := part.spec(widest)
+			shape := gpuShapeOf(&spec)
+			gpus += float64(spec.Nodes) * (float64(shape.gpus) + float64(shape.shards)*divided/max(shards, 1))
 		}
 		return gpus
 	}
@@ -65,30 +65,26 @@ func Pack(ctx context.Context, trace *Trace, config Config) (*PackingResult, err
 	if config.Operations != nil {
 		return nil, core.Errorf(core.Invalid, "a packing test has no automations, faults, checkpoints or preemption: remove those options")
 	}
-	policy := &observed{Plugin: config.Policy}
-	s, sched, err := begin(trace, config, policy)
+	config.Spec = &core.ClusterSpec{} // in which no policy preempts
+	s, err := begin(trace.Workload(config.Nodes, nil), config)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.setPeerPreemption(false); err != nil {
-		return nil, err
-	}
-	tooLarge := map[core.Resources]bool{} // for good, because no job ends
-	for s.submitted < len(trace.Jobs) {
-		job := &trace.Jobs[s.submitted]
+	tooLarge, placed := map[core.Resources]bool{}, 0 // for good, because no job ends
+	for i := range trace.Jobs {
+		job, arrival := &trace.Jobs[i], s.arrivals.pop()
 		least := core.Resources{CPUs: job.CPUsPerTask, MemoryMiB: job.MemoryMiB, Gres: job.Gres}
 		if tooLarge[least] {
-			s.submitted++
 			continue
 		}
-		s.now = epoch.Add(job.Submit)
-		if err := s.submit(job.Submit); err != nil {
+		s.now = s.epoch.Add(arrival.at)
+		if err := s.submit(ctx, arrival); err != nil {
 			return nil, err
 		}
-		if err := s.schedule(ctx, sched, policy); err != nil {
-			return nil, fmt.Errorf("job %d of the packing test: %w", s.submitted, err)
+		if err := s.schedule(ctx); err != nil {
+			return nil, fmt.Errorf("job %d of the packing test: %w", i+1, err)
 		}
-		tooLarge[least] = s.waiting() > 0 && !s.fitsAnyNode(least)
+		tooLarge[least], placed = s.waiting() > 0 && !s.fitsAnyNode(least), placed+len(s.ends)
 		if err := s.dropPending(); err != nil {
 			return nil, err
 		}
@@ -96,14 +92,14 @@ func Pack(ctx context.Context, trace *Trace, config Config) (*PackingResult, err
 			return nil, context.Cause(ctx)
 		}
 		if config.Progress != nil {
-			config.Progress(s.submitted)
+			config.Progress(i + 1)
 		}
 	}
-	meter, placed := &s.account.gpus, len(s.account.started)
+	meter := &s.account.gpus
 	meter.note(s)
 	return &PackingResult{
-		Policy: policy.Name(), Placed: placed, Dropped: len(trace.Jobs) - placed,
-		GPUs: meter.result(meter.now, time.Second), Fallbacks: sched.Stats().Fallbacks,
+		Policy: s.policies.Name(), Placed: placed, Dropped: len(trace.Jobs) - placed,
+		GPUs: meter.result(meter.now, time.Second), Fallbacks: s.sched.Stats().Fallbacks,
 	}, nil
 }
 
@@ -118,15 +114,15 @@ func (s *simulation) fitsAnyNode(request core.Resources) bool {
 
 // dropPending cancels the jobs that have not started, and stops tracking the others, which never end.
 func (s *simulation) dropPending() error {
-	for id := range s.indices {
-		if _, started := s.account.started[id]; started {
+	for id, j := range s.jobs {
+		if j.running {
 			continue
 		}
 		if _, err := s.apply(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "simulation"}); err != nil {
 			return err
 		}
 	}
-	clear(s.indices)
+	clear(s.jobs)
 	s.ends, s.componentEnds = nil, nil
 	return nil
 }

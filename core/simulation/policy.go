@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -13,6 +14,15 @@ import (
 // observed is a policy of which the time and the way it goes through the queue are noted.
 type observed struct {
 	*plugin.Plugin
+	*calls
+}
+
+// calls sums up the calls of one or more policies.
+type calls struct {
+	standIn *plugin.Plugin // not nil: it is called in their place
+	pace    *Pace          // limits what they see; may be nil
+	limited bool           // it did so in the last call
+
 	took     time.Duration
 	fuel     int64
 	overtook int  // starts of the last plan past a job that stood further ahead and waits on
@@ -34,7 +44,7 @@ func (o *observed) Name() string { return o.Manifest().Name + "@" + o.Manifest()
 func (o *observed) Inputs() []string { return o.Manifest().Inputs }
 
 // Unobserved implements scheduler.Observed.
-func (o *observed) Unobserved() scheduler.Policy { return &observed{Plugin: o.Plugin} }
+func (o *observed) Unobserved() scheduler.Policy { return &observed{Plugin: o.Plugin, calls: &calls{}} }
 
 // Strike counts an illegal proposal.
 func (o *observed) Strike(kind string, cause error) { o.Plugin.Strike(plugin.FaultKind(kind), cause) }
@@ -42,12 +52,16 @@ func (o *observed) Strike(kind string, cause error) { o.Plugin.Strike(plugin.Fau
 // Cycle implements scheduler.Policy.
 func (o *observed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
 	began := time.Now()
-	plan, err := o.Plugin.Cycle(ctx, picture)
+	decides := cmp.Or(o.standIn, o.Plugin)
+	if o.limited = false; o.standIn == nil {
+		picture, o.limited = o.pace.limit(picture)
+	}
+	plan, err := decides.Cycle(ctx, picture)
 	o.took += time.Since(began)
-	o.fuel += o.Stats().LastFuel
+	o.fuel += decides.Stats().LastFuel
 	if err == nil {
 		o.overtakers = overtakers(picture, plan)
-		o.overtook, o.deferred = len(o.overtakers), len(plan.Reasons) > 0
+		o.overtook, o.deferred = len(o.overtakers), o.deferred || len(plan.Reasons) > 0
 	}
 	return plan, err
 }
@@ -76,11 +90,24 @@ func overtakers(picture *abi.Picture, plan *abi.Plan) (jobs []core.JobID) {
 	return jobs
 }
 
-// seat has one policy for ever.
-type seat struct{ policy scheduler.Policy }
+// policies has the same policies for ever.
+type policies struct {
+	*observed // of the cluster
+	own       map[string]*observed
+}
+
+func newPolicies(config *Config) *policies {
+	p := &policies{observed: &observed{Plugin: config.Policy, calls: &calls{pace: config.Pace}}, own: map[string]*observed{}}
+	for partition, policy := range config.PartitionPolicies {
+		p.own[partition] = &observed{Plugin: policy, calls: p.calls}
+	}
+	return p
+}
 
 // Take implements scheduler.Policies.
-func (s seat) Take(string) (scheduler.Policy, func()) { return s.policy, func() {} }
+func (p *policies) Take(partition string) (scheduler.Policy, func()) {
+	return cmp.Or(p.own[partition], p.observed), func() {}
+}
 
 // Changed implements scheduler.Policies.
-func (s seat) Changed() <-chan struct{} { return nil }
+func (p *policies) Changed() <-chan struct{} { return nil }

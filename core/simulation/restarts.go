@@ -1,16 +1,11 @@
 package simulation
 
 import (
-	"container/heap"
-	"math"
 	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
-
-// hanging is the end of a job that makes no progress.
-const hanging = time.Duration(math.MaxInt64)
 
 // progress is the work of a job across its attempts.
 type progress struct {
@@ -28,14 +23,14 @@ type userTime struct{ useful, total float64 }
 // start notes an attempt of a job that needs so much work in all, and returns when it will end.
 func (o *operations) start(id core.JobID, work time.Duration) time.Duration {
 	now, job, p := o.now(), o.s.store.View().Job(id), o.jobs[id]
-	if o.active = now; p == nil {
+	if p == nil {
 		p = &progress{began: now}
 		o.jobs[id] = p
 	} else {
 		p.began = now + o.Restart
 		o.totals.Restarts++
 	}
-	if slices.Contains(o.policy.overtakers, id) {
+	if slices.Contains(o.s.policies.overtakers, id) {
 		o.backfilled++
 	}
 	if p.stalled, p.deadline = none, none; job.Spec.TimeLimit != core.Unlimited {
@@ -52,18 +47,16 @@ func (o *operations) start(id core.JobID, work time.Duration) time.Duration {
 }
 
 // finish notes a job that has done all its work.
-func (o *operations) finish(id core.JobID) {
+func (o *operations) finish(j *job) {
 	if o == nil {
 		return
 	}
-	job, name := o.s.account.started[id], o.s.trace.Jobs[o.s.indices[id]].User
+	job, name := j.share, j.arrival.request.Parts[0].Spec.User
 	if o.users[name] == nil {
 		o.users[name] = &userTime{}
 	}
 	o.users[name].useful += job.work
 	o.users[name].total += job.work + float64(job.cpus)*job.wait.Seconds()
-	o.active = o.now()
-	delete(o.jobs, id)
 }
 
 // interrupt ends an attempt early. The job keeps the work up to its last checkpoint.
@@ -75,18 +68,13 @@ func (o *operations) interrupt(id core.JobID) {
 	if worked := earlier(p.stalled, o.now()) - p.began; worked > 0 && o.Checkpoint > 0 {
 		p.saved += worked.Truncate(o.Checkpoint)
 	}
-	p.began, p.stalled, o.active = none, none, o.now()
-}
-
-func (e ends) find(id core.JobID) int {
-	return slices.IndexFunc(e, func(e end) bool { return e.job == id })
+	p.began, p.stalled, o.s.active = none, none, o.now()
 }
 
 // hang stops the progress of a running job.
 func (o *operations) hang(id core.JobID) {
-	at := o.s.ends.find(id)
-	o.jobs[id].stalled, o.s.ends[at].at = earlier(o.jobs[id].stalled, o.now()), hanging
-	heap.Fix(&o.s.ends, at)
+	o.jobs[id].stalled = earlier(o.jobs[id].stalled, o.now())
+	o.s.ends.move(id, hanging)
 }
 
 // expireHung requeues the jobs that have hung until their time limit.
@@ -107,46 +95,7 @@ func (o *operations) requeue(ids []core.JobID) error {
 			return err
 		}
 	}
-	return o.follow(ids)
-}
-
-// follow catches up with jobs that may have been requeued or cancelled. Their processes exit at once.
-func (o *operations) follow(ids []core.JobID) error {
-	s := o.s
-	for _, id := range ids {
-		if _, known := s.indices[id]; !known {
-			continue
-		}
-		if err := s.exit(id); err != nil {
-			return err
-		}
-		if o.isHeld(id) {
-			if err := o.followHeld(id); err != nil {
-				return err
-			}
-			continue
-		}
-		state := s.store.View().Job(id).State
-		if at := s.ends.find(id); at >= 0 && !state.Allocated() {
-			heap.Remove(&s.ends, at)
-			o.interrupt(id)
-			s.noteDelay(id)
-		}
-		if state.Terminal() {
-			o.drop(id)
-			o.totals.Cancelled++
-		}
-	}
-	return nil
-}
-
-// drop forgets a job that has ended without useful work.
-func (o *operations) drop(id core.JobID) {
-	o.s.account.busy -= o.s.account.started[id].held
-	delete(o.s.indices, id)
-	delete(o.s.account.started, id)
-	delete(o.jobs, id)
-	o.s.account.last, o.active = o.now(), o.now()
+	return o.s.follow()
 }
 
 // noteInterruption counts a job that an automation is requeuing, if it was making progress.
@@ -160,7 +109,7 @@ func (o *operations) noteInterruption(id core.JobID) {
 		lost %= o.Checkpoint
 	}
 	o.totals.Interrupted++
-	o.totals.InterruptedWork += float64(o.s.account.started[id].cpus) * (lost + o.Restart).Seconds()
+	o.totals.InterruptedWork += float64(o.s.jobs[id].share.cpus) * (lost + o.Restart).Seconds()
 }
 
 // surveyJobs finds when a hanging job next reaches its limit, and when a requeued one next gives up its nodes.
@@ -172,7 +121,7 @@ func (o *operations) surveyJobs() {
 			o.next = earlier(o.next, p.deadline)
 		case p.began == none:
 			if until := o.s.store.View().Job(id).Paused().Recovery.Until; until.After(o.s.now) {
-				o.recovery = earlier(o.recovery, until.Sub(epoch))
+				o.recovery = earlier(o.recovery, until.Sub(o.s.epoch))
 			}
 		}
 	}

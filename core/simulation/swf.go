@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 // https://www.cs.huji.ac.il/labs/parallel/workload/swf.html
 const (
 	swfSubmit       = 1
+	swfWait         = 2
 	swfRun          = 3
 	swfUsedCPUs     = 4
 	swfUsedMemory   = 6 // KiB for each processor
@@ -39,7 +41,41 @@ const (
 // ReadSWF reads a trace in the Standard Workload Format, as the Parallel Workloads Archive has them: comments and
 // header lines begin with ';', jobs may stand in any order. The error is Invalid and names the line.
 func ReadSWF(from io.Reader) (*Trace, error) {
-	t := &Trace{}
+	trace, _, err := ReadRecordedSWF(from)
+	return trace, err
+}
+
+// ReadRecordedSWF is ReadSWF with the recorded waits, and with the date and time zone of the header.
+func ReadRecordedSWF(from io.Reader) (*Trace, *Recorded, error) {
+	t := &swfFile{}
+	if err := t.read(from); err != nil {
+		return nil, nil, err
+	}
+	order := make([]int, len(t.Jobs))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(t.Jobs[a].Submit, t.Jobs[b].Submit) })
+	recorded := &Recorded{Zone: t.zone, Waits: make([]time.Duration, len(order))}
+	for to, from := range order {
+		recorded.Waits[to] = t.waits[from]
+	}
+	if t.unixStart > 0 {
+		recorded.Start = time.Unix(t.unixStart, 0).Add(t.Jobs[order[0]].Submit)
+	}
+	t.sort()
+	return &t.Trace, recorded, nil
+}
+
+// swfFile is a trace in the order of its lines.
+type swfFile struct {
+	Trace
+	waits     []time.Duration
+	unixStart int64
+	zone      core.ZoneRule
+}
+
+func (t *swfFile) read(from io.Reader) error {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxSWFLine)
 	lines.Split(scanSWFLine)
@@ -51,22 +87,21 @@ func ReadSWF(from io.Reader) (*Trace, error) {
 		case line[0] == ';':
 			t.readHeader(line)
 		case len(t.Jobs) == maxSWFJobs:
-			return nil, core.Errorf(core.Invalid, "line %d: trace too large: the limit is %d jobs", number, maxSWFJobs)
+			return core.Errorf(core.Invalid, "line %d: trace too large: the limit is %d jobs", number, maxSWFJobs)
 		default:
 			if err := t.readJob(line); err != nil {
 				err = cmp.Or(lines.Err(), err) // a read error cuts the last line short
-				return nil, core.Errorf(core.Invalid, "line %d: %w", number, err)
+				return core.Errorf(core.Invalid, "line %d: %w", number, err)
 			}
 		}
 	}
 	if err := lines.Err(); err != nil {
-		return nil, core.Errorf(core.Invalid, "read the trace: line %d: %w", number, err)
+		return core.Errorf(core.Invalid, "read the trace: line %d: %w", number, err)
 	}
 	if len(t.Jobs) == 0 {
-		return nil, core.Errorf(core.Invalid, "the trace has no runnable job")
+		return core.Errorf(core.Invalid, "the trace has no runnable job")
 	}
-	t.sort()
-	return t, nil
+	return nil
 }
 
 // scanSWFLine is bufio.ScanLines with errors that name the cause of an unreadable line.
@@ -81,16 +116,21 @@ func scanSWFLine(data []byte, atEOF bool) (advance int, line []byte, err error) 
 	return advance, line, err
 }
 
-// readHeader takes the size of the machine from a line such as "; MaxNodes: 128".
-func (t *Trace) readHeader(line string) {
+// readHeader takes the size of the machine and the calendar from a line such as "; MaxNodes: 128".
+func (t *swfFile) readHeader(line string) {
 	line = strings.Join(strings.Fields(line), " ")
 	name, value, _ := strings.Cut(strings.TrimLeft(line, "; \t"), ":")
 	digits, _, _ := strings.Cut(strings.TrimSpace(value), " ")
+	if zone := core.ZoneRule(inputfile.ZoneRuleOf(digits)); name == "TimeZoneString" && zone.Valid() {
+		t.zone = zone
+	}
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if err != nil {
 		return
 	}
 	switch name {
+	case "UnixStartTime":
+		t.unixStart = int64(n)
 	case "MaxNodes":
 		t.MaxNodes = uint32(n)
 	case "MaxProcs":
@@ -98,7 +138,7 @@ func (t *Trace) readHeader(line string) {
 	}
 }
 
-func (t *Trace) readJob(line string) error {
+func (t *swfFile) readJob(line string) error {
 	var fields [swfFields]int64
 	words := strings.Fields(line)
 	if len(words) < swfLeastFields || len(words) > swfFields {
@@ -130,6 +170,7 @@ func (t *Trace) readJob(line string) error {
 	if memory <= 0 {
 		memory = fields[swfUsedMemory]
 	}
+	t.waits = append(t.waits, time.Duration(min(max(fields[swfWait], -1), maxTraceSeconds))*time.Second)
 	t.Jobs = append(t.Jobs, Job{
 		Submit: time.Duration(submit) * time.Second, Run: time.Duration(run) * time.Second, Limit: swfLimit(fields[swfAskedTime]),
 		Tasks: uint32(cpus), CPUsPerTask: 1, MemPerCPU: swfMebibytes(memory), User: "user" + strconv.FormatInt(max(fields[swfUser], 0), 10),

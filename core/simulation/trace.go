@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// Trace is a workload: which jobs came when, and how long they ran.
+// Trace is a workload of which only the sizes are known: which jobs came when, and how long they ran.
 type Trace struct {
 	Jobs    []Job // by Submit
 	LeftOut int   // jobs of which there is too little to run them: cancelled in the queue, or without processors
@@ -63,11 +64,72 @@ func (j *Job) spec(cpus uint32) core.JobSpec {
 		}
 	}
 	return core.JobSpec{
-		Name: "trace", User: j.User, Partition: core.DefaultPartition,
+		Name: "trace", User: j.User,
 		Nodes: nodes, MaxNodes: most, Tasks: max(j.Tasks, nodes), CPUsPerTask: j.CPUsPerTask,
 		MemoryMiB: j.MemoryMiB, MemPerCPU: j.MemPerCPU, TimeLimit: j.Limit, Nice: j.Nice,
 		Account: j.Account, Gres: j.Gres, Terms: j.Terms,
 	}
+}
+
+// epoch is when a trace without dates begins: 2000 began on a Saturday, as good as any.
+var epoch = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// Recorded is what the source of a trace tells beyond it.
+type Recorded struct {
+	Start time.Time // of the first submission; zero: unknown
+	Zone  core.ZoneRule
+	Waits []time.Duration // for each job; negative: unknown
+}
+
+// Workload converts the trace for a cluster, whose largest node decides over how many nodes a job may spread. recorded
+// may be nil.
+func (t *Trace) Workload(nodes []Nodes, recorded *Recorded) *Workload {
+	recorded = cmp.Or(recorded, &Recorded{})
+	w := &Workload{Start: epoch, Dated: !recorded.Start.IsZero(), Requests: make([]Request, len(t.Jobs)), LeftOut: t.LeftOut}
+	if w.Dated {
+		w.Start, w.Zone = recorded.Start, recorded.Zone
+	}
+	widest, shared := widestOf(nodes), map[core.JobSpec]*core.Submission{}
+	for i := range t.Jobs {
+		first, r := &t.Jobs[i], &w.Requests[i]
+		r.Submit = w.Start.Add(first.Submit)
+		for part := range first.components() {
+			spec := part.spec(widest)
+			if spec.User = first.User; shared[spec] == nil {
+				shared[spec] = &core.Submission{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}}
+			}
+			run := Execution{ID: core.JobID(i + 1), Time: part.Run}
+			run.CPUs, run.GPUs = requestedSize(&spec)
+			if i < len(recorded.Waits) && recorded.Waits[i] >= 0 {
+				run.Started = r.Submit.Add(recorded.Waits[i])
+			}
+			r.Parts, r.Runs = append(r.Parts, shared[spec]), append(r.Runs, run)
+		}
+	}
+	return w
+}
+
+func requestedSize(spec *core.JobSpec) (cpus, gpus uint64) {
+	asked := cluster.Asked(spec, max(spec.Nodes, 1))
+	return asked.CPUs, uint64(asked.Gres.Count(core.GresGPU))
+}
+
+// Sizes returns the measured jobs as a trace, which keeps of each request what FromHistory does.
+func (w *Workload) Sizes() *Trace {
+	t := &Trace{LeftOut: w.LeftOut}
+	for r, run := range w.Jobs() {
+		if run.Background {
+			continue
+		}
+		first := sizeOf(&r.Parts[0].Spec, run)
+		for last, offset := first, 1; offset < len(r.Parts); last, offset = last.Next, offset+1 {
+			last.Next = sizeOf(&r.Parts[offset].Spec, &r.Runs[offset])
+		}
+		first.Submit = r.Submit.Sub(w.Start)
+		t.Jobs = append(t.Jobs, *first)
+	}
+	t.sort()
+	return t
 }
 
 // FromHistory makes a trace of jobs that are over. Of what they asked for it keeps the size, the time limit, the
@@ -108,12 +170,18 @@ func FromHistory(jobs []*core.Job) *Trace {
 func hasRun(job *core.Job) bool { return !job.StartedAt.IsZero() && job.State.Terminal() }
 
 func fromRecord(job *core.Job) *Job {
-	s, nodes := job.Spec, job.Spec.Nodes
+	size := sizeOf(job.Spec, &Execution{Time: job.EndedAt.Sub(job.StartedAt)})
+	size.Submit = time.Duration(job.SubmittedAt.Unix()) * time.Second
+	return size
+}
+
+func sizeOf(s *core.JobSpec, run *Execution) *Job {
+	nodes := s.Nodes
 	if nodes == 1 && s.MaxNodes >= s.Tasks && s.On().GresPerJob == "" { // as for --ntasks without --nodes
 		nodes = 0
 	}
 	return &Job{
-		Submit: time.Duration(job.SubmittedAt.Unix()) * time.Second, Run: job.EndedAt.Sub(job.StartedAt), Limit: s.TimeLimit,
+		Run: run.Time, MilliGPU: run.MilliGPU, Limit: s.TimeLimit,
 		Nodes: nodes, Tasks: s.Tasks, CPUsPerTask: s.CPUsPerTask, MemPerCPU: s.MemPerCPU, MemoryMiB: s.MemoryMiB, Nice: s.Nice, User: s.User,
 		Account: s.Account, Gres: s.Gres, Terms: simulatedTerms(s.Terms),
 	}

@@ -16,6 +16,8 @@ type Queue struct {
 	Waits    []core.Wait  // the pending reasons that have changed; later stages add theirs
 	Expired  []core.JobID // the jobs that can no longer meet their deadline
 	Next     time.Time    // when the next cycle is due at the latest; zero: never
+	Due      time.Time    // Next without PollAt
+	Polls    bool         // PollAt was called
 	Carried  []Claim      // the backfill reservations of jobs that now lack licenses
 	Kept     []Claim      // the nodes of jobs that were requeued after a fault
 	Updates  uint64       // counts calls of Update
@@ -66,7 +68,7 @@ func (q *Queue) Update(scope Scope) {
 	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
 	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
 	if len(q.Limits.running) > 0 && len(q.Entries) > q.records.gaps {
-		q.WakeAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
+		q.PollAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
 	}
 	if q.baseSize == 0 {
 		q.baseSize = q.cacheSize()
@@ -112,6 +114,7 @@ func (q *Queue) markChanges(sameRules, rebuilt bool) (all bool) {
 // assessDirty brings the entries of the marked records up to date.
 func (q *Queue) assessDirty() {
 	q.Waits, q.Expired, q.Kept, q.Next = q.Waits[:0], q.Expired[:0], q.Kept[:0], time.Time{}
+	q.Due, q.Polls = time.Time{}, false
 	q.licenses, q.cohorts.live = licenseClaims{takers: q.licenses.takers[:0]}, 0
 	arrays := arrayCounts{source: q.Source}
 	next, reserved := q.records.visitDirty(q.Now, func(record uint32) marks {
@@ -221,9 +224,19 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 
 // WakeAt asks for the next cycle no later than at.
 func (q *Queue) WakeAt(at time.Time) {
-	if q.Next.IsZero() || at.Before(q.Next) {
-		q.Next = at
+	q.Next, q.Due = sooner(q.Next, at), sooner(q.Due, at)
+}
+
+// PollAt is WakeAt for a change whose time is unknown. A simulation looks for it less often.
+func (q *Queue) PollAt(at time.Time) {
+	q.Next, q.Polls = sooner(q.Next, at), true
+}
+
+func sooner(known, at time.Time) time.Time {
+	if known.IsZero() || at.Before(known) {
+		return at
 	}
+	return known
 }
 
 // current returns the record of an entry, with the number of starts that its limits allow now.

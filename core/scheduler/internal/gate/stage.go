@@ -241,7 +241,7 @@ func (s *Stage) restrict(x *selection, c *eligible.Candidate, v *verdict, since 
 		return
 	}
 	s.Restricts = true
-	x.queue.WakeAt(since.Add(verdictLife))
+	x.queue.PollAt(since.Add(verdictLife))
 	if !v.until.IsZero() {
 		x.queue.WakeAt(v.until)
 	}
@@ -314,7 +314,7 @@ func (s *Stage) settle(
 	}
 	if len(s.parked) > 0 {
 		s.Restricts = true
-		q.WakeAt(q.Now.Add(verdictLife))
+		q.PollAt(q.Now.Add(verdictLife))
 	}
 	if refill {
 		q.WakeAt(q.Now.Add(refillInterval))

@@ -1,0 +1,222 @@
+package simulation
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/admit"
+)
+
+// submit passes a request through admission and queues it, or counts its refusal.
+func (s *simulation) submit(ctx context.Context, a *arrival) error {
+	s.active = s.elapsed()
+	ctx, transaction := activation.Begin(ctx)
+	defer transaction.End()
+	command := core.SubmitJobs{RequestKey: strconv.Itoa(a.first), Jobs: s.submissionsOf(a)}
+	err := s.admit(ctx, command.Jobs)
+	var result core.Result
+	if err == nil {
+		command.State = transaction.Changes()
+		result, err = s.apply(command)
+	}
+	if err != nil && core.CodeOf(err) == "" && core.KindOf(err) == core.Internal {
+		return err
+	}
+	if err != nil {
+		s.account.refuse(a, err)
+		return nil
+	}
+	a.id = result.(core.Submitted).Jobs[0]
+	s.track(a)
+	s.planCancellations(a)
+	s.planEarlierStarts(a)
+	return nil
+}
+
+// admit has the steps of the API's Submit, except for those that concern the caller.
+func (s *simulation) admit(ctx context.Context, jobs []core.Submission) error {
+	view := s.store.View()
+	for i := range jobs {
+		admit.Normalize(view, &jobs[i])
+		if err := cmp.Or(admit.CheckDeadline(&jobs[i].Spec, s.now), admit.CheckShards(view, &jobs[i].Spec)); err != nil {
+			return err
+		}
+	}
+	admit.ShareLeadersPayload(jobs)
+	_, err := admit.Jobs(ctx, view, func(ctx context.Context, job *core.Submission) ([]string, error) {
+		return s.room.Admit(ctx, job.Spec.User, job)
+	}, jobs)
+	return err
+}
+
+// submissionsOf returns copies of a request's parts, with what the request and the simulation add.
+func (s *simulation) submissionsOf(a *arrival) []core.Submission {
+	r := a.request
+	jobs := make([]core.Submission, len(r.Parts))
+	for i, part := range r.Parts {
+		jobs[i] = *part
+		spec, terms := &jobs[i].Spec, *part.Spec.On()
+		spec.UID, spec.Hold = s.arrivals.uidOf(spec), r.Held
+		if spec.Origin != nil {
+			spec.Origin = new(*spec.Origin)
+		}
+		if !r.Begin.IsZero() {
+			terms.Begin = r.Begin.Add(a.shift)
+		}
+		if i == 0 {
+			terms.Dependencies, terms.AnyOf = s.dependenciesOf(r)
+		}
+		s.chooseReservation(&terms, len(r.Jobs()))
+		s.assumeGroups(spec, &terms, len(r.Jobs()))
+		if spec.Terms = nil; part.Spec.Terms != nil || !terms.Empty() {
+			spec.Terms = new(terms)
+		}
+		s.config.Operations.amend(spec)
+	}
+	if r.Array {
+		jobs[0].Spec.Array = arrayOf(r)
+	}
+	if len(jobs) > 1 {
+		core.JoinComponents(jobs)
+	}
+	return jobs
+}
+
+func arrayOf(r *Request) *core.ArraySpec {
+	var ranges []core.IndexRange
+	for i := range r.Runs {
+		index, last := r.Runs[i].Index, len(ranges)-1
+		if last >= 0 && ranges[last].Last+1 == index {
+			ranges[last].Last = index
+		} else {
+			ranges = append(ranges, core.IndexRange{First: index, Last: index, Step: 1})
+		}
+	}
+	indices, _ := core.NewIndexSet(ranges) // the state refuses an array without indices
+	description := indices.String()
+	return &core.ArraySpec{Indices: indices, MaxAtOnce: r.MaxAtOnce, Description: description[:min(len(description), core.MaxNameBytes)]}
+}
+
+// dependenciesOf gives a request's prerequisites the IDs of this simulation. One that was refused, or has ended so long
+// ago that the state has forgotten it, counts as met.
+func (s *simulation) dependenciesOf(r *Request) (list []core.Dependency, anyOf bool) {
+	for _, p := range r.After {
+		if p.Kind != core.Singleton {
+			p.On.ID = s.arrivals.all[p.Request].id
+			if _, err := s.store.View().Resolve(p.On); err != nil && r.AnyOf {
+				return nil, false
+			} else if err != nil {
+				continue
+			}
+		}
+		list = append(list, p.Dependency)
+	}
+	return list, r.AnyOf && len(list) > 1
+}
+
+// chooseReservation gives a job the period of its reservation that ends next. Without one, the job runs outside.
+func (s *simulation) chooseReservation(terms *core.Terms, jobs int) {
+	if terms.Reservation == "" {
+		return
+	}
+	var next core.Reservation
+	for _, r := range s.store.View().Rules().Spec().Reservations {
+		named := r.Name == terms.Reservation || plainReservation(r.Name) == terms.Reservation
+		if r = r.At(s.now); named && r.End.After(s.now) && (next.Name == "" || r.End.Before(next.End)) {
+			next = r
+		}
+	}
+	if terms.Reservation = next.Name; next.Name == "" {
+		s.account.notes.Add("their reservations are unknown, so they run outside of one", jobs)
+	}
+}
+
+// assumeGroups makes a user a member of the Unix groups that the job needs, unless the record has the groups.
+func (s *simulation) assumeGroups(job *core.JobSpec, terms *core.Terms, jobs int) {
+	rules := s.store.View().Rules()
+	if terms.Groups != "" || len(rules.Groups()) == 0 {
+		return
+	}
+	var groups []string
+	for _, name := range job.Partitions() {
+		if p, err := rules.Partition(cmp.Or(name, rules.Default().Name)); err == nil {
+			groups = append(groups, p.Allow.Groups...)
+		}
+	}
+	for _, r := range rules.Spec().Reservations {
+		if r.Name == terms.Reservation {
+			groups = append(groups, r.Groups...)
+		}
+	}
+	if len(groups) > 0 {
+		terms.Groups = strings.Join(slices.Compact(slices.Sorted(slices.Values(groups))), ",")
+		s.account.notes.Add("Unix groups are not recorded, so their users count as members of those that their partitions allow", jobs)
+	}
+}
+
+// refOf names one job of a request that was queued.
+func (a *arrival) refOf(run *Execution) core.JobSelection {
+	ref := core.JobRef{ID: a.id}
+	if a.request.Array {
+		ref.Index = &run.Index
+	}
+	return core.JobSelection{Refs: []core.JobRef{ref}}
+}
+
+// recordedUser is who cancels the jobs that were cancelled in the record.
+const recordedUser = "its user"
+
+func (s *simulation) planCancellations(a *arrival) {
+	for i := range a.request.Jobs() {
+		run := &a.request.Runs[i]
+		if run.Cancel.IsZero() {
+			continue
+		}
+		s.timeline.add(max(run.Cancel.Sub(s.epoch)+a.shift, s.elapsed()), func() error {
+			_, err := s.apply(core.CancelJobs{JobSelection: a.refOf(run), By: recordedUser})
+			return err
+		})
+	}
+}
+
+// planEarlierStarts starts the jobs that already ran at Workload.Start, at their recorded times and on their nodes.
+func (s *simulation) planEarlierStarts(a *arrival) {
+	for i := range a.request.Jobs() {
+		if run := &a.request.Runs[i]; s.ranAtStart(run) {
+			s.timeline.add(max(run.Started.Sub(s.epoch), s.elapsed()), func() error { return s.startAsRecorded(a, i) })
+		}
+	}
+}
+
+func (s *simulation) ranAtStart(run *Execution) bool {
+	return !run.Started.IsZero() && run.Started.Before(s.workload.Start)
+}
+
+// startAsRecorded proposes a recorded start. If the nodes are unknown or Apply refuses them, the job goes to the head of
+// the queue for the first cycle.
+func (s *simulation) startAsRecorded(a *arrival, element int) error {
+	plan := core.Plan{Policy: "record"}
+	for offset := range a.request.Parts {
+		run := &a.request.Runs[element+offset]
+		nodes, _ := core.ExpandHosts(run.Nodes) // Apply refuses a start without nodes
+		start := core.Start{Job: a.id + core.JobID(offset), Nodes: nodes}
+		if a.request.Parts[offset].Spec.On().Partitions != "" {
+			start.Partition = run.Partition
+		}
+		plan.Starts = append(plan.Starts, start)
+	}
+	result, err := s.Propose(context.Background(), core.ApplyPlan{Plan: plan})
+	if planned, _ := result.(core.Planned); err == nil && len(planned.Started) > 0 {
+		return nil
+	}
+	s.account.notes.Add("they ran at the start, but their nodes are unknown or taken, so the policy places them first", 1)
+	first := core.JobChanges{Priority: new(uint32(cluster.TopPriority))}
+	_, err = s.apply(core.UpdateJobs{JobSelection: a.refOf(&a.request.Runs[element]), Changes: first, By: "simulation"})
+	return err
+}
