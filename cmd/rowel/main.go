@@ -96,6 +96,7 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Reservation(now),
 		speccmd.Apply(),
 		speccmd.Export(),
+		importcmd.Assess(importcmd.Simulator{Flags: plugincmd.AssessmentFlags(), Check: plugincmd.CheckAssessment, Replay: plugincmd.ReplayAssessment}),
 		importcmd.Import(),
 		clustercmd.Limits(),
 		clustercmd.Shares(),

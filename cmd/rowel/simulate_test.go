@@ -48,7 +48,7 @@ func TestSimulateReportsHeterogeneousJobs(t *testing.T) {
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
 	trace := writeFile(t, filepath.Join(t.TempDir(), "sacct.txt"), "JobID|Submit|Elapsed|Timelimit|NCPUS\n1|9|60|5|8\n2+0|9|60|5|1\n2+1|9|60|5|1\n")
 	for split, want := range map[string]string{"0": "heterogeneous jobs 1 heterogeneous wait, mean 00:01:00", "1": "heterogeneous jobs 2"} {
-		text := strings.Join(strings.Fields(rowel(t, "simulate", "--trace", trace, "--nodes", "2x4", "--heterogeneous", split).ok(t)), " ")
+		text := strings.Join(strings.Fields(rowel(t, "simulate", "--trace", trace, "--nodes", "2x4", "--heterogeneous", split).stdout), " ")
 		if !strings.Contains(text, "jobs that ran 2") || !strings.Contains(text, want) {
 			t.Errorf("it does not say %q: %s", want, text)
 		}
@@ -114,7 +114,7 @@ func TestSimulateRunsAndPacksAPodList(t *testing.T) {
 	if last := told.Packing[0].Runs[1]; told.GPUs != 5 || last.Seed != 8 || last.Placed == 0 || last.Dropped == 0 {
 		t.Errorf("got %+v", told)
 	}
-	rowel(t, "simulate", "--runs=2").fails(t, core.ExitUsage, "requires --fill")
+	rowel(t, "simulate", "--runs=0").fails(t, core.ExitUsage, "must be from 1 to 1000")
 	rowel(t, "simulate", "--fill=130").fails(t, core.ExitUsage, "such as 1.3")
 	rowel(t, "simulate", "--fill=1").fails(t, core.ExitBadInput, "no GPUs to pack")
 }

@@ -45,24 +45,12 @@ func writeFiles(c *cli.Context, dir string, files []slurmimport.File) error {
 	return nil
 }
 
-func heading(kind slurmimport.Kind) string {
-	switch kind {
-	case slurmimport.Restriction:
-		return "Access rules and limits to review"
-	case slurmimport.Changed:
-		return "Carried over with a different meaning"
-	case slurmimport.Unsupported:
-		return "Not supported"
-	}
-	return "Not needed"
-}
-
 // formatNotes lists the notes by kind, one a line.
 func formatNotes(notes []slurmimport.Note) string {
 	var b strings.Builder
 	for i, n := range notes {
 		if i == 0 || n.Kind != notes[i-1].Kind {
-			fmt.Fprintf(&b, "%s:\n", heading(n.Kind))
+			fmt.Fprintf(&b, "%s:\n", n.Kind.Heading())
 		}
 		setting := fmt.Sprintf("%s:%d: %s=%.200s", n.File, n.Line, n.Key, n.Value)
 		if n.Line == 0 {
@@ -94,7 +82,7 @@ func formatSummary(result *slurmimport.Result, files []fileOutput) string {
 		counts[n.Kind]++
 	}
 	for _, kind := range slurmimport.Kinds() {
-		fmt.Fprintf(&b, "%s: %d\n", heading(kind), counts[kind])
+		fmt.Fprintf(&b, "%s: %d\n", kind.Heading(), counts[kind])
 	}
 	return b.String()
 }

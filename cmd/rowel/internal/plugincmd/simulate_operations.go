@@ -59,7 +59,7 @@ func (l *policyLoader) loadOperations() (ops *simulation.Operations, err error) 
 	automations, err := l.loadFlag(abi.KindAutomation)
 	for _, p := range automations {
 		if m := p.Manifest(); slices.Contains(m.Inputs, abi.InputMeasured) {
-			command.Warn(c.App.ErrWriter, "automation "+m.Name+" reads the measured usage of jobs, which a simulation does not have")
+			l.warnOnce("automation " + m.Name + " reads the measured usage of jobs, which a simulation does not have")
 		}
 		ops.Automations = append(ops.Automations, p)
 	}

@@ -6,28 +6,30 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/comparison"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// simulateOutput is the JSON output of simulate.
+// simulateOutput is the JSON output of simulate and assess.
 type simulateOutput struct {
 	Workload string            `json:"workload"` // source of the jobs
 	Jobs     int               `json:"jobs"`     // number of jobs in the workload
-	LeftOut  int               `json:"left_out"` // trace jobs skipped: cancelled while pending, or without a size
+	LeftOut  int               `json:"left_out"` // trace jobs that no figure counts: without a size, or not started and ended in the period
 	Nodes    int               `json:"nodes"`    // number of simulated nodes
 	CPUs     uint64            `json:"cpus"`     // total CPUs
-	Policies []simulatedOutput `json:"policies"` // results of --policy, then of --against; empty with --fill
+	Policies []simulatedOutput `json:"policies"` // first runs of the baseline, then of the change; empty with --fill
 
 	GPUs    uint64          `json:"gpus"`              // total GPUs
 	Packing []packingOutput `json:"packing,omitempty"` // with --fill: results of --policy, then of --against
+
+	Comparison *comparison.Report `json:"comparison,omitempty"` // recorded, simulated and changed waits; absent with --fill
 }
 
 type simulatedOutput struct {
 	Policy             string                `json:"policy"`               // the simulated policy
 	Jobs               int                   `json:"jobs"`                 // jobs that ran
-	NeverStarted       int                   `json:"never_started"`        // jobs that never started
+	NeverStarted       int                   `json:"never_started"`        // jobs that were refused or never started
 	MakespanSeconds    float64               `json:"makespan_seconds"`     // time from the first submission to the end of the last job
 	Utilisation        float64               `json:"utilisation"`          // fraction of CPU time in use, from 0 to 1
 	WaitMeanSeconds    float64               `json:"wait_mean_seconds"`    // mean wait
@@ -67,15 +69,24 @@ type simulatedUserOutput struct {
 	BoundedSlowdown float64 `json:"bounded_slowdown"`  // mean bounded slowdown
 }
 
-func (s *workload) output(results []*simulation.Result) simulateOutput {
+// firstResults returns the result of each side's run with the recorded submission times.
+func firstResults(replays *comparison.Input) (results []*simulation.Result) {
+	if replays == nil {
+		return nil
+	}
+	if results = append(results, &replays.Simulated.Runs[0].Result); replays.Changed != nil {
+		results = append(results, &replays.Changed.Runs[0].Result)
+	}
+	return results
+}
+
+// output returns the JSON output. A packing test has neither replays nor a report.
+func (s *workload) output(replays *comparison.Input, report *comparison.Report) simulateOutput {
 	out := simulateOutput{
-		Workload: s.title, Jobs: len(s.trace.Jobs), LeftOut: s.trace.LeftOut, Nodes: s.size(), Policies: []simulatedOutput{},
+		Workload: s.title, Jobs: s.Measured(), LeftOut: s.LeftOut, Nodes: s.baseline.Size(), Policies: []simulatedOutput{}, Comparison: report,
 	}
-	for _, group := range s.nodes {
-		out.CPUs += uint64(group.Count) * uint64(group.Capacity.CPUs)
-		out.GPUs += uint64(group.Count) * uint64(group.Capacity.Gres.Count(core.GresGPU))
-	}
-	for _, r := range results {
+	out.CPUs, out.GPUs = s.baseline.capacity()
+	for _, r := range firstResults(replays) {
 		item := simulatedOutput{
 			Policy: r.Policy, Jobs: r.Jobs, NeverStarted: r.Unfit, MakespanSeconds: r.Makespan.Seconds(),
 			Utilisation:     r.Utilisation(),
@@ -99,11 +110,12 @@ func (s *workload) output(results []*simulation.Result) simulateOutput {
 	return out
 }
 
-func (s *workload) size() (nodes int) {
-	for _, kind := range s.nodes {
-		nodes += kind.Count
+// titles names the results by their policies, unless their specifications differ.
+func (s *workload) titles(results []*simulation.Result) []string {
+	if s.changed != nil && s.changed.specName != s.baseline.specName {
+		return []string{"simulated", "changed"}
 	}
-	return nodes
+	return view.List(results, func(r *simulation.Result) string { return r.Policy })
 }
 
 // shownUsers limits the user table to the heaviest users.
@@ -111,11 +123,11 @@ const shownUsers = 10
 
 func (s *workload) resultsText(results []*simulation.Result) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%d jobs (%s) on %d nodes with %d CPUs\n\n", len(s.trace.Jobs), s.title, s.size(), results[0].CPUs)
-	components := slices.ContainsFunc(s.trace.Jobs, func(job simulation.Job) bool { return job.Next != nil })
+	fmt.Fprintf(&b, "%d jobs (%s) on %d nodes with %d CPUs\n\n", s.Measured(), s.title, s.baseline.Size(), results[0].CPUs)
+	components := slices.ContainsFunc(s.Requests, func(r simulation.Request) bool { return len(r.Parts) > 1 })
 	figures := view.NewTable(view.Left(""))
-	for _, r := range results {
-		figures.Columns = append(figures.Columns, view.Right(r.Policy))
+	for _, title := range s.titles(results) {
+		figures.Columns = append(figures.Columns, view.Right(title))
 	}
 	for _, line := range []struct {
 		name string

@@ -27,32 +27,19 @@ type packingRunOutput struct {
 	Fallbacks        uint64  `json:"fallbacks"`         // cycles in which the policy failed
 }
 
-func checkPackingFlags(c *cli.Context) error {
-	switch fill, runs := c.Float64("fill"), c.Int("runs"); {
-	case !c.IsSet("fill") && c.IsSet("runs"):
-		return command.UsageErrorf("%s: --runs requires --fill", command.Name(c))
-	case !c.IsSet("fill"):
-	case !(fill > 0 && fill <= 10) || runs < 1 || runs > 1000:
-		return command.UsageErrorf("%s: --fill must be above 0 and at most 10, such as 1.3, and --runs from 1 to 1000", command.Name(c))
-	case c.IsSet("plot"):
-		return command.UsageErrorf("%s: --fill and --plot are mutually exclusive: give one of them", command.Name(c))
-	}
-	return nil
-}
-
 // pack runs the packing test for each seed and policy, and prints the results.
-func (s *workload) pack(c *cli.Context, policies [][2]string) error {
+func (s *workload) pack(c *cli.Context) error {
 	host, remove, err := openSimulationHost(c)
 	if err != nil {
 		return err
 	}
 	defer remove()
-	out, runs := s.output(nil), c.Int("runs")
-	out.Packing = make([]packingOutput, len(policies))
-	loader := newPolicyLoader(c, host)
+	out, runs := s.output(nil, nil), c.Int("runs")
+	out.Packing = make([]packingOutput, len(s.sides()))
+	modules := newModules(c, host, false)
 	for run := range runs {
 		seed := c.Uint64("seed") + uint64(run)
-		results, err := s.packOnce(c, loader, policies, seed)
+		results, err := s.packOnce(c, modules.newLoader(), seed)
 		if err != nil {
 			return err
 		}
@@ -68,21 +55,25 @@ func (s *workload) pack(c *cli.Context, policies [][2]string) error {
 }
 
 // packOnce loads the policies again, so that none remembers the jobs of another run.
-func (s *workload) packOnce(c *cli.Context, loader *policyLoader, policies [][2]string, seed uint64) ([]*simulation.PackingResult, error) {
-	trace, err := s.trace.Resample(s.nodes, c.Float64("fill"), seed)
+func (s *workload) packOnce(c *cli.Context, loader *policyLoader, seed uint64) ([]*simulation.PackingResult, error) {
+	trace, err := s.trace.Resample(s.baseline.Nodes, c.Float64("fill"), seed)
 	if err != nil {
 		return nil, err
 	}
 	defer loader.close()
-	configs, err := loader.loadAll(policies)
-	if err != nil {
+	configs := make([]simulation.Config, len(s.sides()))
+	for i, side := range s.sides() {
+		if configs[i], err = loader.configOf(side); err != nil {
+			return nil, err
+		}
+	}
+	if err := loader.checkFeeds(); err != nil {
 		return nil, err
 	}
 	bar := view.NewItemProgress(c.App.ErrWriter, len(configs)*len(trace.Jobs))
 	defer bar.Finish()
 	results := make([]*simulation.PackingResult, len(configs))
 	for i, config := range configs {
-		config.Nodes, config.Identities = s.nodes, s.identities
 		config.Progress = func(jobs int) { bar.Update(i*len(trace.Jobs) + jobs) }
 		if results[i], err = simulation.Pack(c.Context, trace, config); err != nil {
 			return nil, err

@@ -1,7 +1,6 @@
 package plugincmd
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -10,18 +9,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/podfile"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 )
-
-// readInventory takes the nodes of a node list.
-func (s *workload) readInventory(path string) error {
-	return readInput("node list", path, func(text *bufio.Reader) (err error) {
-		s.nodes, s.identities, err = podfile.ReadNodes(text)
-		return err
-	})
-}
 
 // readPods loads a pod list from the file that the title names.
 func (s *workload) readPods(c *cli.Context, from io.Reader) error {
@@ -29,21 +21,25 @@ func (s *workload) readPods(c *cli.Context, from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if s.nodes == nil {
+	if s.baseline.Nodes == nil {
 		return errors.New("a pod list does not describe the nodes: give --inventory, --slurm-conf or --nodes")
 	}
-	s.setTrace(c, trace, append(warnings, s.labelGPUTypes(trace)...))
+	if warnings = append(warnings, s.baseline.labelGPUTypes(trace)...); trace.LeftOut > 0 {
+		warnings = append(warnings, fmt.Sprintf("jobs left out because they never started or had not ended: %d", trace.LeftOut))
+	}
+	command.WarnAll(c.App.ErrWriter, append(warnings, trace.AdaptGres(s.baseline.Nodes)...))
+	s.trace = trace
 	return nil
 }
 
 // labelGPUTypes gives the nodes the labels that the pods' constraints name, and drops the constraints that no node meets.
-func (s *workload) labelGPUTypes(trace *simulation.Trace) (warnings []string) {
+func (s *side) labelGPUTypes(trace *simulation.Trace) (warnings []string) {
 	offered, dropped := map[string]bool{}, 0
-	for n := range s.identities { // named nodes are in groups of one
-		s.identities[n].Labels = map[string]string{}
-		for _, item := range s.nodes[n].Capacity.Gres.Items() {
+	for n := range s.Identities { // named nodes are in groups of one
+		s.Identities[n].Labels = map[string]string{}
+		for _, item := range s.Nodes[n].Capacity.Gres.Items() {
 			if label := podfile.TypeLabel(item.Type); item.Name == core.GresGPU && item.Type != "" {
-				s.identities[n].Labels[label], offered[label+"="+podfile.TypeLabelValue] = podfile.TypeLabelValue, true
+				s.Identities[n].Labels[label], offered[label+"="+podfile.TypeLabelValue] = podfile.TypeLabelValue, true
 			}
 		}
 	}

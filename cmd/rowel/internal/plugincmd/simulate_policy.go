@@ -1,102 +1,184 @@
 package plugincmd
 
 import (
+	"cmp"
 	"context"
-	"os"
+	"maps"
 	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/simulation"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// policyLoader loads the policies of a simulation.
+// policyLoader loads the plugins of one run.
 type policyLoader struct {
-	c      *cli.Context
-	host   *plugin.Host
-	native bool // the default policy has no module
+	*modules
 	loaded []*plugin.Plugin
-	inputs []string               // that the loaded plugins declare, except the fallback
-	found  map[string]foundPolicy // by name, so that all runs use the same module
 }
 
-type foundPolicy struct {
-	module   []byte
-	settings string
-}
+// simulationLimits leave it to the fuel to end a call, so that a busy machine changes no result.
+var simulationLimits = plugin.Limits{Deadline: time.Minute}
 
-func newPolicyLoader(c *cli.Context, host *plugin.Host) *policyLoader {
-	return &policyLoader{c: c, host: host, found: map[string]foundPolicy{}}
-}
-
-// loadAll returns a policy and a fallback for each pair of name and configuration file. A rule in place of a policy
-// runs in front of the default one.
-func (l *policyLoader) loadAll(policies [][2]string) (configs []simulation.Config, err error) {
-	feeds, err := readFeedFlag(l.c)
-	if err != nil {
-		return nil, err
-	}
-	configs = make([]simulation.Config, len(policies))
-	for i, policy := range policies {
-		if configs[i].Operations, err = l.loadOperations(); err != nil {
-			return nil, err
-		}
-		if configs[i].Policy, err = l.load(policy[0], policy[1]); err != nil {
-			return nil, err
-		}
-		var rule []*plugin.Plugin
-		if configs[i].Policy.Manifest().Kind == abi.KindGate {
-			rule, configs[i].Name = append(rule, configs[i].Policy), configs[i].Policy.Manifest().Name
-			l.inputs = append(l.inputs, rule[0].Manifest().Inputs...)
-			if configs[i].Policy, err = l.load(plugin.DefaultPolicy, ""); err != nil {
-				return nil, err
-			}
-		}
-		if configs[i].Fallback, err = l.load(plugin.DefaultPolicy, ""); err != nil {
-			return nil, err
-		}
-		if configs[i].Gates, err = l.loadFlag(abi.KindGate); err != nil {
-			return nil, err
-		}
-		configs[i].Gates = append(configs[i].Gates, rule...)
-		configs[i].Feeds, l.inputs = feeds, append(l.inputs, configs[i].Policy.Manifest().Inputs...)
-	}
-	for name := range feeds {
-		if !abi.DeclaresFeed(l.inputs, name) {
-			return nil, core.Errorf(core.Invalid, "unused feed %s: the policies declare the inputs %q", name, l.inputs)
-		}
-	}
-	return configs, nil
-}
+func (m *modules) newLoader() *policyLoader { return &policyLoader{modules: m} }
 
 func (l *policyLoader) close() {
 	for _, p := range l.loaded {
 		_ = p.Close(context.WithoutCancel(l.c.Context)) // fails only when its context ends
 	}
-	l.loaded, l.inputs = nil, nil
+	l.loaded = nil
 }
 
-// load loads the named policy and configures it, from the file config if given.
-func (l *policyLoader) load(name, config string) (*plugin.Plugin, error) {
-	return l.loadKind(abi.KindPolicy, name, config)
+// configOf returns a side with the plugins of its specification and of the flags. A flag's policy replaces all those of
+// the specification, and its rule one of the same name.
+func (l *policyLoader) configOf(of *side) (config simulation.Config, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	config = simulation.Config{Nodes: of.Nodes, Identities: of.Identities, Spec: of.Spec, Feeds: map[string][]byte{}}
+	if l.feeds == nil {
+		if l.feeds, err = readFeedFlag(l.c); err != nil {
+			return config, err
+		}
+	}
+	maps.Copy(config.Feeds, of.Feeds)
+	maps.Copy(config.Feeds, l.feeds)
+	if config.Operations, err = l.loadOperations(); err != nil {
+		return config, err
+	}
+	if config.Gates, err = l.loadFlag(abi.KindGate); err != nil {
+		return config, err
+	}
+	if of.policy != "" {
+		given, err := l.loadKind(abi.KindPolicy, of.policy, of.config)
+		if err != nil {
+			return config, err
+		}
+		if config.Policy = given; given.Manifest().Kind == abi.KindGate {
+			config.Policy, config.Gates, config.Name = nil, append(config.Gates, given), given.Manifest().Name
+		}
+	}
+	if err := l.addUsed(&config, of); err != nil {
+		return config, err
+	}
+	if config.Policy == nil {
+		config.Policy, err = l.loadDefault(of, "")
+	}
+	if err == nil {
+		config.Fallback, err = l.loadDefault(of, "")
+	}
+	if err == nil && of.pace != nil {
+		config.Pace = new(*of.pace)
+		config.Pace.Between, err = l.loadDefault(of, `{"backfill": "none"}`)
+	}
+	return config, err
 }
 
-// loadKind is load for a plugin of any kind.
+// loadDefault loads the default policy with the given configuration.
+func (l *policyLoader) loadDefault(of *side, config string) (p *plugin.Plugin, err error) {
+	if of.direct {
+		p, err = l.loadDirect(plugin.DefaultPolicy)
+	} else {
+		p, _, err = l.open(plugin.DefaultPolicy)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, p.Configure(l.c.Context, plugin.Settings{Config: []byte(config)})
+}
+
+// addUsed loads the plugins of a specification that decide starts, unless the flags have replaced them.
+func (l *policyLoader) addUsed(config *simulation.Config, of *side) error {
+	if of.Spec == nil {
+		return nil
+	}
+	ownPolicy, rules := config.Policy == nil, []*plugin.Plugin(nil)
+	for i := range of.Spec.Plugins {
+		p, err := l.loadUsed(&of.Spec.Plugins[i], of, config)
+		if p == nil {
+			if err != nil {
+				return err
+			}
+			continue
+		}
+		switch m := p.Manifest(); m.Kind {
+		case abi.KindPolicy:
+			config.Policy = cmp.Or(config.Policy, p)
+		case abi.KindGate:
+			rules = append(rules, p)
+		case abi.KindAdmission:
+			config.Admissions = append(config.Admissions, p)
+		case abi.KindAutomation:
+			config.Automations = append(config.Automations, p)
+		}
+	}
+	config.Gates, config.PartitionPolicies = append(rules, config.Gates...), map[string]*plugin.Plugin{}
+	for _, partition := range of.Spec.Partitions {
+		if ownPolicy && len(partition.Plugins) > 0 {
+			p, err := l.loadUsed(&partition.Plugins[0], of, config)
+			if err != nil {
+				return err
+			}
+			config.PartitionPolicies[partition.Name] = p
+		}
+	}
+	return nil
+}
+
+// loadUsed loads the plugin of a block. It returns nil for a health check, for a plugin that the flags have loaded, and for an
+// automation that sets no budgets.
+func (l *policyLoader) loadUsed(use *core.PluginUse, of *side, config *simulation.Config) (*plugin.Plugin, error) {
+	kind := plugin.ShippedOutline(use.Name).Kind
+	named := func(m interface{ Manifest() abi.Manifest }) bool { return m.Manifest().Name == use.Name }
+	replaced := slices.ContainsFunc(config.Gates, func(p *plugin.Plugin) bool { return named(p) }) ||
+		(config.Operations != nil && slices.ContainsFunc(config.Operations.Automations, func(a simulation.Automation) bool { return named(a) }))
+	acts := slices.ContainsFunc(use.Grants, func(grant string) bool { return strings.HasPrefix(grant, abi.GrantActionPrefix) })
+	setsBudgets := slices.Contains(use.Grants, abi.GrantActionPrefix+abi.ActionAllow)
+	switch {
+	case replaced, kind == core.PluginCheck, kind == core.PluginPolicy && of.policy != "" && config.Name == "":
+		return nil, nil
+	case use.Name == core.BudgetPlugin && !cluster.New(of.Spec).HasBudgets() && !strings.Contains(string(use.Config), `"accounts"`):
+		return nil, nil
+	case (acts || kind == core.PluginAutomation) && !setsBudgets:
+		l.skipped[use.Name] = true
+		return nil, nil
+	}
+	p, given, err := l.openUsed(use, of)
+	if err != nil {
+		return nil, err
+	}
+	if kind := p.Manifest().Kind; kind == abi.KindCheck || (kind == abi.KindAutomation && !setsBudgets) {
+		return nil, nil
+	}
+	settings := plugin.Settings{Config: []byte(given), Grants: use.Grants, OnFailure: use.OnFailure}
+	if err := p.Configure(l.c.Context, settings); err != nil {
+		return nil, core.Errorf(core.Invalid, "%s: %w", of.specName, err)
+	}
+	return p, nil
+}
+
+func (l *policyLoader) openUsed(use *core.PluginUse, of *side) (p *plugin.Plugin, settings string, err error) {
+	if of.direct && isShippedNow(use) && plugin.HasDirect(use.Name) {
+		p, err = l.loadDirect(use.Name)
+		return p, string(use.Config), err
+	}
+	found, err := l.used(use, of)
+	if err == nil {
+		p, err = l.load(use.Name, found.module)
+	}
+	return p, found.settings, err
+}
+
+// loadKind loads the plugin that a flag names and configures it, from the file config if given. A rule passes for a policy.
 func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, error) {
 	p, settings, err := l.open(name)
 	if err != nil {
 		return nil, err
 	}
-	l.loaded = append(l.loaded, p)
 	grants, article := plugin.StateGrants(p.Manifest()), "a"
 	if want == abi.KindAutomation { // its actions and commands are simulated
 		grants, article = p.Manifest().Grants, "an"
@@ -118,74 +200,40 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 
 func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err error) {
 	if name == plugin.DefaultPolicy && l.native {
-		p, err = l.host.LoadNative(plugin.Limits{})
+		p, err = l.host.LoadNative(simulationLimits)
 		return p, "", err
 	}
-	found, known := l.found[name]
-	if !known {
-		found.module, found.settings, err = findPolicy(l.c, name)
-	}
+	found, err := l.named(name)
 	if fallBackToNative(l.c, name, err) {
 		l.native = true
 		return l.open(name)
 	}
-	if err != nil {
-		return nil, "", err
+	if err == nil {
+		p, err = l.load(name, found.module)
 	}
-	l.found[name] = found
-	if p, err = l.host.Load(l.c.Context, name, found.module, plugin.Limits{}); err != nil {
-		return nil, "", core.Errorf(core.Invalid, "%w", err)
-	}
-	return p, found.settings, nil
+	return p, found.settings, err
 }
 
-// findPolicy resolves a name to the default policy, a file, an installed plugin or a shipped one, in that order. For an
-// active installed plugin it also returns the configuration.
-func findPolicy(c *cli.Context, name string) (module []byte, config string, err error) {
-	if name == plugin.DefaultPolicy {
-		module, err = shipped.Module(c, name)
-		return module, "", err
+func (l *policyLoader) load(name string, module []byte) (*plugin.Plugin, error) {
+	p, err := l.host.Load(l.c.Context, name, module, simulationLimits)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%w", err)
 	}
-	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") || scripts.Is(name) {
-		module, err = findModule(c, name)
-		return module, "", err
-	}
-	err = remote.Do(c, func(client *api.Client) error {
-		module, config, err = fetchPolicy(c.Context, client, name)
-		return err
-	})
-	kind := core.KindOf(err)
-	if !isShipped(name) || kind != core.NotFound && kind != core.Unavailable {
-		return module, config, err
-	}
-	if kind == core.Unavailable {
-		command.Warn(c.App.ErrWriter, "no controller is reachable: using the shipped plugin "+name)
-	}
-	module, err = shipped.Module(c, name)
-	return module, "", err
+	l.keep(p)
+	return p, nil
 }
 
-// fetchPolicy downloads an installed policy, preferring the active version to the last one listed.
-func fetchPolicy(ctx context.Context, client *api.Client, name string) (module []byte, config string, err error) {
-	wanted, version, _ := strings.Cut(name, "@")
-	list, err := client.Plugin(ctx, wanted, version)
-	if err != nil {
-		return nil, "", err
+func (l *policyLoader) loadDirect(name string) (*plugin.Plugin, error) {
+	p, err := l.host.LoadDirect(name)
+	if err == nil {
+		l.keep(p)
 	}
-	chosen := list.Plugins[len(list.Plugins)-1]
-	for _, slot := range list.Slots {
-		if a := slot.Active; a == nil || a.Name != wanted || version != "" && a.Version != version {
-			continue
-		}
-		for _, installed := range list.Plugins {
-			if installed.Ref() == slot.Active.PluginRef {
-				chosen, config = installed, slot.Active.Config
-			}
-		}
-		break
-	}
-	module, err = client.FetchPlugin(ctx, chosen)
-	return module, config, err
+	return p, err
+}
+
+func (l *policyLoader) keep(p *plugin.Plugin) {
+	l.loaded = append(l.loaded, p)
+	l.inputs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.inputs, p.Manifest().Inputs))))
 }
 
 // loadFlag loads the plugins of --rule or --automation, each of which is named after its kind.
@@ -205,7 +253,7 @@ func (l *policyLoader) loadFlag(kind string) (plugins []*plugin.Plugin, _ error)
 		if slices.ContainsFunc(plugins, func(other *plugin.Plugin) bool { return other.Manifest().Name == name }) {
 			return nil, command.UsageErrorf("%s: duplicate --%s %s: give each plugin once", command.Name(l.c), flag, name)
 		}
-		plugins, l.inputs = append(plugins, p), append(l.inputs, p.Manifest().Inputs...)
+		plugins = append(plugins, p)
 	}
 	return plugins, nil
 }

@@ -13,36 +13,85 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// row holds the cells that a trace uses. A cell that is missing, empty or unknown leaves its zero value.
+// row holds the cells that a history uses. A cell that is missing, empty or unknown leaves its zero value.
 type row struct {
-	id, user, uid, account string
+	id, ownID uint64 // of the whole job, and of this element or component
+	kind      simulation.RecordKind
+	index     uint32 // of an element, or a component's offset
+	indices   string // of an array's unstarted elements
 
-	leader uint64 // of a heterogeneous job's component
-	offset uint32
+	step, noNodes bool
+	state         core.JobState
+	nodeList      string
 
-	step, active, cancelled, noNodes bool
+	submit, eligible, start, end int64 // Unix time
+	elapsed                      time.Duration
 
-	submit, start, end int64 // Unix time
-	elapsed, limit     time.Duration
+	asked
+	allocation
+}
 
-	cpus, nodes          uint64
-	memory               uint64 // MiB
-	memoryPer            byte   // 'c': CPU; 'n': node; otherwise the job
-	allocated, requested tres
+// asked is the cells about a request.
+type asked struct {
+	user, uid, account, partition, qos, reservation string
+	freeTexts
+
+	limit      time.Duration
+	memory     uint64 // MiB
+	memoryPer  byte   // 'c': CPU; 'n': node; otherwise the job
+	requested  tres
+	oldRequest gres // on each node
+}
+
+// freeTexts is the cells in which sacct escapes no separator.
+type freeTexts struct{ name, constraints, line string }
+
+// allocation is the cells about what a job got.
+type allocation struct {
+	cpus, nodes uint64
+	allocated   tres
+	oldGres     gres
 }
 
 type tres struct {
 	cpus, nodes, memory uint64
+	licenses            core.Gres
 	gres
 }
 
-// cellReader returns the parser of a column, or nil if a trace does not use it.
-func cellReader(name string) func(*row, string) error {
+// cellReader returns the parser of a column, or nil if a history does not use it.
+func cellReader(name string, zone *time.Location) func(*row, string) error {
 	switch name {
-	case "jobid", "jobidraw":
+	case "jobid":
 		return readID
+	case "jobidraw":
+		return func(r *row, cell string) error {
+			var own row
+			err := readID(&own, cell)
+			r.ownID, r.step = own.id, own.step
+			return err
+		}
+	case "partition":
+		return func(r *row, cell string) error { return readName(&r.partition, cell) }
+	case "qos":
+		return func(r *row, cell string) error { return readName(&r.qos, cell) }
+	case "reservation":
+		return func(r *row, cell string) error { return readName(&r.reservation, cell) }
+	case "jobname":
+		return func(r *row, cell string) error { return readText(&r.name, cell) }
+	case "constraints":
+		return func(r *row, cell string) error { return readText(&r.constraints, cell) }
+	case "submitline":
+		return func(r *row, cell string) error { return readText(&r.line, cell) }
+	case "eligible":
+		return func(r *row, cell string) error { return readTime(&r.eligible, cell, zone) }
+	case "allocgres":
+		return func(r *row, cell string) error { return readOldGres(&r.oldGres, cell) }
+	case "reqgres":
+		return func(r *row, cell string) error { return readOldGres(&r.oldRequest, cell) }
 	case "user":
 		return func(r *row, cell string) error { return readName(&r.user, cell) }
 	case "uid":
@@ -57,15 +106,15 @@ func cellReader(name string) func(*row, string) error {
 		return readState
 	case "nodelist":
 		return func(r *row, cell string) error {
-			r.noNodes = strings.EqualFold(cell, "None assigned")
+			r.nodeList, r.noNodes = cell, r.noNodes || strings.EqualFold(cell, "None assigned")
 			return nil
 		}
 	case "submit":
-		return func(r *row, cell string) error { return readTime(&r.submit, cell) }
+		return func(r *row, cell string) error { return readTime(&r.submit, cell, zone) }
 	case "start":
-		return func(r *row, cell string) error { return readTime(&r.start, cell) }
+		return func(r *row, cell string) error { return readTime(&r.start, cell, zone) }
 	case "end":
-		return func(r *row, cell string) error { return readTime(&r.end, cell) }
+		return func(r *row, cell string) error { return readTime(&r.end, cell, zone) }
 	case "elapsed", "elapsedraw":
 		return func(r *row, cell string) error { return readDuration(&r.elapsed, cell, time.Second) }
 	case "timelimit", "timelimitraw":
@@ -97,17 +146,48 @@ func isUnset(cell string) bool {
 }
 
 // readID reads 12, 12_3, 12_[4-9%2] or 12+1, and the IDs of their steps, such as 12.batch.
-func readID(r *row, cell string) error {
-	if cell == "" || cell[0] < '0' || cell[0] > '9' {
+func readID(r *row, cell string) (err error) {
+	job, indices, _ := strings.Cut(cell, "[") // sacct shortens a long list of indices with dots
+	job, _, r.step = strings.Cut(job, ".")
+	rest := strings.TrimLeft(job, "0123456789")
+	if r.id, err = strconv.ParseUint(job[:len(job)-len(rest)], 10, 64); err != nil {
 		return errors.New("expected a job ID")
 	}
-	job, _, _ := strings.Cut(cell, "[") // sacct shortens a long list of indices with dots
-	r.id, r.step = cell, strings.Contains(job, ".")
-	first, rest, _ := strings.Cut(cell, "+")
-	leader, err := strconv.ParseUint(first, 10, 64)
-	offset, malformed := strconv.ParseUint(rest, 10, 32)
-	if err == nil && malformed == nil && offset < core.MaxComponents {
-		r.leader, r.offset = leader, uint32(offset)
+	if rest == "" {
+		return nil
+	}
+	index, err := strconv.ParseUint(rest[1:], 10, 31)
+	switch {
+	case rest == "_" && indices != "":
+		r.kind, r.indices = simulation.OfElement, strings.TrimSuffix(indices, "]")
+	case err == nil && rest[0] == '_':
+		r.kind, r.index = simulation.OfElement, uint32(index)
+	case err == nil && rest[0] == '+' && index < core.MaxComponents:
+		r.kind, r.index = simulation.OfComponent, uint32(index)
+	case !r.step:
+		return errors.New("expected a job ID such as 12, 12_3 or 12+1")
+	}
+	return nil
+}
+
+func readText(to *string, cell string) error {
+	*to = cell
+	return nil
+}
+
+// readState takes a state that Rowel does not have for a failure.
+func readState(r *row, cell string) (err error) {
+	state, _, _ := strings.Cut(strings.TrimSuffix(strings.ToUpper(cell), "+"), " ") // CANCELLED by 1000
+	switch state {
+	case "":
+	case "REVOKED", "RV": // it ran on another cluster
+		r.state, r.noNodes = core.JobCancelled, true
+	case "RESIZING", "RS":
+		r.state = core.JobRequeued
+	default:
+		if r.state, err = core.ParseJobState(state); err != nil {
+			r.state = core.JobFailed
+		}
 	}
 	return nil
 }
@@ -120,20 +200,9 @@ func readName(to *string, cell string) error {
 	return nil
 }
 
-func readState(r *row, cell string) error {
-	state, _, _ := strings.Cut(strings.ToUpper(cell), " ") // CANCELLED by 1000
-	switch state {
-	case "PENDING", "PD", "RUNNING", "R", "SUSPENDED", "S", "REVOKED", "RV":
-		r.active = true
-	case "CANCELLED", "CA", "DEADLINE", "DL":
-		r.cancelled = true
-	}
-	return nil
-}
-
 // readTime reads sacct's default format, its variants with a space or a zone, and seconds since 1970. A time without
-// a zone counts as UTC, because only differences matter.
-func readTime(to *int64, cell string) error {
+// a zone is in the given one.
+func readTime(to *int64, cell string, zone *time.Location) error {
 	if isUnset(cell) {
 		return nil
 	}
@@ -145,7 +214,7 @@ func readTime(to *int64, cell string) error {
 			"2006-01-02T15:04", "2006-01-02-15:04:05",
 		} {
 			var t time.Time
-			if t, err = time.Parse(layout, cell); err == nil {
+			if t, err = time.ParseInLocation(layout, cell, zone); err == nil {
 				seconds = t.Unix()
 				break
 			}
@@ -229,6 +298,8 @@ func (t *tres) read(cell string) error {
 			err = readAmount(&t.nodes, value, "node")
 		case name == "mem":
 			err = readAmount(&t.memory, value, "mem")
+		case strings.HasPrefix(name, "license/"):
+			t.licenses = slurmattr.ParseTRES(cell).Licenses
 		case strings.HasPrefix(name, "gres/"):
 			err = t.add(strings.TrimPrefix(name, "gres/"), value)
 		}

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/simulation"
 )
 
 // gres is the generic resources of a TRES list, for all nodes together.
@@ -16,7 +16,7 @@ type gres struct {
 	gpus, shards typedCount
 	milliGPU     uint32 // of a GPU count below 1
 	rounded      bool   // a GPU count above 1 has a fraction
-	other        string // the name of a resource that a trace does not keep
+	others       core.Gres
 }
 
 type typedCount struct {
@@ -42,8 +42,9 @@ func (g *gres) add(kind, value string) error {
 	case "gpumem", "gpuutil": // measurements
 		return nil
 	default:
-		if value != "0" {
-			g.other = name
+		var n uint64
+		if readAmount(&n, value, "gres") == nil && !typed {
+			g.others = g.others.Plus(slurmattr.JoinGres([]core.GresItem{{Name: name, Count: uint32(min(n, math.MaxUint32))}}))
 		}
 		return nil
 	}
@@ -57,37 +58,86 @@ func (g *gres) add(kind, value string) error {
 	return err
 }
 
-// setGres gives a job its GPUs or shards on each node, and counts what it cannot keep.
-func (r *reader) setGres(job *simulation.Job, row *row) {
-	got, asked, nodes := cmp.Or(row.allocated.gres, row.requested.gres), row.requested.gpus, uint64(max(job.Nodes, 1))
-	name, count := core.GresGPU, got.gpus
-	if got.shards.total() > 0 {
-		name, count, asked = core.GresShard, got.shards, row.requested.shards
+// totals returns the GPUs and shards without their types.
+func (g *gres) totals() core.Gres {
+	if g.gpus.total()+g.shards.total() == 0 {
+		return ""
 	}
-	if got.other != "" {
-		r.changes[fmt.Sprintf("requests for %.40q dropped because only gpu and shard are read", got.other)]++
+	return slurmattr.JoinGres([]core.GresItem{
+		{Name: core.GresGPU, Count: uint32(min(g.gpus.total(), math.MaxUint32))},
+		{Name: core.GresShard, Count: uint32(min(g.shards.total(), math.MaxUint32))},
+	})
+}
+
+// readOldGres reads AllocGRES or ReqGRES, which Slurm had before 20.11, such as gpu, gpu:2 or gpu:p100:2.
+func readOldGres(to *gres, cell string) error {
+	for item := range strings.SplitSeq(strings.TrimPrefix(strings.ToLower(cell), "per_node:"), ",") {
+		if item == core.GresGPU {
+			item += ":1"
+		}
+		if at := strings.LastIndexByte(item, ':'); strings.HasPrefix(item, "gpu:") {
+			name, count := item[:at], item[at+1:]
+			if strings.Trim(count, "0123456789") != "" { // a type without a count
+				name, count = item, "1"
+			}
+			if err := to.add(name, count); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// addGres gives a request its generic resources on each node, and notes what it cannot keep.
+func (r *requests) addGres(made *request, row *row) {
+	spec, got := &made.Spec, cmp.Or(row.allocated.gres, row.oldGres)
+	totals, nodes := cmp.Or(got, row.requested.gres), uint64(spec.Nodes)
+	if row.requested.cpus > 0 && (row.requested.gres != gres{} || spec.Exclusive) {
+		totals = row.requested.gres // an exclusive job gets all that its nodes have
+	}
+	if totals == (gres{}) {
+		totals, nodes = row.oldRequest, 1
+	}
+	for _, item := range totals.others.Items() {
+		if item.Count = uint32(share(uint64(item.Count), nodes)); r.offered.Count(item.Name) > 0 {
+			spec.Gres = spec.Gres.Plus(slurmattr.JoinGres([]core.GresItem{item}))
+		} else {
+			made.gaps = append(made.gaps, fmt.Sprintf("requests for %.40q dropped because no node has it", item.Name))
+		}
+	}
+	name, count, asked := core.GresGPU, totals.gpus, row.requested.gpus
+	if totals.shards.total() > 0 {
+		name, count, asked = core.GresShard, totals.shards, row.requested.shards
 	}
 	if count.total() == 0 {
 		return
 	}
-	if got.rounded || count.total()%nodes != 0 {
-		r.changes["GPU requests rounded up to the same whole number on each node"]++
+	forWholeJob := name == core.GresGPU && row.allocatedNodes() > nodes && got.gpus.total() == count.total()
+	if totals.rounded || (count.total()%nodes != 0 && !forWholeJob) {
+		made.gaps = append(made.gaps, "GPU requests rounded up to the same whole number on each node")
 	}
-	each := (count.total() + nodes - 1) / nodes
-	request := fmt.Sprintf("%s:%d", name, each)
+	if forWholeJob {
+		nodes = 1
+	}
+	each := share(count.total(), nodes)
+	text := fmt.Sprintf("%s:%d", name, each)
 	switch types, err := core.ParseGres(count.types); {
 	case count.typed == 0, asked.all > 0 && asked.typed == 0: // the job would have taken any type
 	case err != nil, count.typed < count.all, nodes > 1 && len(types.Items()) > 1:
-		r.changes["requests whose GPU types are dropped because they are mixed or invalid"]++
+		made.gaps = append(made.gaps, "requests whose GPU types are dropped because they are mixed or invalid")
 	case nodes == 1:
-		request = count.types
+		text = count.types
 	default:
-		request = fmt.Sprintf("%s:%s:%d", name, types.Items()[0].Type, each)
+		text = fmt.Sprintf("%s:%s:%d", name, types.Items()[0].Type, each)
 	}
-	var err error
-	if job.Gres, err = core.ParseGres(request); err != nil {
-		r.changes["GPU requests dropped because they exceed the limit of a node"]++
-	} else if job.Gres.Count(core.GresGPU) == 1 {
-		job.MilliGPU = got.milliGPU
+	switch request, err := core.ParseGres(text); {
+	case err != nil:
+		made.gaps = append(made.gaps, "GPU requests dropped because they exceed the limit of a node")
+	case forWholeJob:
+		spec.Terms.GresPerJob = request
+	default:
+		if spec.Gres = spec.Gres.Plus(request); request.Count(core.GresGPU) == 1 {
+			made.milliGPU = totals.milliGPU
+		}
 	}
 }

@@ -24,12 +24,14 @@ func TestReadKeepsGPUTypesAndFractions(t *testing.T) {
 		"1|gres/mps=50|":                          {"", 0, 1},
 		"1|gres/gpu=1G|":                          {"", 0, 1},
 	} {
-		trace, warnings, err := Read(strings.NewReader("JobID|Submit|Elapsed|Timelimit|NCPUS|NNodes|AllocTRES|ReqTRES\n1|9|60|5|4|" + cells))
+		history, err := Read(strings.NewReader("JobID|Submit|Elapsed|Timelimit|NCPUS|NNodes|AllocTRES|ReqTRES\n1|9|60|5|4|"+cells), Site{})
 		if err != nil {
 			t.Fatalf("%s: %v", cells, err)
 		}
-		if job := trace.Jobs[0]; job.Gres != want.gres || job.MilliGPU != want.milli || len(warnings) != want.warnings {
-			t.Errorf("%s: got %+v with the warnings %q, want %+v", cells, job, warnings, want)
+		workload := history.Rebuild(nil)
+		warnings := workload.Gaps.List()
+		if job := workload.Sizes().Jobs[0]; job.Gres != want.gres || job.MilliGPU != want.milli || len(warnings) != want.warnings {
+			t.Errorf("%s: got %+v with the warnings %v, want %+v", cells, job, warnings, want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package sacctfile reads the output of Slurm's "sacct --parsable2" or "--parsable" as a trace for the simulator.
+// Package sacctfile reads an export of Slurm's sacct as a history for the simulator.
 package sacctfile
 
 import (
@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -18,9 +16,12 @@ import (
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// Command prints a cluster's history with all the columns that Read uses.
-const Command = "sacct -a -X -P -S now-30days " +
-	"-o JobID,User,Account,Submit,Start,End,Elapsed,Timelimit,State,NNodes,NCPUS,AllocTRES"
+// Columns are those that Read uses, of which Slurm 21.08 and later have all.
+const Columns = "JobID,JobIDRaw,User,Account,Partition,QOS,Submit,Eligible,Start,End,Elapsed,Timelimit,State," +
+	"Constraints,ReqTRES,Reservation,NodeList,JobName,AllocTRES,SubmitLine"
+
+// Command prints a cluster's history with the Columns.
+const Command = "sacct -a -X -P -D -S now-30days -o " + Columns
 
 const (
 	maxRowBytes = 1 << 20
@@ -39,31 +40,49 @@ func Recognize(start []byte) bool {
 	return false
 }
 
-type reader struct {
-	table
-	trace simulation.Trace
-	seen  map[jobKey]struct{}
-
-	attempts map[uint64][]attempt // of heterogeneous jobs, by the leader's ID
-
-	changes map[string]int // requests by warning
+// HasPartitions reports whether the start of an export has a header with the column Partition.
+func HasPartitions(start []byte) bool {
+	t := table{zone: time.UTC}
+	for line := range bytes.Lines(inputfile.TrimBOM(start)) {
+		if err := t.findHeader(strings.TrimRight(string(line), "\r\n")); err != nil || t.columns != nil {
+			break
+		}
+	}
+	return t.has("partition")
 }
 
-// jobKey identifies a job that appears twice because the periods of two joined files overlap.
-type jobKey struct {
-	id     string
+// Site is what is known of the cluster that an export comes from. Each field may be zero.
+type Site struct {
+	Zone  core.ZoneRule // of the times that have none
+	Nodes []simulation.Nodes
+	Spec  *core.ClusterSpec
+}
+
+type reader struct {
+	table
+	requests requests
+	history  simulation.History
+	seen     map[rowKey]*simulation.Record
+	texts    map[string]string // so that records share equal names, and keep no line alive
+	finished int               // records that ran to an end
+}
+
+// rowKey identifies a row that appears twice because the periods of two joined files overlap.
+type rowKey struct {
+	id     core.JobID
+	index  uint32
 	submit int64
 }
 
-// Read returns the finished jobs; steps are skipped, and jobs that never started or still run are counted as left
-// out. The warnings name missing columns and changed requests. An error names its line.
-func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error) {
-	r := &reader{seen: map[jobKey]struct{}{}, attempts: map[uint64][]attempt{}, changes: map[string]int{}}
+// Read returns the records of jobs, without those of steps. An error names its line.
+func Read(from io.Reader, site Site) (*simulation.History, error) {
+	r := &reader{table: table{zone: site.Zone.Location()}, requests: newRequests(site), seen: map[rowKey]*simulation.Record{}, texts: map[string]string{}}
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, maxRowBytes)
 	var row string // incomplete, because a job's name or comment has a line break
+	var err error
 	number, first := 0, 0
-	for lines.Scan() && err == nil {
+	for err == nil && lines.Scan() {
 		if number++; row == "" {
 			first = number
 		}
@@ -74,26 +93,38 @@ func Read(from io.Reader) (trace *simulation.Trace, warnings []string, err error
 	}
 	switch {
 	case lines.Err() != nil:
-		return nil, nil, fmt.Errorf("line %d: %w", number+1, lines.Err())
+		return nil, fmt.Errorf("line %d: %w", number+1, lines.Err())
 	case err != nil:
-		return nil, nil, fmt.Errorf("line %d: %w", first, err)
+		return nil, fmt.Errorf("line %d: %w", first, err)
 	case r.columns == nil:
-		return nil, nil, errors.New("no header with columns separated by |: create the trace with: " + Command)
-	case len(r.trace.Jobs) == 0:
-		return nil, nil, errors.New("the trace has no finished job that ran")
+		return nil, errors.New("no header with columns separated by |: create the trace with: " + Command)
+	case r.finished == 0:
+		return nil, errors.New("the trace has no finished job that ran")
 	}
-	r.joinComponents()
-	slices.SortStableFunc(r.trace.Jobs, func(a, b simulation.Job) int { return cmp.Compare(a.Submit, b.Submit) })
-	for i, begin := 0, r.trace.Jobs[0].Submit; i < len(r.trace.Jobs); i++ {
-		r.trace.Jobs[i].Submit -= begin
+	r.history.Zone = site.Zone
+	r.noteMissingColumns(site.Spec != nil)
+	return &r.history, nil
+}
+
+// noteMissingColumns names what the export cannot tell. Without a specification, few of the columns would matter.
+func (r *reader) noteMissingColumns(specified bool) {
+	for _, missing := range []struct {
+		names, effect string
+		matters       bool
+	}{
+		{"Timelimit TimelimitRaw", "jobs have the default time limit, or none, which prevents backfill", true},
+		{"Partition", "all jobs are in the default partition", specified},
+		{"QOS", "all jobs have their default QOS", specified},
+		{"Account", "all jobs have their default account", specified},
+		{"Eligible", "holds, begin times and dependencies in scripts are unknown", specified},
+		{"Constraints", "features are known only from command lines", specified},
+		{"ReqTRES ReqCPUS", "jobs request what they were allocated", specified},
+		{"SubmitLine", "dependencies, partition lists, node lists and nice values are unknown", specified},
+	} {
+		if names := strings.Fields(missing.names); missing.matters && !r.has(strings.Fields(strings.ToLower(missing.names))...) {
+			r.history.Gaps.Add(fmt.Sprintf("the trace has no %s column: %s", names[0], missing.effect), 0)
+		}
 	}
-	if !r.has("timelimit", "timelimitraw") {
-		warnings = append(warnings, "the trace has no Timelimit column: jobs have no time limit, which prevents backfill")
-	}
-	for _, change := range slices.Sorted(maps.Keys(r.changes)) {
-		warnings = append(warnings, fmt.Sprintf("%s: %d", change, r.changes[change]))
-	}
-	return &r.trace, warnings, nil
 }
 
 // line adds a line to an incomplete row, and returns the row if it is still incomplete.
@@ -102,90 +133,137 @@ func (r *reader) line(row, line string) (string, error) {
 		if problem := inputfile.CheckLines([]byte(line)); problem != nil {
 			return "", errors.New(problem.Text)
 		}
-		if !strings.Contains(line, "|") || strings.Contains(line, "sacct ") { // a title, or the command itself
-			return "", nil
-		}
-		return "", r.readHeader(line)
+		return "", r.findHeader(line)
 	}
-	width := strings.Count(line, "|") + 1
 	switch {
-	case row == "" && (strings.Trim(line, "| \t\r") == "" || strings.EqualFold(strings.TrimSpace(line), r.header)):
+	case row == "" && r.isFiller(line):
 		return "", nil
-	case row != "" && (width >= len(r.columns) || len(row) > maxRowBytes):
+	case row != "" && (len(r.split(line)) >= len(r.columns) || len(row) > maxRowBytes):
 		return "", r.wrongWidth(row)
 	case row != "":
 		line = row + "\n" + line
 	}
-	if strings.Count(line, "|")+1 < len(r.columns) {
+	cells := r.split(line)
+	if len(cells) < len(r.columns) {
 		return line, nil
 	}
-	parsed, err := r.parse(line)
+	parsed, err := r.parse(cells)
 	if err != nil || parsed.step {
 		return "", err
 	}
 	return "", r.add(&parsed)
 }
 
+func (r *reader) text(s string) string {
+	if _, known := r.texts[s]; !known {
+		s = strings.Clone(s)
+		r.texts[s] = s
+	}
+	return r.texts[s]
+}
+
 func (r *reader) add(row *row) error {
-	key := jobKey{strings.Clone(row.id), row.submit}
-	if _, repeated := r.seen[key]; repeated {
-		return nil
-	}
-	run := row.elapsed
-	if !r.has("elapsed", "elapsedraw") {
-		run = time.Duration(row.end-row.start) * time.Second
-	}
-	cpus := cmp.Or(row.allocated.cpus, row.cpus, row.requested.cpus)
-	if !r.ran(row, run) || cpus == 0 || cpus > core.MaxTasksPerJob {
-		if row.offset == 0 {
-			r.trace.LeftOut++
+	record := r.recordOf(row)
+	request := r.requests.of(row, record.Submit)
+	if request.Submission == nil || row.submit == 0 || record.Elapsed < 0 {
+		if row.kind != simulation.OfComponent || row.index == 0 {
+			r.history.LeftOut++
+			r.history.Gaps.Add("their rows have no usable size or times, so they are left out", 1)
 		}
 		return nil
 	}
-	if len(r.trace.Jobs) == maxJobs {
-		return fmt.Errorf("trace too large: the limit is %d jobs", maxJobs)
+	record.Request, record.Order, record.Complete = request.Submission, request.order, request.complete
+	record.MilliGPU, record.Unsupported, record.Gaps = request.milliGPU, request.unsupported, request.gaps
+	if record.Ran && record.State.Terminal() {
+		r.finished++
 	}
-	job := simulation.Job{
-		Submit: time.Duration(row.submit) * time.Second, Run: run, Limit: row.limit,
-		Nodes: uint32(min(cmp.Or(row.allocated.nodes, row.nodes, row.requested.nodes), cpus, core.MaxNodesPerJob)),
-		Tasks: uint32(cpus), CPUsPerTask: 1, User: strings.Clone(cmp.Or(row.user, row.uid, "unknown")),
-		Account: strings.Clone(row.account),
-	}
-	row.size(&job)
-	r.setGres(&job, row)
-	r.seen[key] = struct{}{}
-	if row.leader != 0 {
-		r.addComponent(row.leader, row.offset, job)
+	if row.indices != "" {
+		r.addElements(record, row.indices)
 	} else {
-		r.trace.Jobs = append(r.trace.Jobs, job)
+		r.keep(record)
+	}
+	if len(r.history.Records) > maxJobs {
+		return fmt.Errorf("trace too large: the limit is %d jobs", maxJobs)
 	}
 	return nil
 }
 
-// ran reports whether a job started and has ended. Before 22.05, Slurm gives a job that was cancelled in the queue
-// a start time, and no elapsed time.
-func (r *reader) ran(row *row, run time.Duration) bool {
-	switch {
-	case row.submit == 0, run < 0, row.active, row.noNodes, run == 0 && row.cancelled:
-		return false
-	case r.has("start") && row.start == 0, r.has("end") && row.end == 0:
-		return false
+// keep adds a record. Of two rows for one attempt, the one that knows more stays.
+func (r *reader) keep(record *simulation.Record) {
+	key := rowKey{id: record.ID, index: record.Index, submit: record.Submit.Unix()}
+	known := r.seen[key]
+	if known == nil || (known.Ran && record.Ran && known.Started.Before(record.Started)) { // a resized job keeps its Submit
+		r.seen[key], r.history.Records = record, append(r.history.Records, record)
+	} else if !known.State.Terminal() && (record.State.Terminal() || record.Ran) {
+		*known = *record
 	}
-	return true
 }
 
-// size sets a job's memory. Slurm's totals are spread evenly over the nodes.
-func (row *row) size(job *simulation.Job) {
-	share := func(total uint64, parts uint32) uint64 { return (total + uint64(parts) - 1) / uint64(parts) }
-	total := cmp.Or(row.allocated.memory, row.requested.memory)
-	switch {
-	case total == 0 && row.memoryPer == 'c':
-		job.MemPerCPU = row.memory
-	case total == 0 && row.memoryPer == 'n':
-		job.MemoryMiB = row.memory
-	case job.Nodes > 0:
-		job.MemoryMiB = share(cmp.Or(total, row.memory), job.Nodes)
-	default:
-		job.MemPerCPU = share(cmp.Or(total, row.memory), job.Tasks)
+// maxUnstarted bounds the elements that one row adds. They only load the cluster.
+const maxUnstarted = 10_000
+
+// addElements adds a record for each of the unstarted elements that one row lists, as in 12_[4-9%2].
+func (r *reader) addElements(record *simulation.Record, indices string) {
+	array, err := core.ParseArray(indices)
+	if err != nil {
+		r.history.LeftOut++
+		r.history.Gaps.Add("sacct has shortened the indices of these pending arrays, so they are left out; set SLURM_BITSTR_LEN=0", 1)
+		return
 	}
+	if array.MaxAtOnce > 0 && record.Order == nil {
+		record.Order = &simulation.Order{MaxAtOnce: array.MaxAtOnce}
+	}
+	left := maxUnstarted
+	for index := range array.Indices.All() {
+		if left--; left < 0 {
+			r.history.LeftOut += int(array.Indices.Len()) - maxUnstarted
+			r.history.Gaps.Add("they are unstarted elements beyond an array's first 10000, so they are left out", int(array.Indices.Len())-maxUnstarted)
+			return
+		}
+		element := *record
+		element.Index, element.OwnID = index, 0
+		r.keep(&element)
+	}
+}
+
+// recordOf returns what a row says of its job's fate.
+func (r *reader) recordOf(row *row) *simulation.Record {
+	at := func(seconds int64) time.Time {
+		if seconds == 0 {
+			return time.Time{}
+		}
+		return time.Unix(seconds, 0)
+	}
+	record := &simulation.Record{
+		ID: core.JobID(cmp.Or(row.id, row.ownID)), OwnID: core.JobID(row.ownID), Index: row.index, Kind: row.kind, State: row.state,
+		Submit: at(row.submit), Eligible: at(row.eligible), Ended: at(row.end), Elapsed: row.elapsed, Partition: r.text(row.partition),
+	}
+	if !r.has("elapsed", "elapsedraw") && row.start != 0 && row.end != 0 {
+		record.Elapsed = time.Duration(row.end-row.start) * time.Second
+	}
+	// Before 22.05, Slurm gives a job that was cancelled in the queue a start time, and no elapsed time.
+	cancelled := record.Elapsed == 0 && (row.state == core.JobCancelled || row.state == core.JobDeadline)
+	unstarted := row.state == core.JobPending || row.noNodes || row.indices != "" || (r.has("start") && row.start == 0)
+	record.Ran = !cancelled && !unstarted
+	record.Held = !record.Ran && r.has("eligible") && row.eligible == 0
+	if unended := r.has("end") && row.end == 0; record.State == 0 || unended {
+		switch {
+		case unended && record.Ran:
+			record.State = core.JobRunning
+		case unended:
+			record.State = core.JobPending
+		case record.Ran:
+			record.State = core.JobCompleted
+		default:
+			record.State = core.JobCancelled
+		}
+	}
+	if row.start != 0 && row.start < row.submit { // as when a clock is set back
+		row.start, record.Ended = row.submit, time.Time{}
+	}
+	if record.Ran {
+		record.Started, record.Nodes, record.NodeCount = at(row.start), r.text(row.nodeList), uint32(min(row.allocatedNodes(), core.MaxNodesPerJob))
+		record.CPUs, record.MemoryMiB, record.Gres = row.allocatedCPUs(), row.allocated.memory, row.allocated.totals()
+	}
+	return record
 }

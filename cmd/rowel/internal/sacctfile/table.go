@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // maxAlignments bounds the search for the columns that a row's surplus separators belong to.
@@ -12,8 +13,12 @@ const maxAlignments = 10_000
 
 // table is the layout of a file.
 type table struct {
+	zone    *time.Location
 	header  string
 	columns []column
+	format
+
+	previous string // the last line before the header
 }
 
 type column struct {
@@ -26,12 +31,39 @@ func (t *table) has(names ...string) bool {
 	return slices.ContainsFunc(t.columns, func(c column) bool { return slices.Contains(names, c.name) })
 }
 
+// findHeader reads the header, if a line is that or the dashes below it. It skips titles, and the command itself.
+func (t *table) findHeader(line string) error {
+	previous := t.previous
+	if t.previous = line; strings.Contains(line, "sacct ") {
+		return nil
+	}
+	if t.format = formatOf(line); t.widths != nil {
+		return t.readHeader(previous)
+	} else if t.separator == "" {
+		return nil
+	}
+	if isTitle := !strings.Contains(strings.ToLower(line), "jobid"); isTitle && !isRow(line, t.separator) {
+		return nil
+	}
+	return t.readHeader(line)
+}
+
+// isRow reports whether a line has more values than a title, which a spreadsheet fills up with separators.
+func isRow(line, separator string) bool {
+	return len(slices.DeleteFunc(strings.Split(strings.TrimSpace(line), separator), func(cell string) bool { return cell == "" })) > 1
+}
+
+// isFiller reports whether a line is empty, or repeats the header.
+func (t *table) isFiller(line string) bool {
+	return strings.Trim(line, t.separator+"- \t\r") == "" || strings.EqualFold(strings.TrimSpace(line), t.header)
+}
+
 func (t *table) readHeader(line string) error {
 	t.header = strings.TrimSpace(line)
-	for title := range strings.SplitSeq(t.header, "|") {
+	for _, title := range t.split(strings.TrimRight(line, " \r")) {
 		title = strings.TrimSpace(title)
 		name := strings.ToLower(title)
-		t.columns = append(t.columns, column{title, name, cellReader(name), isFreeText(name)})
+		t.columns = append(t.columns, column{title: title, name: name, read: cellReader(name, t.zone), freeText: isFreeText(name)})
 	}
 	var missing []string
 	for _, need := range []struct {
@@ -63,27 +95,34 @@ func isFreeText(name string) bool {
 	return false
 }
 
-// isPlausible checks the numeric columns that a trace does not use, to tell alignments apart.
+// isPlausible checks more strictly than a cell's reader, if it has one, to tell alignments apart.
 func isPlausible(name, cell string) bool {
 	switch name {
 	case "systemcpu", "usercpu", "totalcpu", "cputime", "suspended", "exitcode", "derivedexitcode", "gid", "wckeyid":
 		return isUnset(cell) || strings.Trim(cell, "0123456789:-. \r") == ""
+	case "alloctres", "reqtres":
+		return isUnset(cell) || strings.Contains(cell, "=")
 	}
 	return true
 }
 
 func (t *table) wrongWidth(line string) error {
-	return fmt.Errorf("the row has %d columns, and the header %d", strings.Count(line, "|")+1, len(t.columns))
+	return fmt.Errorf("the row has %d columns, and the header %d", len(t.split(line)), len(t.columns))
 }
 
 // parse reads a row. Surplus cells belong to free-text columns; the other columns' formats tell to which.
-func (t *table) parse(line string) (row, error) {
-	cells := strings.Split(line, "|")
-	if len(cells) > len(t.columns) && !slices.ContainsFunc(t.columns, func(c column) bool { return c.freeText }) {
-		return row{}, t.wrongWidth(line)
+func (t *table) parse(cells []string) (row, error) {
+	wrongWidth := func() error { return t.wrongWidth(strings.Join(cells, t.separator)) }
+	for i, cell := range cells {
+		if t.widths != nil && t.columns[i].read != nil && isCut(t.columns[i].name, cell, t.widths[i]) {
+			return row{}, fmt.Errorf("sacct has shortened the %s %.40q; create the trace with: %s", t.columns[i].title, cell, Command)
+		}
 	}
-	a := alignment{surplus: len(cells) > len(t.columns)}
-	a.try(t.columns, cells, row{})
+	if len(cells) > len(t.columns) && !slices.ContainsFunc(t.columns, func(c column) bool { return c.freeText }) {
+		return row{}, wrongWidth()
+	}
+	a := alignment{separator: t.separator, surplus: len(cells) > len(t.columns)}
+	a.try(t.columns, cells, row{}, 0)
 	switch {
 	case a.ambiguous || a.tries > maxAlignments:
 		return row{}, errors.New("ambiguous row: several columns may contain |; create the trace with: " + Command)
@@ -92,27 +131,30 @@ func (t *table) parse(line string) (row, error) {
 	case a.err != nil:
 		return row{}, a.err
 	}
-	return row{}, t.wrongWidth(line)
+	return row{}, wrongWidth()
 }
 
 // alignment is the outcome of trying every way to fit cells to columns.
 type alignment struct {
+	separator        string
 	row              row
 	surplus          bool // the row has more cells than columns
 	found, ambiguous bool
+	filled           int // cells of row's alignment that have a value in a format that is checked
 	tries            int
 	err              error // of the attempt that got furthest
 	errLeft          int   // the columns left at that error
 }
 
-func (a *alignment) try(columns []column, cells []string, r row) {
+func (a *alignment) try(columns []column, cells []string, r row, filled int) {
 	for ; len(columns) > 0; columns, cells = columns[1:], cells[1:] {
 		c := columns[0]
 		if c.freeText {
 			for surplus := len(cells) - len(columns); surplus > 0 && a.tries <= maxAlignments; surplus-- {
 				a.tries++
-				a.try(columns[1:], cells[1+surplus:], r)
+				a.try(columns[1:], cells[1+surplus:], c.withText(r, strings.Join(cells[:1+surplus], a.separator)), filled)
 			}
+			r = c.withText(r, cells[0])
 			continue
 		}
 		if strings.Contains(cells[0], "\n") || a.surplus && !isPlausible(c.name, cells[0]) {
@@ -127,9 +169,39 @@ func (a *alignment) try(columns []column, cells []string, r row) {
 			}
 			return
 		}
+		if cells[0] != "" {
+			filled++
+		}
 	}
 	if len(cells) == 0 {
-		a.ambiguous = a.ambiguous || a.found && a.row != r && !(r.step && a.row.step)
-		a.row, a.found = r, true
+		a.accept(r, filled)
 	}
+}
+
+func (c *column) withText(r row, text string) row {
+	if c.read != nil {
+		_ = c.read(&r, strings.TrimSpace(text)) // any text is valid
+	}
+	return r
+}
+
+// accept takes an alignment that fits, unless another explains more cells: a free text can always absorb values and leave
+// their columns empty. A free text on which two equally good ones disagree counts as unknown.
+func (a *alignment) accept(r row, filled int) {
+	if filled < a.filled {
+		return
+	}
+	if filled > a.filled {
+		a.filled, a.found, a.ambiguous = filled, false, false
+	}
+	if a.found {
+		for own, other := range map[*string]*string{&r.name: &a.row.name, &r.constraints: &a.row.constraints, &r.line: &a.row.line} {
+			if *own != *other {
+				*own, *other = "", ""
+			}
+		}
+		bothSteps := r.step && a.row.step
+		a.ambiguous = a.ambiguous || (a.row != r && !bothSteps)
+	}
+	a.row, a.found = r, true
 }

@@ -17,11 +17,11 @@ func read(t *testing.T, text string) *simulation.Trace {
 	if !Recognize([]byte(text)) {
 		t.Errorf("not recognized: %q", text)
 	}
-	trace, _, err := Read(strings.NewReader(text))
+	history, err := Read(strings.NewReader(text), Site{})
 	if err != nil {
 		t.Fatalf("%v in:\n%s", err, text)
 	}
-	return trace
+	return history.Rebuild(nil).Sizes()
 }
 
 // testdata/sacct.txt is from "sacct -p" of Slurm 22.05.8.
@@ -107,7 +107,8 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"JobID|JobName|AllocCPUS\n1|a|1": "line 1: missing columns: Submit, Elapsed (or Start and End); " +
 			"create the trace, with its header, by: sacct -a -X -P",
-		"JobID    JobName\n-----    ------": "no header with columns separated by |",
+		"JobID    JobName\n-----    ------": "line 2: missing columns",
+		"JobID JobName":                     "no header with columns separated by |",
 		header:                              "no finished job",
 		header + "1|Ystday 10:00|60|1":      `line 2: invalid Submit "Ystday 10:00"`,
 		header + "1|9|soon|1":               `line 2: invalid Elapsed "soon"`,
@@ -117,7 +118,7 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		"\xff\xfeJ\x00":                     "UTF-16",
 		"JobName|User|Comment|" + header + "a|b|c|d|1|9|60|1": "line 2: ambiguous row",
 	} {
-		if _, _, err := Read(strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Read(strings.NewReader(text), Site{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
@@ -127,11 +128,11 @@ func FuzzRead(f *testing.F) {
 	f.Add("JobID|JobName|User|Submit|Start|End|Timelimit|NNodes|ReqMem|AllocTRES|State\n" +
 		"1|a|b|ann|2026-01-01T00:00:00|100|160|1-00:00:00|2|4Gc|cpu=4,gres/gpu=2,gres/gpu:t4=2,mem=1G|COMPLETED\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		trace, _, err := Read(strings.NewReader(text))
+		history, err := Read(strings.NewReader(text), Site{})
 		if err != nil {
 			return
 		}
-		for _, j := range trace.Jobs {
+		for _, j := range history.Rebuild(nil).Sizes().Jobs {
 			spec := core.JobSpec{
 				Name: "trace", User: j.User, Account: j.Account, Nodes: max(j.Nodes, 1), Tasks: j.Tasks, TimeLimit: j.Limit,
 				CPUsPerTask: j.CPUsPerTask, MemoryMiB: j.MemoryMiB, MemPerCPU: j.MemPerCPU, Gres: j.Gres,

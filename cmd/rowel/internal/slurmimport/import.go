@@ -8,6 +8,7 @@ package slurmimport
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -41,6 +42,8 @@ type Result struct {
 	Spec  *core.ClusterSpec
 	Files []File
 	Notes []Note // by kind, then in the order of the input
+
+	Scheduling Scheduling
 }
 
 // File is a file to write.
@@ -85,6 +88,7 @@ func Import(in Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	given := maps.Clone(im.global) // the converters take theirs out
 	im.addDefaults()
 	im.convertDaemons()
 	im.reportSPANK()
@@ -111,13 +115,15 @@ func Import(in Input) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Spec: &im.spec, Files: files, Notes: im.finish()}, nil
+	notes := im.finish()
+	return &Result{Spec: &im.spec, Files: files, Notes: notes, Scheduling: schedulingOf(given, &im.spec, notes)}, nil
 }
 
 // Node is a compute node's name and the resources that it offers. A memory of 0 means that slurm.conf gives none.
 type Node struct {
 	Name string
 	core.Resources
+	Labels map[string]string
 }
 
 // Nodes returns the nodes of a slurm.conf.
@@ -128,7 +134,7 @@ func Nodes(slurmConf string) ([]Node, error) {
 	}
 	nodes := make([]Node, len(im.nodes))
 	for i, n := range im.nodes {
-		nodes[i] = Node{n.name, core.Resources{CPUs: n.cpus, MemoryMiB: n.memory - n.reservedMemory, Gres: n.gres}}
+		nodes[i] = Node{Name: n.name, Labels: n.labels(), Resources: core.Resources{CPUs: n.cpus, MemoryMiB: n.memory - n.reservedMemory, Gres: n.gres}}
 	}
 	return nodes, im.err()
 }

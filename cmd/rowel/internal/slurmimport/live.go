@@ -15,6 +15,8 @@ import (
 
 // Live is what a running Slurm reports. It takes precedence over slurm.conf, because scontrol changes it at run time.
 type Live struct {
+	PartitionsHidden bool // by PrivateData, so those of slurm.conf stand
+
 	Settings                    slurmlive.Settings
 	Nodes, Partitions, Licenses []slurmlive.Record
 
@@ -145,6 +147,9 @@ func (im *importer) updateLiveNodes() {
 // useLivePartitions replaces the partitions of slurm.conf by the running ones. It keeps the settings that scontrol does not
 // show, and those that are unchanged, so that their notes name their lines.
 func (im *importer) useLivePartitions() {
+	if im.Live.PartitionsHidden {
+		return
+	}
 	written := map[string]settings{}
 	for first, line := range im.withDefaults(im.records["partitionname"]) {
 		if written[first.Value] == nil {

@@ -104,7 +104,7 @@ func (im *importer) selectParameters(policy *policyConfig, s *setting) {
 func (im *importer) schedulerParameters(policy *policyConfig, hasTopology bool, s *setting) {
 	var others []string
 	for _, item := range split(lower(s)) {
-		name, value, _ := strings.Cut(item, "=")
+		name, value, _ := strings.Cut(strings.TrimLeft(item, "="), "=") // Slurm accepts a doubled = after the key
 		switch option := (&setting{Position: s.Position, Key: name, Value: value}); {
 		case name == "max_switch_wait" && hasTopology:
 			wait := min(im.number(option), 1e9)

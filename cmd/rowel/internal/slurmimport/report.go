@@ -24,6 +24,19 @@ const (
 // Kinds lists the kinds, the most important first.
 func Kinds() []Kind { return []Kind{Restriction, Changed, Unsupported, Unneeded} }
 
+// Heading returns the title of a kind's notes.
+func (kind Kind) Heading() string {
+	switch kind {
+	case Restriction:
+		return "Access rules and limits to review"
+	case Changed:
+		return "Carried over with a different meaning"
+	case Unsupported:
+		return "Not supported"
+	}
+	return "Not needed"
+}
+
 // Note is a setting that was not carried over as it is.
 type Note struct {
 	Kind   Kind   `json:"kind"`   // restriction (an access rule or limit to review), changed, unsupported or unneeded

@@ -196,6 +196,11 @@ func (s Settings) HasDatabase() bool {
 	return strings.HasSuffix(s["accountingstoragetype"], "slurmdbd")
 }
 
+// Hides reports whether PrivateData has a value, such as jobs.
+func (s Settings) Hides(kind string) bool {
+	return slices.Contains(strings.Split(strings.ToLower(s["privatedata"]), ","), kind)
+}
+
 // SuspendsDrained reports whether Slurm's power saving may turn off a drained node.
 func (s Settings) SuspendsDrained() bool {
 	return s["suspendprogram"] != "" && !strings.Contains(strings.ToUpper(s["suspendexcstates"]), "DRAIN")

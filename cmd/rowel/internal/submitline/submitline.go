@@ -1,9 +1,12 @@
-package queue
+// Package submitline reads the SubmitLine of Slurm's accounting, in which the words of a command line are joined without
+// quotes.
+package submitline
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -11,33 +14,33 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 )
 
-// commandLine is sbatch's command line, recovered from a text in which Slurm has joined its words without quotes.
-type commandLine struct {
-	components [][]batch.Setting
-	script     string // its absolute path; empty for --wrap and standard input
-	arguments  []string
+// Line is sbatch's command line.
+type Line struct {
+	Components [][]batch.Setting
+	Script     string // its absolute path; empty for --wrap and standard input
+	Arguments  []string
 }
 
 // freeText lists the options whose values can contain spaces.
 var freeText = strings.Fields(`job-name comment chdir output error input export wrap wckey mail-user constraint prefer
 	container-image container-mounts container-workdir export-file nodefile`)
 
-// parseSubmitLine reads a SubmitLine. command is the job's Command, which older versions follow with the arguments.
+// Parse reads a SubmitLine. command is the job's Command, which older versions follow with the arguments.
 // known has the present values of options, by which it finds the end of a value with spaces.
-func parseSubmitLine(line, command string, known map[string]string, environment []string, site batch.Site) (c commandLine, _ error) {
+func Parse(line, command string, known map[string]string, environment []string, site batch.Site) (c Line, _ error) {
 	program, rest, more := strings.Cut(line, " ")
 	if !strings.Contains(path.Base(program), "sbatch") {
 		return c, fmt.Errorf("it was not submitted with sbatch: %.80q", line)
 	}
-	c.components = [][]batch.Setting{nil}
+	c.Components = [][]batch.Setting{nil}
 	var open *batch.Setting // the last setting, if the next word may continue its value
 	for more {
 		word, after, followed := strings.Cut(rest, " ")
-		settings := &c.components[len(c.components)-1]
+		settings := &c.Components[len(c.Components)-1]
 		switch {
 		case word == ":":
-			c.components, open = append(c.components, nil), nil
-		case word == "--" && followed && c.findScript(after, command):
+			c.Components, open = append(c.Components, nil), nil
+		case word == "--" && followed && c.FindScript(after, command):
 			return c, nil
 		case len(word) > 1 && word[0] == '-':
 			name, _, _ := strings.Cut(strings.TrimLeft(word, "-"), "=")
@@ -59,7 +62,7 @@ func parseSubmitLine(line, command string, known map[string]string, environment 
 			if slices.Contains(freeText, setting.Option.Name) {
 				open = &(*settings)[len(*settings)-1]
 			}
-		case c.findScript(rest, command):
+		case c.FindScript(rest, command):
 			return c, nil
 		case open != nil:
 			open.Value += " " + word
@@ -103,19 +106,19 @@ func readOption(text string, known map[string]string) (s batch.Setting, length i
 	return s, start + len(s.Value), nil
 }
 
-// findScript reports whether text is the script and its arguments, and takes them.
-func (c *commandLine) findScript(text, command string) bool {
+// FindScript reports whether text is the script and its arguments, and takes them.
+func (c *Line) FindScript(text, command string) bool {
 	words := strings.Split(text, " ")
 	if command == "" || words[0] == "" {
 		return false
 	}
 	if len(words) > 1 && (command == text || strings.HasSuffix(command, "/"+text)) {
-		c.script, c.arguments = command[:len(command)-len(text)]+words[0], words[1:]
+		c.Script, c.Arguments = command[:len(command)-len(text)]+words[0], words[1:]
 		return true
 	}
 	for n := 1; n <= min(len(words), 16); n++ {
 		if file := strings.Join(words[:n], " "); command == file || strings.HasSuffix(command, "/"+file) {
-			c.script, c.arguments = command, words[n:]
+			c.Script, c.Arguments = command, words[n:]
 			return true
 		}
 	}
@@ -131,4 +134,15 @@ func spankValue(environment []string, option string) string {
 		}
 	}
 	return ""
+}
+
+// ExtendScript moves the first arguments to the script's path, if a file or the job's default name shows that it has spaces.
+func (c *Line) ExtendScript(jobName string) {
+	for n := range min(len(c.Arguments)+1, 16) {
+		file := strings.Join(append([]string{c.Script}, c.Arguments[:n]...), " ")
+		if info, err := os.Stat(file); err == nil && !info.IsDir() || path.Base(file) == jobName {
+			c.Script, c.Arguments = file, c.Arguments[n:]
+			return
+		}
+	}
 }

@@ -20,6 +20,12 @@ import (
 //go:embed templates static
 var files embed.FS
 
+// Styles returns the style sheet of the console's text, tables and plots. It loads nothing.
+func Styles() []byte {
+	sheet, _ := files.ReadFile("static/console.css") // it is embedded
+	return sheet
+}
+
 const (
 	pageTimeout  = 20 * time.Second
 	maxFormBytes = 32 << 10

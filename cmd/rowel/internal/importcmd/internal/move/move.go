@@ -21,6 +21,8 @@ type Run struct {
 	Dir    string            // the output directory
 	Input  slurmimport.Input // from the command line
 
+	Assesses bool // the caller is an ordinary user, so what Slurm hides from those is left out
+
 	Assume []string // of --queue-assume
 	Force  bool     // replace output files that were edited
 

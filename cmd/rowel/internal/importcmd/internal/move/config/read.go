@@ -46,7 +46,7 @@ func Convert(ctx context.Context, run *move.Run) (*slurmimport.Result, error) {
 	defer os.RemoveAll(dir)
 	var inputs []slurmimport.File
 	if settings.HasDatabase() {
-		if inputs, err = readAccounting(ctx, run.Slurm, settings["clustername"], dir, &in); err != nil {
+		if inputs, err = readAccounting(ctx, run, settings["clustername"], dir, &in); err != nil {
 			return nil, err
 		}
 	}
@@ -99,19 +99,24 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	if in.FirstJobID, err = readFirstJobID(ctx, run, settings); err != nil {
 		return in, nil, err
 	}
-	if live.Nodes, err = run.Slurm.Nodes(ctx); err != nil {
+	hidden := func(kind string) bool { return run.Assesses && settings.Hides(kind) } // slurm.conf must do then
+	if live.Nodes, err = run.Slurm.Nodes(ctx); err != nil && !hidden("nodes") {
 		return in, nil, err
 	}
 	if run.SharedNodes && settings.SuspendsDrained() {
 		settings["suspendexcstates"] = strings.TrimPrefix(settings["suspendexcstates"]+",DRAIN", ",") // Slurm's nodes are drained in Rowel
 	}
-	if live.Partitions, err = readPartitions(ctx, run); err != nil {
+	if live.Partitions, err = readPartitions(ctx, run); err != nil && !hidden("partitions") {
 		return in, nil, err
 	}
+	live.PartitionsHidden = hidden("partitions") && os.Geteuid() != 0
 	if live.Licenses, err = run.Slurm.Licenses(ctx); err != nil {
 		return in, nil, err
 	}
 	booked, err := run.Slurm.Reservations(ctx)
+	if hidden("reservations") {
+		err = nil
+	}
 	live.Amend = func(spec *core.ClusterSpec) { // so that applying the file deletes no imported reservation
 		reservations.AddValid(spec, booked, live.Nodes)
 	}
@@ -171,22 +176,15 @@ func findConf(given string, settings slurmlive.Settings) (string, error) {
 }
 
 // readAccounting writes the dump and the QOS into dir, and returns copies.
-func readAccounting(ctx context.Context, slurm *slurmlive.Slurm, cluster, dir string, in *slurmimport.Input) ([]slurmimport.File, error) {
+func readAccounting(ctx context.Context, run *move.Run, cluster, dir string, in *slurmimport.Input) ([]slurmimport.File, error) {
 	in.Dump = filepath.Join(dir, DumpFile)
-	if _, err := slurm.Output(ctx, "sacctmgr", "--quiet", "dump", cluster, "file="+in.Dump); err != nil {
-		return nil, err
-	}
-	text, err := os.ReadFile(in.Dump)
-	if err != nil {
-		return nil, fmt.Errorf("sacctmgr dump wrote no file; it requires an administrator of Slurm: %w", err)
-	}
-	dump, err := separateTexts(ctx, slurm, string(text), in.Live.Texts)
+	dump, err := readDump(ctx, run, cluster, in)
 	if err != nil {
 		return nil, err
 	}
 	files := []slurmimport.File{{Name: DumpFile, Contents: []byte(dump)}}
 	if !strings.Contains(dump, "\nQOS - ") {
-		table, err := readQOS(ctx, slurm)
+		table, err := readQOS(ctx, run.Slurm)
 		if err != nil {
 			return nil, err
 		}

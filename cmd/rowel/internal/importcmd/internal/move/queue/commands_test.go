@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -79,16 +80,16 @@ func TestScriptAndArgumentsOfASubmitLine(t *testing.T) {
 		{"sbatch  s.sh", "/w/", "cannot tell"},
 		{"sbatch s.sh", "", "cannot tell"},
 	} {
-		line, err := parseSubmitLine(c[0], c[1], known, nil, nil)
+		line, err := submitline.Parse(c[0], c[1], known, nil, nil)
 		if err != nil {
 			says(t, c[0], err, c[2])
 			continue
 		}
 		values := []string{}
-		for _, s := range line.components[0] {
+		for _, s := range line.Components[0] {
 			values = append(values, s.Value)
 		}
-		expect(t, c[0], fmt.Sprintf("%s %q %q", line.script, line.arguments, values), c[2])
+		expect(t, c[0], fmt.Sprintf("%s %q %q", line.Script, line.Arguments, values), c[2])
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -54,7 +55,7 @@ type converter struct {
 	site    batch.Site
 	now     time.Time
 
-	line       commandLine
+	line       submitline.Line
 	directives [][]batch.Setting
 	login      bool     // it starts from its user's login environment
 	notes      []string // warnings
@@ -119,10 +120,10 @@ func (c *converter) readOptions(r *record) (err error) {
 	}
 	switch {
 	case c.stored.line != "":
-		c.line, err = parseSubmitLine(c.stored.line, r.get("Command"), known, c.environment, c.site)
+		c.line, err = submitline.Parse(c.stored.line, r.get("Command"), known, c.environment, c.site)
 	case slices.Contains(c.assume, assumeScriptOptions):
-		c.line.components = [][]batch.Setting{nil}
-		c.line.findScript(r.get("Command"), r.get("Command"))
+		c.line.Components = [][]batch.Setting{nil}
+		c.line.FindScript(r.get("Command"), r.get("Command"))
 	default:
 		err = errNoSubmitLine
 	}
@@ -133,7 +134,7 @@ func (c *converter) readOptions(r *record) (err error) {
 		return fmt.Errorf("script: %w", err)
 	}
 	options := map[string]string{}
-	for _, s := range slices.Concat(c.directives[0], c.line.components[0]) {
+	for _, s := range slices.Concat(c.directives[0], c.line.Components[0]) {
 		options[s.Option.Name] = cmp.Or(s.Value, "set")
 	}
 	c.login = c.environment == nil || c.variable("SLURM_GET_USER_ENV") != ""
@@ -158,23 +159,23 @@ func (c *converter) readOptions(r *record) (err error) {
 // If the state is unreadable, only a single word is.
 func (c *converter) settleArguments(r *record) bool {
 	if c.saved == nil {
-		if c.line.script != r.get("Command") {
-			c.line.extendScript(r.get("Name"))
+		if c.line.Script != r.get("Command") {
+			c.line.ExtendScript(r.get("Name"))
 		}
-		return len(c.line.arguments) < 2
+		return len(c.line.Arguments) < 2
 	}
-	if len(c.line.arguments) == 0 || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
-		return len(c.line.arguments) < 2
+	if len(c.line.Arguments) == 0 || c.saved.Lacks(r.whole(), slurmlive.ParseTime(r.get("SubmitTime"))) {
+		return len(c.line.Arguments) < 2
 	}
 	find := func(arguments []string) []string {
-		return c.saved.Argv(r.whole(), c.stored.line, strings.Join(append([]string{c.line.script}, arguments...), " "))
+		return c.saved.Argv(r.whole(), c.stored.line, strings.Join(append([]string{c.line.Script}, arguments...), " "))
 	}
-	argv := find(c.line.arguments)
+	argv := find(c.line.Arguments)
 	if argv == nil { // sbatch drops each argument that is a colon
-		argv = find(slices.DeleteFunc(slices.Clone(c.line.arguments), func(word string) bool { return word == ":" }))
+		argv = find(slices.DeleteFunc(slices.Clone(c.line.Arguments), func(word string) bool { return word == ":" }))
 	}
 	if argv != nil {
-		c.line.script, c.line.arguments = argv[0], argv[1:]
+		c.line.Script, c.line.Arguments = argv[0], argv[1:]
 	}
 	return argv != nil
 }
@@ -193,12 +194,12 @@ func (c *converter) submissions(parts []*record, originals []core.Submission) ([
 	var requests batch.Components
 	for i, r := range parts {
 		request := batch.New(c.now)
-		if c.line.script != "" {
-			request.Command = path.Clean(c.line.script)
+		if c.line.Script != "" {
+			request.Command = path.Clean(c.line.Script)
 		}
 		variables, err := batch.Variables(c.environment)
 		err = cmp.Or(err, requests.Add(request), request.ApplyHintVariables("SBATCH", c.environment))
-		sources := [][]batch.Setting{nil, variables, c.line.components[min(i, len(c.line.components)-1)]}
+		sources := [][]batch.Setting{nil, variables, c.line.Components[min(i, len(c.line.Components)-1)]}
 		if i < len(c.directives) {
 			sources[0] = c.directives[i]
 		}
@@ -224,7 +225,7 @@ func (c *converter) submissions(parts []*record, originals []core.Submission) ([
 	if restarts := c.details[r.raw()]["Restarts"]; number(restarts) > 0 {
 		by.Environment = append(by.Environment, "SLURM_RESTART_COUNT="+restarts)
 	}
-	jobs, notes, err := requests.Submissions(core.Payload{Script: []byte(c.script), Argv: c.line.arguments}, "sbatch", by)
+	jobs, notes, err := requests.Submissions(core.Payload{Script: []byte(c.script), Argv: c.line.Arguments}, "sbatch", by)
 	c.notes = notes
 	for i := range jobs {
 		if comment := parts[i].mark().comment; comment != "" {

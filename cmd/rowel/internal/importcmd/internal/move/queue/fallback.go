@@ -2,8 +2,6 @@ package queue
 
 import (
 	"context"
-	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,15 +49,4 @@ func parseEnvironment(text string) (variables []string) {
 	}
 	flush()
 	return variables
-}
-
-// extendScript moves the first arguments to the script's path, if a file or the job's default name shows that it has spaces.
-func (c *commandLine) extendScript(jobName string) {
-	for n := range min(len(c.arguments)+1, 16) {
-		file := strings.Join(append([]string{c.script}, c.arguments[:n]...), " ")
-		if info, err := os.Stat(file); err == nil && !info.IsDir() || path.Base(file) == jobName {
-			c.script, c.arguments = file, c.arguments[n:]
-			return
-		}
-	}
 }

@@ -62,6 +62,6 @@ func TestArgumentsWithoutSavedState(t *testing.T) {
 		c := plainConverter("")
 		c.stored.line, c.script = "sbatch "+test[0], test[2]
 		err := c.readOptions(plainRecord("Command", test[1], "Name", "a b.sh", "StdOut", "/w/a -n 2.log"))
-		says(t, fmt.Sprintf("%q", test[:3]), fmt.Sprintf("%s %q %v", c.line.script, c.line.arguments, err), test[3])
+		says(t, fmt.Sprintf("%q", test[:3]), fmt.Sprintf("%s %q %v", c.line.Script, c.line.Arguments, err), test[3])
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -36,16 +37,16 @@ func TestSubmitLine(t *testing.T) {
 		{"sbatch -n 1 other.sh", "/w/s.sh", "error"},
 		{"srun a", "a", "error"},
 	} {
-		c, err := parseSubmitLine(test[0], test[1], known, nil, nil)
+		c, err := submitline.Parse(test[0], test[1], known, nil, nil)
 		var parts []string
-		for _, settings := range c.components {
+		for _, settings := range c.Components {
 			text := ""
 			for _, s := range settings {
 				text += s.Option.Name + "=" + s.Value + " "
 			}
 			parts = append(parts, text)
 		}
-		if got := fmt.Sprintf("%s%q %q", strings.Join(parts, ": "), c.script, c.arguments); (err != nil) != (test[2] == "error") || err == nil && got != test[2] {
+		if got := fmt.Sprintf("%s%q %q", strings.Join(parts, ": "), c.Script, c.Arguments); (err != nil) != (test[2] == "error") || err == nil && got != test[2] {
 			t.Errorf("%s: got %s, %v", test[0], got, err)
 		}
 	}
@@ -107,7 +108,7 @@ func FuzzParsers(f *testing.F) {
 	f.Add("1_[2-3%1]", "afterok:1(failed)?singleton")
 	f.Fuzz(func(t *testing.T, text, other string) {
 		r := recordOf(map[string]string{"Name": other, "Dependency": other, "admin_comment": text})
-		_, _ = parseSubmitLine(text, other, map[string]string{"job-name": other}, []string{other}, nil)
+		_, _ = submitline.Parse(text, other, map[string]string{"job-name": other}, []string{other}, nil)
 		_, _ = presentSettings(r, parseDetails(text, r), &core.Submission{}, time.Time{})
 		_ = slurmlive.ReadRows(strings.NewReader(text), 3, "x", func([]string) error { return nil })
 		_, _ = rowID([]string{text})

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/nodes"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -77,7 +78,7 @@ func (p *pass) keepNodes(ctx context.Context, jobs []*Job, parents map[core.JobI
 		}
 	}
 	rules := cluster.New(spec)
-	c := converter{source: source{script: wrapHeader}, details: all, now: time.Now(), line: commandLine{components: [][]batch.Setting{nil}}}
+	c := converter{source: source{script: wrapHeader}, details: all, now: time.Now(), line: submitline.Line{Components: [][]batch.Setting{nil}}}
 	slices.SortStableFunc(list, func(a, b *core.Node) int { return cmp.Compare(cost[a.Name], cost[b.Name]) })
 	var chosen []*core.Node // for one job: its components need different nodes
 	for _, r := range ready {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -33,16 +34,26 @@ func Read(ctx context.Context, run *move.Run, spec *core.ClusterSpec) (*Slurm, e
 	}
 	shares, unread := run.Rowel.Shares(ctx, false)
 	spent, uncounted := run.Rowel.SpentTime(ctx, false)
-	s, names := &Slurm{RowelShares: shares, RowelSpent: spent}, namesOf(spec)
-	if halfLife := settings.Duration("prioritydecayhalflife"); halfLife > 0 {
-		s.drift = 1 - math.Exp2(-2*float64(settings.Duration("prioritycalcperiod"))/float64(halfLife))
-	}
-	out, err := run.Slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
+	s, err := ReadSlurm(ctx, run.Slurm, settings, spec)
 	if err := cmp.Or(err, unread, uncounted); err != nil {
 		return nil, err
 	}
+	s.RowelShares, s.RowelSpent = shares, spent
+	return s, nil
+}
+
+// ReadSlurm asks only Slurm, which has a database.
+func ReadSlurm(ctx context.Context, slurm *slurmlive.Slurm, settings slurmlive.Settings, spec *core.ClusterSpec) (*Slurm, error) {
+	s, names := &Slurm{}, namesOf(spec)
+	if halfLife := settings.Duration("prioritydecayhalflife"); halfLife > 0 {
+		s.drift = 1 - math.Exp2(-2*float64(settings.Duration("prioritycalcperiod"))/float64(halfLife))
+	}
+	out, err := slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
+	if err != nil {
+		return nil, err
+	}
 	s.Spent = parseSpent(out, names)
-	out, err = run.Slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
+	out, err = slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
 	if err != nil && strings.HasSuffix(settings["prioritytype"], "basic") { // old versions refuse it then
 		return s, nil
 	} else if err != nil {

@@ -1,0 +1,196 @@
+package sacctfile
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unique"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/simulation"
+)
+
+// A request is rebuilt from the command line, then from the requested columns, then from the allocation. The line lacks
+// the script's #SBATCH lines, so the columns complete it. For names and the time limit they win, because they show what a
+// job_submit plugin or an operator has changed.
+
+// request is a row's submission, with what its record keeps beside it.
+type request struct {
+	*core.Submission // nil: the row has no usable size
+
+	order       *simulation.Order
+	complete    bool
+	milliGPU    uint32
+	unsupported string
+	gaps        []string
+}
+
+// requests makes rows share their submissions.
+type requests struct {
+	site     Site
+	nodeCPUs map[uint64]bool // of the kinds of node
+	offered  core.Gres
+
+	recent map[requestKey]request
+	shared map[[16]byte]*core.Submission // by a digest of their values
+}
+
+// requestKey has all cells that a request depends on.
+type requestKey struct {
+	asked
+	allocation
+	array    uint64 // in place of the allocation: the elements of an array have the request of the first
+	offset   uint32
+	deadline int64 // the submission time, if the line has a relative time
+}
+
+// maxRecent bounds the cache of requests. Equal ones are mostly neighbours.
+const maxRecent = 20_000
+
+func newRequests(site Site) requests {
+	r := requests{site: site, nodeCPUs: map[uint64]bool{}, recent: map[requestKey]request{}, shared: map[[16]byte]*core.Submission{}}
+	for _, group := range site.Nodes {
+		r.nodeCPUs[uint64(group.Capacity.CPUs)] = true
+		r.offered = r.offered.Plus(group.Capacity.Gres.Minus(r.offered))
+	}
+	return r
+}
+
+func (r *requests) of(row *row, submitted time.Time) request {
+	key := requestKey{asked: row.asked, allocation: row.allocation}
+	if row.kind == simulation.OfComponent {
+		key.offset = row.index
+	} else if row.kind == simulation.OfElement && row.requested.cpus > 0 {
+		key.array, key.allocation = row.id, allocation{}
+	}
+	if strings.Contains(row.line, "--dead") {
+		key.deadline = row.submit
+	}
+	made, known := r.recent[key]
+	if !known {
+		if len(r.recent) == maxRecent {
+			clear(r.recent)
+		}
+		made = r.rebuild(row, key.offset, submitted)
+		r.recent[key] = made
+	}
+	return made
+}
+
+func (r *requests) rebuild(row *row, offset uint32, submitted time.Time) request {
+	made := r.fromLine(row, offset, submitted)
+	if made.Submission == nil || !r.addColumns(&made, row) {
+		made = request{unsupported: made.unsupported, Submission: &core.Submission{
+			Spec: core.JobSpec{Nodes: 1, Tasks: 1, CPUsPerTask: 1}, Payload: simulation.BatchPayload(), Options: []string{},
+		}}
+		if !r.addColumns(&made, row) {
+			return request{}
+		}
+		if row.line != "" {
+			made.gaps = append(made.gaps, "their command lines are unreadable, so their requests come from the other columns")
+		}
+	} else if !made.complete && r.site.Spec != nil {
+		made.gaps = append(made.gaps, "the #SBATCH lines of their scripts are not recorded, so the other columns stand for them")
+	}
+	made.order = simulation.SplitOrder(&made.Spec)
+	made.Submission = r.share(made.Submission)
+	return made
+}
+
+// share returns the first submission that equals one. It has its own copy of each text.
+func (r *requests) share(job *core.Submission) *core.Submission {
+	spec := job.Spec
+	spec.Terms = nil
+	sum := sha256.Sum256(fmt.Appendf(nil, "%#v %#v %q %v", spec, *job.Spec.On(), job.Options, job.Payload.Script == nil))
+	key := [16]byte(sum[:16])
+	if r.shared[key] == nil {
+		for _, text := range []*string{&job.Spec.Name, &job.Spec.User, &job.Spec.Account, &job.Spec.Partition, &job.Spec.QOS} {
+			*text = unique.Make(*text).Value()
+		}
+		r.shared[key] = job
+	}
+	return r.shared[key]
+}
+
+// unapplied lists the options that decide no start, or whose values name files or users of another machine.
+var unapplied = strings.Fields(`begin chdir clusters container container-image container-mounts container-name container-save
+	container-workdir error export export-file get-user-env gid input mail-type mail-user nodefile output propagate uid wrap`)
+
+// fromLine applies the options of a row's command line. Without a usable one, the request has no submission.
+func (r *requests) fromLine(row *row, offset uint32, submitted time.Time) (made request) {
+	var site batch.Site
+	if spec := r.site.Spec; spec != nil {
+		site = func() ([]core.SiteOption, error) { return spec.Options, nil }
+	}
+	line := submitline.ReadOptions(strings.Clone(row.line), row.name, site)
+	if line.Refused != nil {
+		made.unsupported = unique.Make(line.Refused.Error()).Value()
+	}
+	if line.Program == "" {
+		return made
+	}
+	var settings []batch.Setting
+	if int(offset) < len(line.Components) {
+		settings = line.Components[offset]
+	}
+	begins := slices.ContainsFunc(settings, func(s batch.Setting) bool { return s.Option.Name == "begin" })
+	settings = slices.DeleteFunc(settings, func(s batch.Setting) bool {
+		namesFile := (s.Option.Name == "nodelist" || s.Option.Name == "exclude") && strings.Contains(s.Value, "/")
+		return namesFile || slices.Contains(unapplied, s.Option.Name)
+	})
+	payload, options := simulation.BatchPayload(), batch.New(submitted.In(r.site.Zone.Location()))
+	if line.Program != "sbatch" {
+		payload = core.Payload{Argv: []string{"true"}}
+	}
+	err := options.Apply(settings)
+	if err == nil {
+		made.Submission, _, err = options.Submission(payload, "trace", batch.Submitter{User: "unknown", Directory: "/"})
+	}
+	if err != nil {
+		if line.Whole || !strings.Contains(row.line, "--wrap") { // else the option may be the wrapped command's
+			made.unsupported = cmp.Or(made.unsupported, unique.Make(err.Error()).Value())
+		}
+		return made
+	}
+	made.Payload, made.Spec.Origin, made.complete = payload, nil, line.Whole
+	made.Spec.Hold = made.Spec.Hold || begins // Eligible has the time
+	made.Options = slices.DeleteFunc(made.Options, func(o string) bool { return strings.HasPrefix(o, "dependency=") })
+	return made
+}
+
+// addColumns completes a request, and reports whether the result is valid.
+func (r *requests) addColumns(made *request, row *row) bool {
+	spec, terms := &made.Spec, *made.Spec.On()
+	spec.User, spec.Name = cmp.Or(row.user, row.uid, "unknown"), cmp.Or(printable(row.name), spec.Name, "trace")
+	spec.Account, spec.QOS, spec.TimeLimit = cmp.Or(row.account, spec.Account), cmp.Or(row.qos, spec.QOS), cmp.Or(row.limit, spec.TimeLimit)
+	if row.partition != "" && !slices.Contains(spec.Partitions(), row.partition) {
+		spec.Partition, terms.Partitions = core.SplitPartitions(strings.Clone(row.partition))
+	}
+	if _, err := core.ParseConstraint(row.constraints); err == nil && row.constraints != "" && terms.Prefer == "" {
+		terms.Constraint = unique.Make(row.constraints).Value()
+	}
+	terms.Reservation = cmp.Or(strings.Clone(row.reservation), terms.Reservation)
+	terms.Licenses = cmp.Or(terms.Licenses, row.requested.licenses, row.allocated.licenses)
+	terms.MinTime = min(terms.MinTime, spec.TimeLimit)
+	if spec.Terms = &terms; !made.complete && !r.addSize(made, row) {
+		return false
+	}
+	return spec.Validate() == nil
+}
+
+// printable returns a job's name as Rowel accepts it.
+func printable(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, name)
+	return strings.TrimSpace(strings.ToValidUTF8(name[:min(len(name), core.MaxNameBytes)], ""))
+}

@@ -1,0 +1,98 @@
+package submitline
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/batch"
+)
+
+// Options is what the line of a finished job tells. Its script is unknown.
+type Options struct {
+	Program    string // sbatch, srun or salloc; empty: another, and nothing is read
+	Components [][]batch.Setting
+	Whole      bool  // no script can have added options, and the line is not ambiguous
+	Refused    error // of the first option that Rowel does not accept
+}
+
+// ReadOptions reads the options in front of the script or command. jobName finds the end of a name with spaces.
+func ReadOptions(line, jobName string, site batch.Site) (o Options) {
+	program, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+	switch program = path.Base(program); program {
+	case "sbatch", "srun", "salloc":
+		o.Program = program
+	default:
+		return o
+	}
+	o.Components = [][]batch.Setting{nil}
+	rest, last := o.read(rest, jobName, site)
+	if last == "wrap" {
+		o.readAfterWrap(rest, jobName)
+	} else {
+		o.Whole = o.Program != "sbatch" && o.Refused == nil && !slices.Contains(freeText, last)
+	}
+	return o
+}
+
+// read takes the options at the start of a text, up to a word that is none or the value of --wrap. It returns the rest,
+// and the name of the last option.
+func (o *Options) read(text, jobName string, site batch.Site) (rest, last string) {
+	for text != "" && last != "wrap" {
+		word, after, _ := strings.Cut(text, " ")
+		if word == ":" {
+			o.Components, text = append(o.Components, nil), after
+			continue
+		}
+		if len(word) < 2 || word[0] != '-' || word == "--" {
+			break
+		}
+		setting, length, err := readOption(text, map[string]string{"job-name": jobName})
+		if err != nil {
+			text = o.skipUnknown(text, err, site)
+			continue
+		}
+		settings := &o.Components[len(o.Components)-1]
+		*settings, last = append(*settings, setting), setting.Option.Name
+		var separate bool
+		if text, separate = strings.CutPrefix(text[length:], " "); !separate && text != "" { // more letters, as in -HW
+			text = "-" + text
+		}
+	}
+	return text, last
+}
+
+// skipUnknown returns a text whose first option has been replaced by what the site means by it, or else removed.
+func (o *Options) skipUnknown(text string, unknown error, site batch.Site) string {
+	words, err := site.Expand(strings.Split(text, " "), unknown)
+	if err == nil {
+		return strings.Join(words, " ")
+	}
+	o.Refused = cmp.Or(o.Refused, err)
+	word, rest, _ := strings.Cut(text, " ")
+	if value, more, followed := strings.Cut(rest, " "); followed && !strings.Contains(word, "=") && !strings.HasPrefix(value, "-") {
+		return more
+	}
+	return rest
+}
+
+// maxWrapWords bounds the search for options behind the command of --wrap.
+const maxWrapWords = 200
+
+// readAfterWrap takes the longest end of a text that consists of options. Those may also belong to the wrapped command.
+func (o *Options) readAfterWrap(text, jobName string) {
+	for range maxWrapWords {
+		if text == "" {
+			o.Whole = o.Refused == nil
+			return
+		}
+		trailing := Options{Components: [][]batch.Setting{nil}}
+		if rest, _ := trailing.read(text, jobName, nil); rest == "" && trailing.Refused == nil {
+			last := len(o.Components) - 1
+			o.Components[last] = append(o.Components[last], trailing.Components[0]...)
+			return
+		}
+		_, text, _ = strings.Cut(text, " ")
+	}
+}
