@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: lint-scripts test-rust reference test-rest test-chaos test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-kubelet torture fuzz bench bench-peers bench-containers soak
+.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet torture fuzz bench bench-peers bench-containers soak
 
 # Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
@@ -64,7 +64,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurmcmd ./cmd/rowel/internal/slurmrest \
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
-LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh \
+LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
@@ -127,6 +127,9 @@ test-planted: plugins ## plant faults in the lines changed SINCE=COMMIT, or in P
 
 test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; requires root
 	$(WITH_SLURM) go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move '*' $(TESTFLAGS)
+
+test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compare each record with its replay; 20 minutes; requires root
+	$(WITH_SLURM) go test -count=1 -v -parallel 6 -timeout 60m -run '^TestFidelity$$' ./test/differential -fidelity $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)

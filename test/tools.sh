@@ -69,7 +69,7 @@ install_apptainer() {
 # install_slurm unpacks Slurm 24.11 from Debian 13, with the libraries that it needs, and exports the directory. Tests lay
 # that over /usr in their own mount namespaces. None of the installed packages starts a service on the network.
 install_slurm() {
-	install_debian munged=munge mariadbd=mariadb-server-core mariadb=mariadb-client-core ip=iproute2
+	install_debian munged=munge mariadbd=mariadb-server-core mariadb=mariadb-client-core ip=iproute2 jq=jq
 	export ROWEL_TEST_SLURM=$tools/slurm-24.11
 	[[ ! -e $ROWEL_TEST_SLURM/unpacked ]] || return 0
 	local work=$ROWEL_TEST_SLURM/apt mirror package
