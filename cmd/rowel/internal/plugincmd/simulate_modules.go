@@ -142,7 +142,7 @@ func findPolicy(c *cli.Context, name string) (module []byte, config string, err 
 		module, err = shipped.Module(c, name)
 		return module, "", err
 	}
-	if file, err := os.Stat(name); err == nil && !file.IsDir() || strings.HasSuffix(name, ".wasm") || scripts.Is(name) {
+	if file, err := os.Stat(name); (err == nil && !file.IsDir()) || strings.HasSuffix(name, ".wasm") || scripts.Is(name) {
 		module, err = findModule(c, name)
 		return module, "", err
 	}
@@ -151,7 +151,7 @@ func findPolicy(c *cli.Context, name string) (module []byte, config string, err 
 		return err
 	})
 	kind := core.KindOf(err)
-	if !isShipped(name) || kind != core.NotFound && kind != core.Unavailable {
+	if notInstalled := kind == core.NotFound || kind == core.Unavailable; !notInstalled || !isShipped(name) {
 		return module, config, err
 	}
 	if kind == core.Unavailable {
@@ -170,7 +170,7 @@ func fetchPolicy(ctx context.Context, client *api.Client, name string) (module [
 	}
 	chosen := list.Plugins[len(list.Plugins)-1]
 	for _, slot := range list.Slots {
-		if a := slot.Active; a == nil || a.Name != wanted || version != "" && a.Version != version {
+		if a := slot.Active; a == nil || a.Name != wanted || (version != "" && a.Version != version) {
 			continue
 		}
 		for _, installed := range list.Plugins {

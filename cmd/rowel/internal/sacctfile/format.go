@@ -53,5 +53,6 @@ func (f *format) split(line string) (cells []string) {
 
 // isCut reports whether sacct has shortened a cell to its column's width, in a way that changes a request.
 func isCut(column, cell string, width int) bool {
-	return len(cell) == width && strings.HasSuffix(cell, "+") && column != "state" && column != "jobname" && column != "nodelist"
+	harmless := column == "state" || column == "jobname" || column == "nodelist"
+	return len(cell) == width && strings.HasSuffix(cell, "+") && !harmless
 }

@@ -243,10 +243,12 @@ func (r *reader) recordOf(row *row) *simulation.Record {
 	}
 	// Before 22.05, Slurm gives a job that was cancelled in the queue a start time, and no elapsed time.
 	cancelled := record.Elapsed == 0 && (row.state == core.JobCancelled || row.state == core.JobDeadline)
-	unstarted := row.state == core.JobPending || row.noNodes || row.indices != "" || (r.has("start") && row.start == 0)
+	lacksStart := r.has("start") && row.start == 0
+	unstarted := row.state == core.JobPending || row.noNodes || row.indices != "" || lacksStart
 	record.Ran = !cancelled && !unstarted
 	record.Held = !record.Ran && r.has("eligible") && row.eligible == 0
-	if unended := r.has("end") && row.end == 0; record.State == 0 || unended {
+	unended := r.has("end") && row.end == 0
+	if record.State == 0 || unended {
 		switch {
 		case unended && record.Ran:
 			record.State = core.JobRunning

@@ -9,7 +9,7 @@ import (
 // spareEntries is how many texts and lists a dictionary keeps beyond four times those of the last cycle.
 const spareEntries = 4096
 
-// dictionary writes a picture's strings and its lists of pairs. Each cycle numbers them anew, in the order of their
+// dictionary writes a picture's strings and its lists of pairs. Each cycle numbers them again, in the order of their
 // first use. A caller that keeps a *text or a *pairList saves hashing its contents in later cycles.
 type dictionary struct {
 	picture   *abi.Picture
