@@ -226,6 +226,19 @@ func (p *Priorities) ageFactor(w Weight) uint32 {
 	return part(p.weights.Age, uint64(max(p.unixNano, w.since)-w.since), uint64(p.maxAge))
 }
 
+// AgeStep returns the time in which an age factor rises by one.
+func (p *Priorities) AgeStep() time.Duration {
+	if p.weights.Age == 0 {
+		return math.MaxInt64
+	}
+	return p.maxAge / time.Duration(p.weights.Age)
+}
+
+// StillAges reports whether the age factor of a weight will rise again. It is much faster than AgesAt.
+func (p *Priorities) StillAges(w Weight) bool {
+	return w.since != fixedWeight && p.weights.Age > 0 && p.unixNano-int64(p.maxAge) < w.since
+}
+
 // AgesAt returns when the age factor of a weight next rises, in Unix nanoseconds, or math.MaxInt64 for never.
 func (p *Priorities) AgesAt(w Weight) int64 {
 	if w.since == fixedWeight {

@@ -33,7 +33,14 @@ func byTier(p *abi.Picture, order []uint32) []uint32 {
 	if p.Levels.Len() < 2 || len(p.Jobs.Level) == 0 {
 		return order
 	}
-	ranks, pairs := levelRanks(&p.Levels), make([]pair, len(order))
+	ranks, sorted := levelRanks(&p.Levels), true
+	for i := 1; i < len(order) && sorted; i++ {
+		sorted = ranks[p.Jobs.Level[order[i-1]]] <= ranks[p.Jobs.Level[order[i]]]
+	}
+	if sorted {
+		return order
+	}
+	pairs := make([]pair, len(order))
 	for i, job := range order {
 		pairs[i] = pair{first: ranks[p.Jobs.Level[job]], second: uint64(i)<<32 | uint64(job)}
 	}

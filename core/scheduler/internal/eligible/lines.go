@@ -22,7 +22,8 @@ type lines struct {
 	prioritySorted, ageSorted bool
 	moves                     []Entry // the former entries of the records in block.moved
 
-	sorter order.Sorter
+	repriced int64 // when, in Unix nanoseconds
+	sorter   order.Sorter
 }
 
 // ByPriority compares entries by tier, priority and ID.
@@ -175,6 +176,9 @@ func (t *Table) weightOf(r *record) cluster.Weight {
 func (t *Table) reprice() {
 	as, now := &t.associations, t.now.UnixNano()
 	shifted := slices.Contains(as.shifted, true)
+	// If every age factor has risen since the last call, that is likely again, and finding out when is wasted.
+	sparse := now-t.lines.repriced > int64(t.Priorities.AgeStep())
+	t.lines.repriced = now
 	for i := range t.records.blocks {
 		b := &t.records.blocks[i]
 		aged := b.aging <= now
@@ -191,7 +195,9 @@ func (t *Table) reprice() {
 			e, weight := t.Entries[record], t.records.list[record].weight
 			e.Priority = t.Priorities.At(weight, as.all[owner].priority)
 			t.setEntry(record, e)
-			if aged {
+			if aged && sparse && t.Priorities.StillAges(weight) {
+				b.aging = now + 1
+			} else if aged {
 				b.aging = min(b.aging, t.Priorities.AgesAt(weight))
 			}
 		}

@@ -23,6 +23,9 @@ type detailCache struct {
 
 	jobs  []jobDetails // by the low bits of the job's ID
 	nodes []nodeLabels // by row; empty until needed
+
+	pendingCells, runningCells []uint32 // back the columns
+	ages                       []int64
 }
 
 type jobDetails struct {
@@ -81,7 +84,7 @@ func (c *detailCache) describe(job *core.Job) jobDetails {
 
 // addPending writes the details of the window's jobs.
 func (c *detailCache) addPending(columns *abi.JobDetails, jobs []*eligible.Candidate) {
-	*columns = newDetails(len(jobs))
+	*columns = newDetails(&c.pendingCells, len(jobs))
 	for row, job := range jobs {
 		details := c.of(job.ID, job.Job) // job.Spec may be that of a similar job
 		partition := details.partition
@@ -94,7 +97,8 @@ func (c *detailCache) addPending(columns *abi.JobDetails, jobs []*eligible.Candi
 
 // addAges writes when each job of the window began to gain age priority.
 func (c *detailCache) addAges(columns *abi.JobColumns, jobs []*eligible.Candidate) {
-	columns.AgesSince = make([]int64, len(jobs))
+	c.ages = buffer.Resize(c.ages, len(jobs))
+	columns.AgesSince = c.ages
 	for row, job := range jobs {
 		columns.AgesSince[row] = c.of(job.ID, job.Job).agesSince
 	}
@@ -103,7 +107,7 @@ func (c *detailCache) addAges(columns *abi.JobColumns, jobs []*eligible.Candidat
 // addRunning writes the details of the running jobs, once for each of their nodes.
 func (c *detailCache) addRunning(columns *abi.RunningColumns, source eligible.Source) {
 	rows, row := columns.Len(), 0
-	columns.JobDetails, columns.User, columns.Start = newDetails(rows), make([]uint32, rows), make([]int64, rows)
+	columns.JobDetails, columns.User, columns.Start = newDetails(&c.runningCells, rows), make([]uint32, rows), make([]int64, rows)
 	for job := range source.Allocated() {
 		for ; row < rows && columns.Job[row] == uint64(job.ID); row++ {
 			details := c.of(job.ID, job)
@@ -113,11 +117,12 @@ func (c *detailCache) addRunning(columns *abi.RunningColumns, source eligible.So
 	}
 }
 
-func newDetails(rows int) (c abi.JobDetails) {
+// newDetails returns columns in reused cells, which hold old values.
+func newDetails(cells *[]uint32, rows int) (c abi.JobDetails) {
 	columns := []*[]uint32{&c.Account, &c.QOS, &c.Partition, &c.Name, &c.Comment, &c.Hints, &c.Licenses}
-	cells := make([]uint32, len(columns)*rows)
+	*cells = buffer.Resize(*cells, len(columns)*rows)
 	for i, column := range columns {
-		*column = slices.Clip(cells[i*rows:][:rows])
+		*column = slices.Clip((*cells)[i*rows:][:rows])
 	}
 	return c
 }

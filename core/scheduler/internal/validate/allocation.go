@@ -2,6 +2,7 @@ package validate
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
@@ -88,7 +89,7 @@ func inHostOrder[T any](nodes []string, values []T) ([]string, []T) {
 	if len(nodes) < 2 {
 		return nodes, values
 	}
-	sorted, err := core.ExpandHosts(core.FoldHosts(nodes))
+	sorted, err := sortHosts(nodes)
 	if err != nil || len(sorted) != len(nodes) {
 		return nodes, values
 	}
@@ -103,6 +104,22 @@ func inHostOrder[T any](nodes []string, values []T) ([]string, []T) {
 		moved[i] = of[name]
 	}
 	return sorted, moved
+}
+
+// sortHosts returns names in the order of their host list. If all have equally long prefixes and numbers, as at most sites,
+// that is the order of their bytes, which is much faster to find.
+func sortHosts(names []string) ([]string, error) {
+	const mostDigits = 9 // of a number in a host list
+	prefixLength := func(name string) int { return len(strings.TrimRight(name, "0123456789")) }
+	prefix, length := prefixLength(names[0]), len(names[0])
+	numbered := prefix > 0 && prefix < length && length-prefix <= mostDigits
+	differs := func(name string) bool { return len(name) != length || prefixLength(name) != prefix }
+	if !numbered || slices.ContainsFunc(names, differs) {
+		return core.ExpandHosts(core.FoldHosts(names))
+	}
+	sorted := slices.Clone(names)
+	slices.Sort(sorted)
+	return slices.Compact(sorted), nil
 }
 
 // startOf returns the start of an allocation. It leaves out even shares, which Apply derives.
