@@ -169,6 +169,7 @@ const simulationHeap = 3 << 30
 
 // favourSpeed trades memory for time, unless the user has set the collector. The result undoes it.
 func favourSpeed() (undo func()) {
+	runtime.MemProfileRate = 0 // only a controller serves a heap profile
 	if strings.TrimSpace(os.Getenv("GOGC")+os.Getenv("GOMEMLIMIT")) != "" {
 		return func() {}
 	}

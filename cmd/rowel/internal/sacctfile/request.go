@@ -2,8 +2,8 @@ package sacctfile
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
+	"hash/maphash"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +38,8 @@ type requests struct {
 	offered  core.Gres
 
 	recent map[requestKey]request
-	shared map[[16]byte]*core.Submission // by a digest of their values
+	shared map[uint64]*core.Submission // by a hash of most of their values
+	seed   maphash.Seed
 }
 
 // requestKey has all cells that a request depends on.
@@ -54,7 +55,9 @@ type requestKey struct {
 const maxRecent = 20_000
 
 func newRequests(site Site) requests {
-	r := requests{site: site, nodeCPUs: map[uint64]bool{}, recent: map[requestKey]request{}, shared: map[[16]byte]*core.Submission{}}
+	r := requests{
+		site: site, nodeCPUs: map[uint64]bool{}, recent: map[requestKey]request{}, shared: map[uint64]*core.Submission{}, seed: maphash.MakeSeed(),
+	}
 	for _, group := range site.Nodes {
 		r.nodeCPUs[uint64(group.Capacity.CPUs)] = true
 		r.offered = r.offered.Plus(group.Capacity.Gres.Minus(r.offered))
@@ -103,19 +106,19 @@ func (r *requests) rebuild(row *row, offset uint32, submitted time.Time) request
 	return made
 }
 
-// share returns the first submission that equals one. It has its own copy of each text.
+// share returns an earlier submission that equals one, or else that one with its own copy of each text.
 func (r *requests) share(job *core.Submission) *core.Submission {
 	spec := job.Spec
 	spec.Terms = nil
-	sum := sha256.Sum256(fmt.Appendf(nil, "%#v %#v %q %v", spec, *job.Spec.On(), job.Options, job.Payload.Script == nil))
-	key := [16]byte(sum[:16])
-	if r.shared[key] == nil {
-		for _, text := range []*string{&job.Spec.Name, &job.Spec.User, &job.Spec.Account, &job.Spec.Partition, &job.Spec.QOS} {
-			*text = unique.Make(*text).Value()
-		}
-		r.shared[key] = job
+	key := maphash.Comparable(r.seed, spec) ^ maphash.String(r.seed, job.Spec.On().Constraint)
+	if known := r.shared[key]; known != nil && reflect.DeepEqual(known, job) {
+		return known
 	}
-	return r.shared[key]
+	for _, text := range []*string{&job.Spec.Name, &job.Spec.User, &job.Spec.Account, &job.Spec.Partition, &job.Spec.QOS} {
+		*text = unique.Make(*text).Value()
+	}
+	r.shared[key] = job
+	return job
 }
 
 // unapplied lists the options that decide no start, or whose values name files or users of another machine.
