@@ -184,6 +184,41 @@ func TestForecastCountsEachElementOrGivesNoTime(t *testing.T) {
 	}
 }
 
+func TestUnplannedElementsConcernOnlyLaterJobsOnTheirNodes(t *testing.T) {
+	on := func(node string) func(*core.JobSpec) { return terms(core.Terms{NodeList: node}) }
+	for _, indices := range []string{"1-100%1", "1-5000"} {
+		for _, elementRuns := range []bool{false, true} {
+			c := newCluster(t, size(1, 0), size(1, 0))
+			s, began := c.ruled(nativePolicy(sdk.Policy{})), c.clock()
+			c.submit(1, on("n2"), lasts(time.Hour))
+			var ahead core.JobID
+			if !elementRuns {
+				c.submit(1, on("n1"), lasts(time.Hour))
+				ahead = c.submit(1, on("n1"), lasts(time.Hour))
+			}
+			c.submit(1, on("n1"), lasts(time.Hour), array(indices))
+			behind, beside := c.submit(1, on("n1"), lasts(time.Hour)), c.submit(1, on("n2"), lasts(time.Hour))
+			c.cycles(s, 3)
+			inAnHour := func(id core.JobID) bool { return expectedStart(s, id).Sub(began).Round(time.Minute) == time.Hour }
+			if !expectedStart(s, behind).IsZero() || !inAnHour(beside) || (ahead != 0 && !inAnHour(ahead)) {
+				t.Errorf("with the array %s, of which one runs: %v, the forecast is %v", indices, elementRuns, s.Estimates())
+			}
+		}
+	}
+}
+
+func TestArrayIsExpectedOnceAndWithItsFirstElement(t *testing.T) {
+	c := newCluster(t, size(1, 0))
+	s, began := c.ruled(nativePolicy(sdk.Policy{})), c.clock()
+	c.submit(1, lasts(time.Hour))
+	first, second := c.submit(1, lasts(time.Hour), array("1-3")), c.submit(1, lasts(time.Hour), array("1-2"))
+	c.cycles(s, 2)
+	hours := func(id core.JobID) float64 { return expectedStart(s, id).Sub(began).Round(time.Minute).Hours() }
+	if got := s.Estimates(); len(got) != 2 || hours(first) != 1 || hours(second) != 4 {
+		t.Errorf("the forecast is %v", got)
+	}
+}
+
 func TestDeferralWithAnEndHasAnExpectedStart(t *testing.T) {
 	c := newCluster(t, size(1, 0))
 	evening := c.clock().Add(7 * time.Hour).Truncate(time.Second)

@@ -209,6 +209,29 @@ func TestOneUsersJobDoesNotSwitchAPolicyOff(t *testing.T) {
 	}
 }
 
+func TestJobThatFailsAPolicyIsTriedAtDoublingIntervals(t *testing.T) {
+	c := newCluster(t, size(4, 0))
+	c.occupy("n1", 4)
+	odd, _ := c.submit(3), c.submit(1)
+	s := c.ruled(&probedPolicy{policy: newPolicy("site@1", failOnThreeCPUs)})
+	fallsBackAfter := func(seconds time.Duration) bool {
+		c.now = c.now.Add(seconds * time.Second)
+		out, _ := s.Cycle(t.Context())
+		return out.FellBack
+	}
+	fallsBackAfter(0)
+	for _, seconds := range []time.Duration{30, 60, 120, 240, 480, 600, 600} {
+		if fallsBackAfter(seconds-1) || !fallsBackAfter(1) {
+			t.Fatalf("the job is not tried after %d s", seconds)
+		}
+	}
+	c.must(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: odd}}}, By: "root"})
+	c.must(core.Forget{EndedBefore: c.clock().Add(time.Second), HistoryIndex: c.store.View().Index()})
+	if fallsBackAfter(600) {
+		t.Error("the policy fails without the job")
+	}
+}
+
 func TestActivationTriesRealNamesAndRecentJobs(t *testing.T) {
 	c := newCluster(t, size(4, 0))
 	c.submit(1, named("odd"))
