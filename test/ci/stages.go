@@ -90,7 +90,7 @@ func race(name string, dirs ...string) suite {
 }
 
 func longStages() (long []stage) {
-	const targets = `test-pairs test-differential test-migration test-ecosystem test-mutations test-planted test-systemd
+	const targets = `test-pairs test-differential test-migration test-fidelity test-ecosystem test-mutations test-planted test-systemd
 		test-journeys test-release test-kubelet fuzz torture`
 	for target := range strings.FieldsSeq(targets) {
 		long = append(long, stage{name: target, plain: true, suites: []suite{{long: true}}})
