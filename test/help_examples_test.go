@@ -65,7 +65,12 @@ var exampleSteps = []exampleStep{
 	{command: "node resume"},
 
 	{command: "import slurm", before: slurmSite, after: `rowel config check imported/agent-n001.hcl`},
-	{command: "simulate", before: slurmSite + `; cp "$site"/podfile/testdata/*.csv .`, replace: []string{"--runs 10", "--runs 2"}},
+	{command: "assess", replace: []string{"rowel assess", "rowel assess --help"}}, // it needs Slurm; see test/differential
+	{
+		command: "simulate", replace: []string{"--runs 10", "--runs 2", "new.html", "new.html --runs 1"},
+		before: slurmSite + `; cp "$site"/podfile/testdata/*.csv .; cp -rT "$site"/../testdata/assessment-1 rowel-assessment
+			sed 's/cpus = 24/cpus = 16/' rowel-assessment/spec.hcl > new.hcl`,
+	},
 	{command: "plugin install", after: `rowel plugin install disk.wasm`},
 	{command: "plugin shadow"},
 	{command: "plugin activate"},
