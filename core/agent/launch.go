@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -22,6 +23,8 @@ type job struct {
 	attempt spool.Attempt
 	done    chan struct{} // closed when it is over and its end is in the outbox
 	hooked  bool          // its prolog and epilog run even if it is told to end before it has a shim
+
+	acknowledged atomic.Bool // the leader has its end, which may be before its goroutine returns
 
 	mu      sync.Mutex         // guards all below
 	shim    *shim.Client       // nil: it has none yet
@@ -91,7 +94,9 @@ func (a *Agent) launch(launch *wire.Launch) {
 // refuseLaunch answers the launch of an attempt that was not admitted, unless its own report is still to come. If the
 // leader waits for that attempt, its number was used before a restore. Otherwise the leader ignores the answer.
 func (a *Agent) refuseLaunch(attempt spool.Attempt) {
-	if a.registry.find(attempt) != nil || a.outbox.holds(attempt) || !a.registry.hasSeen(attempt) {
+	j := a.registry.find(attempt)
+	runs := j != nil && !j.acknowledged.Load()
+	if runs || a.outbox.holds(attempt) || !a.registry.hasSeen(attempt) {
 		a.logger.Debug("launch ignored", "job", attempt.Job, "attempt", attempt.Number)
 		return
 	}

@@ -102,6 +102,9 @@ func (r *registry) over(j *job) {
 func (r *registry) acknowledged(key spool.Attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if j := r.live[key]; j != nil {
+		j.acknowledged.Store(true)
+	}
 	if len(r.past) < rememberedJobs {
 		r.past = append(r.past, key)
 		return
