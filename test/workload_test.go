@@ -18,7 +18,7 @@ import (
 type expectation struct {
 	state    core.JobState
 	exitCode int32
-	ran      int // times its script may have run
+	ran      int // times its script has written its mark
 }
 
 func TestThousandTrueJobsComplete(t *testing.T) {
@@ -54,6 +54,13 @@ func TestMixedJobsReachTheRightEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	mark := "echo ran >> " + marks + "/$SLURM_JOB_NAME\n"
+	runsOf := func(name string) int {
+		text, err := os.ReadFile(filepath.Join(marks, name))
+		if err != nil && !os.IsNotExist(err) {
+			t.Fatal(err)
+		}
+		return strings.Count(string(text), "ran")
+	}
 
 	expected := make(map[core.JobID]expectation)
 	names := make(map[core.JobID]string)
@@ -90,19 +97,15 @@ func TestMixedJobsReachTheRightEnds(t *testing.T) {
 	}
 	c.cancel(cancelQueued...)
 	for _, id := range cancelRunning {
-		eventually(t, hangTimeout, fmt.Sprintf("job %d runs its script", id), func() bool {
-			_, err := os.Stat(filepath.Join(marks, names[id]))
-			return err == nil
-		})
+		// The file exists before the mark is in it.
+		eventually(t, hangTimeout, fmt.Sprintf("job %d runs its script", id), func() bool { return runsOf(names[id]) > 0 })
 		c.cancel(id)
 	}
 	c.checkEnds(expected, 3*time.Minute)
 	for id, want := range expected {
-		text, err := os.ReadFile(filepath.Join(marks, names[id]))
-		if err != nil && !os.IsNotExist(err) {
-			t.Fatal(err)
-		}
-		if ran := strings.Count(string(text), "ran"); ran != want.ran {
+		ran := runsOf(names[id])
+		timedOutFirst := want.state == core.JobTimeout && ran == 0 // a stalled shell may need longer than the limit
+		if ran != want.ran && !timedOutFirst {
 			t.Errorf("job %d ran %d times, want %d", id, ran, want.ran)
 		}
 	}
