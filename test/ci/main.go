@@ -70,5 +70,6 @@ func run(ctx context.Context, dir string, stagesOf func(commit string) []stage, 
 	results = append(installation, results...)
 	writeSlowest(out, results)
 	writeStages(out, results, p)
+	writeFailures(out, results)
 	return failure(results)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -30,14 +31,26 @@ type testTime struct {
 	took time.Duration
 }
 
+// testFailure is a failed test with the first lines of its first messages.
+type testFailure struct {
+	testID
+	messages []string
+}
+
+const maxMessages = 3
+
+// messageLine matches the first line of a message of package testing.
+var messageLine = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+: .*)$`)
+
 // testOutput turns the events of go test -json back into text, without the output of the tests that pass or are
 // skipped. Other lines pass through.
 type testOutput struct {
-	log     io.Writer
-	err     error // the first of log
-	partial []byte
-	held    map[testID][]byte   // the output of the tests that have not ended
-	longest map[testID]testTime // by top-level test
+	log      io.Writer
+	err      error // the first of log
+	partial  []byte
+	held     map[testID][]byte   // the output of the tests that have not ended
+	longest  map[testID]testTime // by top-level test
+	failures []testFailure
 }
 
 func newTestOutput(log io.Writer) *testOutput {
@@ -86,10 +99,21 @@ func (o *testOutput) read(line []byte) {
 		}
 	case "fail":
 		o.write(o.held[id])
+		o.noteFailure(id)
 		fallthrough
 	case "pass", "skip":
 		delete(o.held, id)
 		o.measure(testTime{testID: id, took: time.Duration(e.Elapsed * float64(time.Second))})
+	}
+}
+
+func (o *testOutput) noteFailure(id testID) {
+	failed := testFailure{testID: id}
+	for _, match := range messageLine.FindAllSubmatch(o.held[id], maxMessages) {
+		failed.messages = append(failed.messages, string(match[1]))
+	}
+	if len(failed.messages) > 0 { // otherwise a subtest has failed
+		o.failures = append(o.failures, failed)
 	}
 }
 

@@ -42,6 +42,11 @@ no newline`
 	if err := output.Close(); err != nil || log.String() != want {
 		t.Errorf("%v\n%s", err, &log)
 	}
+	var summary strings.Builder
+	writeFailures(&summary, []result{{name: "test", failures: output.failures}})
+	if want := "Failed in test: a TestBad/x\n  a_test.go:7: wrong\n"; summary.String() != want {
+		t.Errorf("the summary is %q, want %q", &summary, want)
+	}
 	var times []string
 	for _, test := range output.times() {
 		times = append(times, fmt.Sprint(test.pkg, " ", test.name, " ", test.took))

@@ -10,8 +10,11 @@ import (
 	"time"
 )
 
-// slowestTests is the length of the report's list of tests.
-const slowestTests = 20
+// The lengths of the report's lists of tests.
+const (
+	slowestTests = 20
+	failedTests  = 5 // of each stage
+)
 
 // parseSetup returns the row of the installation, which has just ended, or none for an empty text.
 func parseSetup(text string) ([]result, error) {
@@ -91,6 +94,18 @@ func writeStages(out io.Writer, results []result, p plan) {
 	}
 	if len(leftOut) > 0 {
 		fmt.Fprintf(out, "Left out, for the changes since %s: %s\n", p.base, strings.Join(leftOut, " "))
+	}
+}
+
+// writeFailures repeats why tests have failed. In a stage's output, the logs of their daemons follow those messages.
+func writeFailures(out io.Writer, results []result) {
+	for _, r := range results {
+		for _, test := range r.failures[:min(len(r.failures), failedTests)] {
+			fmt.Fprintf(out, "Failed in %s: %s %s\n", r.name, test.pkg, test.name)
+			for _, message := range test.messages {
+				fmt.Fprintf(out, "  %.300s\n", message)
+			}
+		}
 	}
 }
 

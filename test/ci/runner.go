@@ -18,12 +18,13 @@ const logDir = "bin/ci"
 
 // result is what happened to one stage.
 type result struct {
-	name  string
-	err   error // nil: it passed
-	began time.Time
-	wall  time.Duration
-	cpu   time.Duration // of make and of all processes that were waited for
-	tests []testTime
+	name     string
+	err      error // nil: it passed
+	began    time.Time
+	wall     time.Duration
+	cpu      time.Duration // of make and of all processes that were waited for
+	tests    []testTime
+	failures []testFailure
 }
 
 // lane says what a stage runs beside. The stages of one lane run in sequence.
@@ -97,7 +98,7 @@ func (r *runner) runStage(ctx context.Context, s stage) result {
 	err = command.Run()
 	done.err = errors.Join(err, output.Close(), log.Close())
 	done.wall = time.Since(done.began)
-	done.tests = output.times()
+	done.tests, done.failures = output.times(), output.failures
 	if state := command.ProcessState; state != nil {
 		done.cpu = state.UserTime() + state.SystemTime()
 	}
