@@ -80,7 +80,7 @@ func overtakers(picture *abi.Picture, plan *abi.Plan) (jobs []core.JobID) {
 	}
 	past := false
 	for row, started := range starts {
-		if past && !later[uint32(row)] {
+		if past && started > 0 && !later[uint32(row)] {
 			for range started {
 				jobs = append(jobs, core.JobID(picture.Jobs.ID[row]))
 			}

@@ -5,15 +5,17 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place and
 // without a digest.
 type Scratch struct {
-	view   *View
-	hasher db.Hasher
-	codec  *db.PayloadCodec
+	view    *View
+	hasher  db.Hasher
+	codec   *db.PayloadCodec
+	classes cluster.Classes // kept between entries, which are small
 }
 
 // NewScratch returns an empty state at index 0.
@@ -29,7 +31,9 @@ func (s *Scratch) View() *View { return s.view }
 // After an error, the state must not be used.
 func (s *Scratch) Apply(at time.Time, command core.Command) (core.Result, error) {
 	e := newEntry(db.BeginInPlace(&s.view.state, at, &s.hasher, s.codec))
+	e.Classes = s.classes
 	result := e.apply(command)
+	s.classes = e.Classes
 	if e.Broken != nil {
 		return nil, fmt.Errorf("apply entry %d: %w", e.Index, e.Broken)
 	}

@@ -176,8 +176,8 @@ func (t *Table) weightOf(r *record) cluster.Weight {
 func (t *Table) reprice() {
 	as, now := &t.associations, t.now.UnixNano()
 	shifted := slices.Contains(as.shifted, true)
-	// If every age factor has risen since the last call, that is likely again, and finding out when is wasted.
-	sparse := now-t.lines.repriced > int64(t.Priorities.AgeStep())
+	// If calls are so far apart that several age factors of a block rise between them, finding out when is wasted.
+	sparse := now-t.lines.repriced > int64(t.Priorities.AgeStep())/(blockSize/4)
 	t.lines.repriced = now
 	for i := range t.records.blocks {
 		b := &t.records.blocks[i]

@@ -24,7 +24,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 			facts, shares = b.describeRunning(q, job)
 		}
 		b.timeLimits = mix(b.timeLimits, uint64(facts.timeLimit))
-		level, priority := b.levels.row(b.running.levels.all[facts.level].Level, false), b.running.priority(facts)
+		level, priority := b.running.levelIn(&b.levels, facts), b.running.priority(facts)
 		if b.Picture.Reclaims.Job != nil && len(shares) > 0 && job.Spec.On().Licenses != "" {
 			b.Picture.Reclaims.Holder = append(b.Picture.Reclaims.Holder, uint32(c.Len()))
 		}

@@ -21,6 +21,7 @@ type runningCache struct {
 	next              int // in previous.jobs
 
 	levels       levelTable
+	levelRows    []uint32 // by row of levels: 1 + its row in this cycle's table; 0: unknown
 	classes      []runningClass
 	classNumbers map[cluster.Key]uint32
 }
@@ -64,7 +65,7 @@ type runningClass struct {
 
 // begin starts a pass over the jobs.
 func (c *runningCache) begin(q *eligible.Queue) {
-	c.priorities = q.Priorities
+	c.priorities, c.levelRows = q.Priorities, c.levelRows[:0]
 	clear(c.previous.jobs)
 	clear(c.previous.shares)
 	c.previous, c.current, c.next = c.current, runningList{c.previous.jobs[:0], c.previous.shares[:0]}, 0
@@ -110,6 +111,17 @@ func (c *runningCache) add(job *core.Job, values runningJob, shares []runningSha
 		values.priority -= uint32(c.classes[number].priority)
 	}
 	return c.current.add(values, shares)
+}
+
+// levelIn returns the row of a job's level in the cycle's table.
+func (c *runningCache) levelIn(table *levelTable, job *runningJob) uint32 {
+	for int(job.level) >= len(c.levelRows) {
+		c.levelRows = append(c.levelRows, 0)
+	}
+	if c.levelRows[job.level] == 0 {
+		c.levelRows[job.level] = 1 + table.row(c.levels.all[job.level].Level, false)
+	}
+	return c.levelRows[job.level] - 1
 }
 
 func (c *runningCache) priority(job *runningJob) uint32 {
