@@ -120,6 +120,8 @@ const (
 			account "guests" {}
 		}
 		`
+	twoPartitions = "partition \"one\" { nodes = \"n1\" }\npartition \"two\" { nodes = \"n2\" }"
+
 	fairShare = twoAccounts + "priority { fair_share = 1000 }\n"
 	contest   = "ann 0 10 -n8\nann 1 100 -n8\nbob 2 100 -n8" // ann's second job and bob's compete
 
@@ -137,7 +139,7 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 			jobs: "ann 0 100 -p one -n4\nann 1 50 -p one -n4\nann 2 50 -n4", waits: "1:0 2:99 3:0",
 		},
 		{
-			name: "partition list", spec: "partition \"one\" { nodes = \"n1\" }\npartition \"two\" { nodes = \"n2\" }",
+			name: "partition list", spec: twoPartitions,
 			jobs: "ann 0 100 -p one -n4\nann 1 50 -p one,two -n4\nann 2 50 -p two -n4", waits: "1:0 2:0 3:49",
 		},
 		{
@@ -249,6 +251,28 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 			jobs: recorded + `1|ann|@0|@0|@50|@500|COMPLETED|n2|4|srun -n4 x
 				2|ann|@100|@100|@500|@510|COMPLETED|n2|4|srun -n4 -w n2 x
 				3|ann|@101|@101|@101|@110|COMPLETED|n1|4|srun -n4 -t1 x`,
+		},
+		{
+			name: "heterogeneous job", spec: twoPartitions, waits: "1:0 2:99 4:148",
+			jobs: `JobID|User|Partition|Submit|ElapsedRaw|NCPUS|SubmitLine
+				1|ann|two|@0|100|4|srun -p two -n4 x
+				2+0|ann|one|@1|50|1|sbatch -p one -n1 : -p two -n3 x
+				2+1|ann|two|@1|50|3|sbatch -p one -n1 : -p two -n3 x
+				4|ann|two|@2|10|2|srun -p two -n2 x`,
+		},
+		{
+			name: "heterogeneous job under a limit", spec: "qos \"q\" {\n limits {\n per_user { cpus = 3 }\n }\n}", waits: "1:0 2:99",
+			jobs: `JobID|User|QOS|Submit|ElapsedRaw|NCPUS|SubmitLine
+				1|ann|q|@0|100|1|srun -q q x
+				2+0|ann|q|@1|50|1|sbatch x
+				2+1|ann|q|@1|50|2|sbatch x`,
+		},
+		{
+			name: "refused component", spec: twoPartitions, waits: "2:- 4:0", says: "1 submission refused",
+			jobs: `JobID|User|Partition|Submit|ElapsedRaw|NCPUS
+				2+0|ann|one|@1|50|1
+				2+1|ann|gone|@1|50|1
+				4|ann|one|@2|10|4`,
 		},
 		{
 			name: "until", flags: []string{"--until", "@50"}, jobs: "ann 0 100 -n8\nann 60 50 -n8", waits: "1:0",
