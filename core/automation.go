@@ -51,6 +51,8 @@ type AutomationEvent struct {
 	// Of EventUsageReset; see ResetUsage.
 	Holder  string
 	Seconds Budget
+
+	Faults *NodeFaults // of EventChecked
 }
 
 // The kinds of AutomationEvent. Package sdk/abi repeats and describes those that plugins see.
@@ -74,6 +76,7 @@ const (
 	EventRestored  = "restored" // the state was replaced, and no event was lost
 
 	EventUsageReset = "usage_reset"
+	EventChecked    = "checked"
 )
 
 // EventBatch holds consecutive events of one log entry.
@@ -120,6 +123,8 @@ const (
 	ActionWarn            = "warn"
 
 	ActionEndReservation = "end_reservation"
+	ActionCheck          = "check"
+	ActionBlame          = "blame"
 )
 
 // Action is one proposal of an automation. abi.Action describes the fields.
@@ -143,7 +148,7 @@ type Action struct {
 	Remove            bool
 	Holder            string
 
-	Reservation string // requires feature level 8
+	Reservation, Cause string // require feature level 8
 
 	Signal         int32
 	Scope          string

@@ -11,6 +11,7 @@ const (
 	MailCommand   = "~mail"   // mails Stdin to the owner of Job
 	SignalCommand = "~signal" // sends Signal to Attempt of Job; Stdin is the scope
 	EndCommand    = "~end"    // waits for Wait; until then the end of Job is held open
+	CheckCommand  = "~check"  // runs the health checks of Nodes, for at most Wait. Feature level 8
 )
 
 // CommandCall is a run of a named command. Every leader starts the unfinished ones that it finds.
@@ -73,6 +74,8 @@ type CommandOutcome struct {
 	ExitCode int32  // -1: it did not exit by itself
 	Error    string // empty if it succeeded
 	Output   string
+
+	Faults *NodeFaults // of a CheckCommand; nil: there are none
 }
 
 // FinishCalls records the outcomes of calls. Unknown IDs are ignored. Result: nil.

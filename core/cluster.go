@@ -146,6 +146,9 @@ type Rights struct {
 	LoginNodes string `json:"login_nodes,omitempty"`
 	// AdminNodes is a host list of login nodes where users have their full role and root is an admin.
 	AdminNodes string `json:"admin_nodes,omitempty"`
+
+	// NodesEndDrains lets root on a node resume it also after the drain of an operator or an automation. Feature level 8.
+	NodesEndDrains bool `json:"nodes_end_drains,omitempty"`
 }
 
 // The visibility of other users' jobs to the viewer and user roles.

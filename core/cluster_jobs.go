@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // JobRules holds the defaults and limits for requests, of the cluster or of one partition. A partition inherits what
@@ -63,6 +65,13 @@ type JobRules struct {
 
 	// StoreFailedScripts keeps the small scripts of failed jobs without StoreScripts. Unset, it is true. Feature level 7.
 	StoreFailedScripts *bool `json:"store_failed_scripts,omitempty"`
+
+	// StoreFailedEnvironments keeps for their owners the environments of such jobs, without secrets. Unset, it is true.
+	// Feature level 8.
+	StoreFailedEnvironments *bool `json:"store_failed_environments,omitempty"`
+
+	// BillNodeFailures counts attempts that end as NODE_FAIL in fair share and budgets. Unset, it is true. Feature level 8.
+	BillNodeFailures *bool `json:"bill_node_failures,omitempty"`
 }
 
 // maxFailedScript keeps scripts that a site has not asked for from taking the room of many records.
@@ -72,6 +81,12 @@ const maxFailedScript = 64 << 10
 func (r *JobRules) KeepsScript(job *Job, size int) bool {
 	failed := job.State != JobCompleted && job.State != JobCancelled
 	return r.StoreScripts || failed && size <= maxFailedScript && *cmp.Or(r.StoreFailedScripts, new(true))
+}
+
+// KeepsRerunEnvironment reports whether the history stores a finished job's environment without its secrets.
+func (r *JobRules) KeepsRerunEnvironment(job *Job) bool {
+	failed := job.State != JobCompleted && job.State != JobCancelled
+	return failed && !r.StoreEnvironments && r.KeepsScript(job, 0) && *cmp.Or(r.StoreFailedEnvironments, new(true))
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -136,9 +151,19 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		GraceTime:               cmp.Or(own.GraceTime, all.GraceTime, new(Duration)),
 		OverTimeLimit:           cmp.Or(own.OverTimeLimit, all.OverTimeLimit, new(Duration)),
 		ExclusiveUser:           cmp.Or(own.ExclusiveUser, all.ExclusiveUser, new(false)),
+		BillNodeFailures:        cmp.Or(own.BillNodeFailures, all.BillNodeFailures, new(true)),
 		StoreScripts:            all.StoreScripts,
 		StoreEnvironments:       all.StoreEnvironments,
 		StoreFailedScripts:      all.StoreFailedScripts,
+		StoreFailedEnvironments: all.StoreFailedEnvironments,
+	}
+}
+
+// PreserveDefaultsOf is SlurmSettings.PreserveDefaultsOf for the whole specification.
+func (s *ClusterSpec) PreserveDefaultsOf(level uint32) {
+	s.Slurm.PreserveDefaultsOf(level)
+	if level > 0 && level < feature.UpgradedFrom {
+		s.Jobs.StoreFailedEnvironments = cmp.Or(s.Jobs.StoreFailedEnvironments, new(false))
 	}
 }
 
@@ -217,6 +242,9 @@ func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	}
 	if p.Jobs.StoreFailedScripts != nil {
 		c.add(at+".jobs.store_failed_scripts", "spec_cluster_only")
+	}
+	if p.Jobs.StoreFailedEnvironments != nil {
+		c.add(at+".jobs.store_failed_environments", "spec_cluster_only")
 	}
 	if p.Jobs.StoreEnvironments {
 		c.add(at+".jobs.store_environments", "spec_cluster_only")

@@ -96,6 +96,8 @@ type JobReport struct {
 
 	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.
 	Completing bool
+
+	Failure *Failure // without the fields of NODE_FAIL; nil: none. Feature level 8
 }
 
 // KilledAsByShutdown reports whether the job failed by one of the signals that a shutdown sends, or with a shell's
@@ -169,6 +171,9 @@ type DrainNode struct {
 	// Since, with Drain, is when another system drained the node. An unknown node is then drained once it registers.
 	// Feature level 6.
 	Since time.Time
+
+	// Self means that root on the node asks. It then changes no drain of another; see Rights.NodesEndDrains. Feature level 8.
+	Self bool
 }
 
 // MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as

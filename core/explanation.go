@@ -26,6 +26,8 @@ type Explanation struct {
 	Score    float64 // from the site's rule
 
 	UnknownOrder string // the name of its policy, if that does not report its order; Ahead is then 0
+
+	Diagnosis *Diagnosis // on request, of a job that has started; only Job is set beside it unless the job is pending again
 }
 
 // RuleCount is the number of nodes that one rule eliminates for a job, with the first of them.

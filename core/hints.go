@@ -13,6 +13,9 @@ const (
 	HintSegment      = "segment"       // nodes in each segment
 )
 
+// HintExpedite is the hint that --requeue=expedite sets.
+const HintExpedite = "requeue=expedite"
+
 const (
 	maxHints          = 16
 	maxHintKeyBytes   = 63

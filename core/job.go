@@ -223,7 +223,7 @@ func (j *Job) PlacedBy() Placer {
 	return *j.Placed
 }
 
-// Pause records a job's suspension, preemption, release and requeues. It is a separate struct because few jobs have one.
+// Pause records a job's suspension, preemption, release, failure and requeues. It is a separate struct because few jobs have one.
 // It is replaced, never modified.
 type Pause struct {
 	// A suspended job keeps its memory and generic resources, and releases its CPUs.
@@ -245,6 +245,8 @@ type Pause struct {
 	NotAccruing bool
 	Accrues     time.Time
 	Unbilled    bool // the present suspension costs nothing
+
+	Failure *Failure // nil: none; read it with Job.Failed
 }
 
 // NextAttempt holds the changes to a started job that take effect when it is requeued.

@@ -85,6 +85,14 @@ func (n *Node) drained() bool {
 	return n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP
 }
 
+// DrainedItself reports whether the node's agent, or root on the node, has drained it.
+func (n *Node) DrainedItself() bool {
+	return n.Drain && (n.DrainedBy == "agent" || n.DrainedBy == SelfDrainer(n.Name))
+}
+
+// SelfDrainer returns Node.DrainedBy for a drain by root on the node.
+func SelfDrainer(node string) string { return "root@" + node }
+
 // Why returns the reason why the node accepts no new jobs: why it is down, or else the operator's reason, or
 // else a health check's. It is empty if the node accepts jobs or no reason was given.
 func (n *Node) Why() string {

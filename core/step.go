@@ -67,6 +67,8 @@ type Step struct {
 	Signal    int32
 	Usage     StepUsage
 
+	FirstFailure TaskFailure // zero: no task has failed by itself. It is recorded from feature level 8
+
 	Imported Columns // of a step that ran under Slurm; empty for any other
 }
 
@@ -121,7 +123,7 @@ func (s *Step) Elapsed(now time.Time) time.Duration {
 // Size estimates the bytes of memory that the record takes. It is the same on every machine.
 func (s *Step) Size() int {
 	const fixed = 256
-	size := fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Imported)
+	size := fixed + len(s.Name) + len(s.Message) + len(s.Nodes) + len(s.Imported) + len(s.FirstFailure.Node)
 	for _, node := range s.Usage.MaxNodes() {
 		size += len(*node)
 	}

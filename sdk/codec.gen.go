@@ -322,6 +322,10 @@ func appendAction(out []byte, v *abi.Action) []byte {
 		out = json.AppendField(out, "reservation")
 		out = json.AppendString(out, v.Reservation)
 	}
+	if v.Cause != "" {
+		out = json.AppendField(out, "cause")
+		out = json.AppendString(out, v.Cause)
+	}
 	return append(out, '}')
 }
 
@@ -1070,6 +1074,8 @@ func readEvent(d *json.Decoder, v *abi.Event) {
 			if !d.Null() {
 				readUsageReset(d, allocate(&v.Reset))
 			}
+		case "faults":
+			d.Array(func() { readNodeFault(d, appendZero(&v.Faults)) })
 		}
 	})
 }
@@ -1398,8 +1404,35 @@ func readJobInfo(d *json.Decoder, v *abi.JobInfo) {
 				}
 			case "partitions":
 				v.Partitions = d.Texts()
+			case "first_failure":
+				if !d.Null() {
+					readTaskFailure(d, allocate(&v.FirstFailure))
+				}
+			case "failed_node":
+				v.FailedNode = d.Text()
+			case "cause":
+				v.Cause = d.Text()
+			case "blamed":
+				v.Blamed = d.Bool()
+			case "no_requeue":
+				v.NoRequeue = d.Bool()
 			}
 		})
+	})
+}
+
+func readNodeFault(d *json.Decoder, v *abi.NodeFault) {
+	d.Object(func(key string) {
+		switch key {
+		case "node":
+			v.Node = d.Text()
+		case "cause":
+			v.Cause = d.Text()
+		case "reason":
+			v.Reason = d.Text()
+		case "in_service":
+			v.InService = d.Bool()
+		}
 	})
 }
 
@@ -1766,6 +1799,25 @@ func readSubmission(d *json.Decoder, v *abi.Submission) {
 			v.HetOffset = uint32(d.Uint())
 		case "het_size":
 			v.HetSize = uint32(d.Uint())
+		}
+	})
+}
+
+func readTaskFailure(d *json.Decoder, v *abi.TaskFailure) {
+	d.Object(func(key string) {
+		switch key {
+		case "step":
+			v.Step = uint32(d.Uint())
+		case "task":
+			v.Task = uint32(d.Uint())
+		case "node":
+			v.Node = d.Text()
+		case "at":
+			v.At = d.Int()
+		case "exit_code":
+			v.ExitCode = int32(d.Int())
+		case "signal":
+			v.Signal = int32(d.Int())
 		}
 	})
 }

@@ -32,7 +32,7 @@ func (a *Agent) commandNames() (names []string) {
 	for _, c := range a.cfg.Commands {
 		names = append(names, c.Name)
 	}
-	return names
+	return append(names, core.CheckCommand)
 }
 
 // start returns the run of a call, and starts it if it is new.
@@ -65,11 +65,14 @@ func (r *commandRuns) forget(id string) {
 	delete(r.byID, id)
 }
 
-// answerCall runs a command of the agent's configuration, and sends its outcome.
+// answerCall runs the health checks or a command of the agent's configuration, and sends its outcome.
 func (c *conversation) answerCall(ctx context.Context, call core.CommandCall) {
 	a := c.agent
 	outcome := core.CommandOutcome{ID: call.ID, ExitCode: -1, Error: "undefined command"}
-	if at := slices.IndexFunc(a.cfg.Commands, func(c checkup.Command) bool { return c.Name == call.Command }); at >= 0 {
+	if call.Command == core.CheckCommand {
+		a.forgetFacts()
+		outcome = core.CommandOutcome{ID: call.ID, Faults: &core.NodeFaults{List: a.vitals.checkup.RunNow(ctx)}}
+	} else if at := slices.IndexFunc(a.cfg.Commands, func(c checkup.Command) bool { return c.Name == call.Command }); at >= 0 {
 		a.logger.Info("running a command for the leader", "command", call.Command, "plugin", call.Slot)
 		call.OnNode, call.Nodes = true, a.cfg.NodeName
 		run := a.commands.start(ctx, program.Command(a.cfg.Commands[at]), &call)

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,8 +70,9 @@ func (r *readers) start(ctx context.Context, request *wire.ReadOutput) {
 	r.running.Go(func() {
 		defer cancel()
 		defer r.release(number, this)
-		offset, err := r.serve(ctx, request)
-		last := &wire.OutputChunk{Request: number, Offset: offset, Done: true}
+		last := &wire.OutputChunk{Request: number, Done: true}
+		var err error
+		last.Offset, err = r.serve(ctx, request, &last.AgeMilliseconds)
 		if err != nil {
 			last.Error = wire.ValidText(err.Error())
 		}
@@ -103,8 +105,8 @@ func (r *readers) send(ctx context.Context, chunk *wire.OutputChunk) bool {
 	return chans.Send(ctx, r.chunks, chunk)
 }
 
-// serve sends the file from the request's offset on and returns where it stopped.
-func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, error) {
+// serve sends the file from the request's offset on and returns where it stopped. It keeps age at that of the file.
+func (r *readers) serve(ctx context.Context, request *wire.ReadOutput, age *int64) (uint64, error) {
 	offset := request.GetOffset()
 	if offset > math.MaxInt64 {
 		return offset, fmt.Errorf("offset %d is out of range", offset)
@@ -113,7 +115,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, 
 	if err != nil {
 		return offset, err
 	}
-	output, err := shim.FindOutput(r.agent.spool, job, r.agent.cfg.NodeName, request.GetStream())
+	output, err := shim.FindOutput(r.agent.spool, job, cmp.Or(job.BatchHost(), r.agent.cfg.NodeName), request.GetStream())
 	if err != nil {
 		return offset, err
 	}
@@ -123,13 +125,17 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, 
 		return offset, err
 	}
 	defer file.Close()
-	for {
+	if offset, err = r.firstOffset(file, job, request); err != nil {
+		return offset, err
+	}
+	for first := offset; ; {
 		// Asked before the read: what a job that is over wrote is all there.
 		last := r.agent.registry.find(key) == nil || !request.GetFollow()
 		info, err := file.Stat()
 		if err != nil {
 			return offset, err
 		}
+		*age = max(time.Since(info.ModTime()).Milliseconds(), 1)
 		data, err := readChunk(file, offset)
 		switch {
 		case err != nil:
@@ -139,7 +145,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, 
 				return offset, ctx.Err()
 			}
 			offset += uint64(len(data))
-		case offset > request.GetOffset() && uint64(info.Size()) < offset:
+		case offset > first && uint64(info.Size()) < offset:
 			return offset, fmt.Errorf("output of job %s is incomplete: %s was truncated while it was read", job.DisplayID(), output.Path)
 		case last && output.Spooled() && info.Mode()&spool.Incomplete != 0:
 			return offset, fmt.Errorf("output of job %s is incomplete after %d bytes: it exceeded max_output, or the spool was full "+
@@ -152,6 +158,25 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput) (uint64, 
 			}
 		}
 	}
+}
+
+// clockTolerance is how far the clock of a file server may be behind the leader's.
+const clockTolerance = 2 * time.Second
+
+// firstOffset returns where to start reading. A node that stands in for the job's first may have an older file of its
+// own under that name.
+func (r *readers) firstOffset(file *os.File, job *core.Job, request *wire.ReadOutput) (uint64, error) {
+	info, err := file.Stat()
+	standsIn := job.BatchHost() != "" && job.BatchHost() != r.agent.cfg.NodeName
+	switch {
+	case err != nil:
+		return request.GetOffset(), err
+	case standsIn && info.ModTime().Before(job.StartedAt.Add(-clockTolerance)):
+		return request.GetOffset(), fmt.Errorf("%s is older than job %s", file.Name(), job.DisplayID())
+	case request.GetTail() > 0:
+		return uint64(info.Size()) - min(uint64(info.Size()), request.GetTail()), nil
+	}
+	return request.GetOffset(), nil
 }
 
 // readChunk returns nothing at the end of the file.

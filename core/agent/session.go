@@ -140,7 +140,7 @@ func (a *Agent) hello() *wire.AgentHello {
 			KillWaitSeconds: uint32(a.killWait.Seconds()), Uid: uint32(os.Geteuid()), Cgroups: a.groups,
 		},
 
-		StepQueries: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
+		StepQueries: true, ReadsForOthers: true, UnequalShares: true, Epilog: a.cfg.Hooks.Epilog != "", Commands: a.commandNames(),
 		HooksAtAllocation: a.cfg.Hooks.atAllocation(), SlurmSettings: true, ConfirmsEnds: true, Discovers: a.cfg.Discovery != nil,
 	}
 }

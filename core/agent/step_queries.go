@@ -31,6 +31,9 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	}
 	if query.GetUsageSeries() {
 		answer.UsageSeries = a.series.of(attempt)
+		if query.GetWaits() {
+			answer.Waits = waitsOf(a.shimOf(attempt))
+		}
 		return answer
 	}
 	var running []*wire.StepRecord
@@ -39,6 +42,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 		defer cancel()
 		got, err := j.querySteps(ctx, query)
 		running, answer.Error, answer.Applied = got.GetSteps(), got.GetError(), got.GetApplied()
+		answer.Failure = got.GetFailure()
 		if err != nil && (query.GetSignal() != nil || ctx.Err() != nil) { // otherwise the job is starting or ending
 			answer.Error = err.Error()
 		}

@@ -84,6 +84,13 @@ func (a *Agent) measure(ctx context.Context) abi.Facts {
 	return measured
 }
 
+// forgetFacts has the next check measure the node again.
+func (a *Agent) forgetFacts() {
+	a.vitals.measuring.Lock()
+	defer a.vitals.measuring.Unlock()
+	a.vitals.lastAt = time.Time{}
+}
+
 // useChecks takes the leader's word on what is to be asked, and measured for it. Without one
 // nothing is.
 func (a *Agent) useChecks(checks *wire.Checks) {

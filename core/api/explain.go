@@ -17,7 +17,7 @@ type Forecast interface {
 	Expected() []core.ExpectedStart
 }
 
-// explain says why a job waits.
+// explain says why a job waits, and on request how one that has started is doing.
 func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequest) (*wire.ExplainResponse, error) {
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
@@ -37,9 +37,14 @@ func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequ
 			answer.Job = sight.record(explanation.Job)
 			if !sight.whole(job) {
 				answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
+			} else if q.GetDiagnose() && job.Attempt > 0 {
+				answer.Diagnosis = &wire.Diagnosis{Previous: s.server.previousAttempt(ctx, job)}
 			}
 			return answer, nil
 		}
+	}
+	if q.GetDiagnose() {
+		return s.server.diagnose(ctx, jobs)
 	}
 	return nil, core.Refuse(core.Conflict, "not_pending", jobs[0].DisplayID(), jobs[0].State)
 }

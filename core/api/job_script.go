@@ -29,7 +29,7 @@ func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wir
 			return nil, err
 		}
 		if len(stored[0].GetScript())+len(stored[0].GetEnvironment()) > 0 {
-			return stored[0], nil
+			return history.ForReader(stored[0], owner), nil
 		}
 	}
 	payload, rules := view.Payload(job.ID), &view.Rules().Spec().Jobs

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -121,9 +122,12 @@ func (id identity) limitedByNode() bool { return id.Node != "" && id.NodeTrust !
 
 // authorizeOnNode amends the decision for a caller's role with the rules for login and compute nodes.
 func (s *Server) authorizeOnNode(call string, id identity, decision error) error {
+	drainsOrResumes := call == wireconnect.NodeServiceDrainProcedure || call == wireconnect.NodeServiceResumeProcedure
 	switch {
 	case !id.limitedByNode():
 		return decision
+	case id.NodeRoot && drainsOrResumes && s.config.View().Has(feature.Failures): // setDrain checks the node's name
+		return nil
 	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
 		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):
 		return core.Refuse(core.Denied, "token_through_node", id.Node)

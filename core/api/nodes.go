@@ -106,7 +106,7 @@ func (s nodeService) drain(ctx context.Context, id identity, q *wire.DrainReques
 		return nil, core.Refuse(core.Invalid, "drain_reason_missing")
 	}
 	drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User}
-	if since := q.GetSinceUnixSeconds(); since > 0 {
+	if since := q.GetSinceUnixSeconds(); since > 0 && !id.NodeRoot {
 		drain.Since, drain.By = time.Unix(min(since, time.Now().Unix()), 0).UTC(), cmp.Or(q.GetBy(), id.User)
 	}
 	return &wire.DrainResponse{}, s.server.setDrain(ctx, q.GetNames(), drain)
@@ -131,8 +131,12 @@ func (s *Server) setDrain(ctx context.Context, names []string, command core.Drai
 	if len(names) == 0 {
 		return core.Refuse(core.Invalid, "node_missing")
 	}
-	view := s.config.View()
+	view, caller := s.config.View(), callerOf(ctx)
+	command.Self = caller.NodeRoot
 	for _, name := range names {
+		if command.Self && name != caller.Node {
+			return core.Refuse(core.Denied, "drain_of_other_node", caller.Node, name)
+		}
 		if view.Node(name) == nil && command.Since.IsZero() && (command.Drain || !view.HasPendingDrain(name)) {
 			return noSuchNode(name)
 		}

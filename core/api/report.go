@@ -74,10 +74,11 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {
 	m := &wire.ReportResponse{
 		Since: wire.FromTime(r.Since), Until: wire.FromTime(r.Until), All: fromSum(r.All),
-		Step: durationpb.New(r.Step), Busy: r.Busy, Waiting: r.Waiting,
+		Step: durationpb.New(r.Step), Busy: r.Busy, Waiting: r.Waiting, BusyGpus: r.BusyGPUs,
 	}
 	for node := range s.server.config.View().Nodes() {
 		m.Cpus += uint64(node.Capacity.CPUs)
+		m.Gpus += uint64(node.Capacity.Gres.Count(core.GresGPU))
 	}
 	for _, by := range []struct {
 		sums []history.Sum
@@ -86,6 +87,11 @@ func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {
 		for _, sum := range by.sums {
 			*by.to = append(*by.to, fromSum(sum))
 		}
+	}
+	for _, f := range r.NodeFailures {
+		m.NodeFailures = append(m.NodeFailures, &wire.FailureSum{
+			Node: f.Node, Cause: f.Cause, Attempts: f.Attempts, CpuSeconds: f.CPUSeconds, GpuSeconds: f.GPUSeconds,
+		})
 	}
 	for _, job := range r.Waits {
 		record := wire.FromJob(job)

@@ -133,6 +133,11 @@ func newMetrics(c *Controller) *metrics {
 	gauge("queue_limit", "The usage at which submissions are refused; 0: unlimited.", "of", queueLimits)
 	gauge("nodes", "Nodes by state.", "state", nodesByState)
 	gauge("cpus", "CPUs of the nodes that are up (nodes), and the allocated ones (jobs).", "of", cpus)
+	gauge("gpus", "GPUs of the nodes that are up (nodes), and the allocated ones (jobs); shards count as fractions.", "of", ofResource("gpu"))
+	gauge("memory_bytes", "Memory of the nodes that are up (nodes), and the allocated part (jobs).", "of", ofResource("memory_bytes"))
+	gauge("partition_resources", "Resources of a partition's nodes that are up (nodes), and those that its jobs hold (jobs): cpu, gpu or memory_bytes.",
+		"partition,resource,of", partitionResources)
+	gauge("account_resources", "Resources that the jobs of an account hold, without its sub-accounts: cpu, gpu or memory_bytes.", "account,resource", accountResources)
 	gauge("job_gpu_utilization", "GPU utilization of a running job; each busy GPU adds 1. Leader only.", "job_id", ofGPUJobs(busyGPUs))
 	gauge("job_gpu_memory_bytes", "GPU memory that a running job uses. Leader only.", "job_id", ofGPUJobs(gpuMemory))
 	gauge("disk_free_bytes", "Free disk space under the data directory.", "", func(c *Controller) map[string]float64 { return one(float64(c.space.size())) })

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/probe"
@@ -224,6 +225,10 @@ func (c *Controller) openRooms(context.Context) error {
 		Commands: c.daemon().Commands, Socket: c.daemon().Socket,
 	}, view, c.log.Named("mail"))
 	c.mail.Steps = c.history
+	c.mail.Diagnose = func(ctx context.Context, attempt *core.Job) *core.Diagnosis {
+		diagnosis, _ := diagnose.Attempt(ctx, c.dispatch, attempt, true)
+		return diagnosis
+	}
 	c.openAutomations()
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),

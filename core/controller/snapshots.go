@@ -60,7 +60,7 @@ func SnapshotSpec(r io.Reader) (*core.ClusterSpec, error) {
 		return nil, badSnapshot(err)
 	}
 	spec, _ := view.Spec()
-	spec.Slurm.PreserveDefaultsOf(max(snapshot.Header.Level, 1))
+	spec.PreserveDefaultsOf(max(snapshot.Header.Level, 1))
 	return &spec, nil
 }
 

@@ -18,6 +18,13 @@ type commandCalls struct {
 func (c *commandCalls) finish(outcome core.CommandOutcome) {
 	if waiting, known := c.waiting.LoadAndDelete(outcome.ID); known {
 		outcome.Error, outcome.Output = cut(outcome.Error, core.MaxCommentBytes), cut(outcome.Output, core.MaxCommandOutputBytes)
+		if found := outcome.Faults; found != nil {
+			found.List = found.List[:min(len(found.List), core.MaxNodeFaults)]
+			for i := range found.List {
+				fault := &found.List[i]
+				fault.Cause, fault.Reason = cut(fault.Cause, core.MaxNameBytes), cut(fault.Reason, core.MaxCommentBytes)
+			}
+		}
 		waiting.(chan core.CommandOutcome) <- outcome
 	}
 }

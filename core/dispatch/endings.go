@@ -38,7 +38,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 	}
 	for _, message := range messages {
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
-			report.EndedAt = s.clock.convert(report.EndedAt)
+			report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
 			s.fileExit(view, report)
 		}
 	}

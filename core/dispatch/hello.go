@@ -39,7 +39,7 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func()
 		registration.Address = host(s.address)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
-	s.calls.defined = hello.GetCommands()
+	s.calls.defined, s.readsForOthers = hello.GetCommands(), hello.GetReadsForOthers()
 	s.discovers = hello.GetDiscovers()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()

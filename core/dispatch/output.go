@@ -1,11 +1,12 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
-	"path"
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -17,13 +18,23 @@ const bufferedChunks = 32 // of one reader: 2 MiB
 // caller's goroutine. It returns nil at the end of the output: with follow that is when
 // the job is over, else the end of the file. A reader that is slow, or stuck, holds up
 // nobody: past a bounded buffer the agent is told to stop, and asked for the rest once
-// the buffer is empty.
+// the buffer is empty. While that node is not connected, another reads the file if it has it.
 //
 // It returns a NotFound error if the job has not started, its node is not connected or
 // the agent has no such output; an Unavailable error if the connection is lost on the
 // way, or not there while a job is followed, unless that is over and its node down; ctx's
 // error when ctx is done; and whatever each returns. The caller limits the number of readers.
 func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.OutputStream, offset uint64, follow bool, each func(*wire.OutputChunk) error) error {
+	return d.read(ctx, job, &wire.ReadOutput{Stream: stream, Offset: offset, Follow: follow}, func(chunk *wire.OutputChunk) error {
+		if len(chunk.GetData()) == 0 {
+			return nil
+		}
+		return each(chunk)
+	})
+}
+
+// read is ReadOutput for any request, and passes on the last chunk too.
+func (d *Dispatch) read(ctx context.Context, job *core.Job, ask *wire.ReadOutput, each func(*wire.OutputChunk) error) error {
 	t := d.current()
 	if t == nil {
 		return errNotLeading()
@@ -32,28 +43,39 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 	if node == "" {
 		return core.Refuse(core.NotFound, "job_not_started", job.DisplayID())
 	}
-	s := t.session(node)
-	if s == nil || !s.welcomed.Load() {
-		kind := core.NotFound
-		if n := t.view().Node(node); follow && (!job.State.Terminal() || n != nil && !n.Down) {
-			kind = core.Unavailable // its agent is on its way, as after a change of leader
+	ask.Job = wire.FromJob(job)
+	s, known := t.session(node), t.view().Node(node)
+	if connected := s != nil && s.welcomed.Load(); connected && (known == nil || !known.Down) {
+		if !job.State.Terminal() {
+			if err := t.awaitTold(ctx, node); err != nil {
+				return err
+			}
 		}
-		return core.Refuse(kind, "output_node_disconnected", node, job.DisplayID(), outputFile(job, stream))
+		return s.read(ctx, ask, each)
 	}
-	if !job.State.Terminal() {
-		if err := t.awaitTold(ctx, node); err != nil {
+	follow, file := ask.GetFollow(), pattern.StreamFile(job, ask.GetStream() == wire.OutputStream_OUTPUT_STREAM_STDERR)
+	if file != "" && (job.State.Terminal() || !follow) {
+		if found, err := t.readElsewhere(ctx, job, ask, each); found {
 			return err
 		}
 	}
-	ask := &wire.ReadOutput{Job: wire.FromJob(job), Stream: stream, Offset: offset, Follow: follow}
+	kind := core.NotFound
+	if follow && (!job.State.Terminal() || known != nil && !known.Down && !known.Power.Asleep()) {
+		kind = core.Unavailable // its agent is on its way, as after a change of leader
+	}
+	return core.Refuse(kind, "output_node_disconnected", node, job.DisplayID(), cmp.Or(file, "its agent's spool"))
+}
+
+// read has the session's agent serve a request, and advances that as the chunks arrive.
+func (s *session) read(ctx context.Context, ask *wire.ReadOutput, each func(*wire.OutputChunk) error) error {
 	for {
 		reader, err := s.outputs.open()
 		if err != nil {
 			return err
 		}
-		asked := &wire.ReadOutput{Request: reader.request, Job: ask.Job, Stream: ask.Stream, Offset: ask.Offset, Follow: ask.Follow}
+		asked := &wire.ReadOutput{Request: reader.request, Job: ask.Job, Stream: ask.Stream, Offset: ask.Offset, Follow: ask.Follow, Tail: ask.Tail}
 		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_ReadOutput{ReadOutput: asked}})
-		done, err := s.pass(ctx, reader, &ask.Offset, each)
+		done, err := s.pass(ctx, reader, ask, each)
 		if done || err != nil {
 			if s.outputs.close(reader) {
 				s.push(stopOutput(reader.request))
@@ -63,9 +85,9 @@ func (d *Dispatch) ReadOutput(ctx context.Context, job *core.Job, stream wire.Ou
 	}
 }
 
-// pass hands on the chunks of one request and keeps next at the offset after the last.
+// pass hands on the chunks of one request and keeps ask at the offset after the last.
 // It returns false without an error if the request was cut because its reader is slow.
-func (s *session) pass(ctx context.Context, reader *reader, next *uint64, each func(*wire.OutputChunk) error) (done bool, err error) {
+func (s *session) pass(ctx context.Context, reader *reader, ask *wire.ReadOutput, each func(*wire.OutputChunk) error) (done bool, err error) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -74,11 +96,11 @@ func (s *session) pass(ctx context.Context, reader *reader, next *uint64, each f
 			if !open {
 				return false, reader.lost
 			}
+			if err := each(chunk); err != nil {
+				return false, err
+			}
 			if len(chunk.GetData()) > 0 {
-				if err := each(chunk); err != nil {
-					return false, err
-				}
-				*next = chunk.GetOffset() + uint64(len(chunk.GetData()))
+				ask.Offset, ask.Tail = chunk.GetOffset()+uint64(len(chunk.GetData())), 0
 			}
 			if chunk.GetError() != "" {
 				kind, why := core.NotFound, core.Text(chunk.GetError())
@@ -92,21 +114,6 @@ func (s *session) pass(ctx context.Context, reader *reader, next *uint64, each f
 			}
 		}
 	}
-}
-
-// outputFile says where to look for the output of a job whose node cannot be asked.
-func outputFile(job *core.Job, stream wire.OutputStream) string {
-	pattern := job.Spec.Output
-	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR && job.Spec.Error != "" {
-		pattern = job.Spec.Error
-	}
-	switch {
-	case pattern == "":
-		return "its agent's spool"
-	case path.IsAbs(pattern):
-		return pattern
-	}
-	return path.Join(job.Spec.WorkDir, pattern)
 }
 
 // outputs are the requests for output under way in one session.

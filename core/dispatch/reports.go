@@ -280,7 +280,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 
 // interpret puts a report in the leader's terms: its clock, and whose fault a failed launch is.
 func (s *session) interpret(view *state.View, report core.JobReport) core.JobReport {
-	report.EndedAt = s.clock.convert(report.EndedAt)
+	report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
 	report = s.blameReboot(report)
 	if report.FaultyNode != "" {
 		report.FaultyNode = s.node // an agent speaks for no other node
@@ -289,6 +289,22 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 		return s.tenure.users.classify(view, s.node, job, report)
 	}
 	return report
+}
+
+// toFailure keeps what an agent may say of a failure, with the leader's time. It may be nil.
+func (s *session) toFailure(reported *core.Failure) *core.Failure {
+	if reported == nil {
+		return nil
+	}
+	return &core.Failure{First: s.toTaskFailure(reported.First), OutputOffset: reported.OutputOffset, Silence: reported.Silence}
+}
+
+func (s *session) toTaskFailure(reported core.TaskFailure) core.TaskFailure {
+	if reported.Node == "" {
+		return core.TaskFailure{}
+	}
+	reported.Node, reported.At = cut(reported.Node, core.MaxNameBytes), between(s.clock.convert(reported.At), time.Unix(0, 0), time.Now()).UTC()
+	return reported
 }
 
 // failsJob reports whether a report from a node that only runs a job's tasks ends the attempt.

@@ -53,7 +53,7 @@ type session struct {
 
 	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
 
-	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers bool // set before admit
+	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers bool // set before admit
 
 	slurm *wire.SlurmSettings // that the agent was told of last; only the router
 

@@ -40,6 +40,8 @@ type stepAnswer struct {
 	steps      []core.Step
 	assignment *wire.NodeAssignment
 	usage      *wire.UsageSeries
+	waits      []*wire.ProcessWait
+	failure    *core.Failure
 	err        error
 }
 
@@ -68,6 +70,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 		return
 	}
 	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps()), assignment: m.GetAssignment(), usage: m.GetUsageSeries()}
+	answer.waits, answer.failure = m.GetWaits(), s.toFailure(wire.ToFailure(m.GetFailure()))
 	if text := m.GetError(); text != "" {
 		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
 	} else if query.changes && !m.GetApplied() {

@@ -158,7 +158,7 @@ func (s *session) toSteps(job *core.Job, records []*wire.StepRecord) []core.Step
 		}
 		step.Attempt, step.JobSubmittedAt, step.Imported = job.Attempt, job.SubmittedAt, ""
 		step.Name, step.Message = cut(step.Name, core.MaxNameBytes), cut(step.Message, core.MaxCommentBytes)
-		step.Nodes = cut(step.Nodes, maxStepNodeList)
+		step.Nodes, step.FirstFailure = cut(step.Nodes, maxStepNodeList), s.toTaskFailure(step.FirstFailure)
 		for _, node := range step.Usage.MaxNodes() {
 			*node = cut(*node, core.MaxNameBytes)
 		}

@@ -22,14 +22,17 @@ type Report struct {
 	Since, Until time.Time
 
 	All                         Sum
-	Users, Accounts, Partitions []Sum       // the most CPU time first
-	Waits                       []*core.Job // that waited longest, the longest first
+	Users, Accounts, Partitions []Sum        // the most CPU time first
+	Waits                       []*core.Job  // that waited longest, the longest first
+	NodeFailures                []FailureSum // that ended in the span; the most GPU time first
 
-	Step    time.Duration
-	Busy    []float64 // CPUs that jobs had, the mean of each step
-	Waiting []float64 // jobs that waited, likewise
+	Step     time.Duration
+	Busy     []float64 // CPUs that jobs had, the mean of each step
+	Waiting  []float64 // jobs that waited, likewise
+	BusyGPUs []float64 // like Busy
 
 	users, accounts, partitions map[string]*Sum
+	failures                    map[[2]string]*FailureSum // by node and cause
 }
 
 // Sum is what several jobs took. Times count as far as they are in the report's span.
@@ -52,7 +55,7 @@ func NewReport(since, until time.Time) *Report {
 	}
 	return &Report{
 		Since: since, Until: until, Step: until.Sub(since)/reportSteps + 1,
-		Busy: make([]float64, reportSteps), Waiting: make([]float64, reportSteps),
+		Busy: make([]float64, reportSteps), Waiting: make([]float64, reportSteps), BusyGPUs: make([]float64, reportSteps),
 		users: map[string]*Sum{}, accounts: map[string]*Sum{}, partitions: map[string]*Sum{},
 	}
 }
@@ -64,6 +67,7 @@ func (r *Report) Filter() Filter { return Filter{Since: r.Since, Until: r.Until,
 func (r *Report) Add(job *core.Job) {
 	s := r.sum(job)
 	r.All.add(s)
+	r.addFailure(job)
 	for _, by := range []struct {
 		sums map[string]*Sum
 		name string
@@ -81,6 +85,7 @@ func (r *Report) Add(job *core.Job) {
 // Finish puts the sums in order.
 func (r *Report) Finish() {
 	r.keepLongest()
+	r.rankFailures()
 	r.Users, r.Accounts, r.Partitions = ranked(r.users), ranked(r.accounts), ranked(r.partitions)
 }
 
@@ -117,12 +122,11 @@ func (r *Report) sum(job *core.Job) Sum {
 	if job.StartedAt.IsZero() {
 		return s
 	}
-	var cpus, milliGPUs uint64
-	for _, placement := range job.Placements {
-		cpus += uint64(placement.CPUs)
-		milliGPUs += 1000*uint64(placement.Gres.Count("gpu")) + placement.Shards.MilliGPUs()
-	}
+	cpus, milliGPUs := sizeOf(job)
 	seconds := r.spread(r.Busy, job.StartedAt, end, float64(cpus))
+	if milliGPUs > 0 {
+		r.spread(r.BusyGPUs, job.StartedAt, end, float64(milliGPUs)/1000)
+	}
 	s.CPUSeconds, s.GPUSeconds = seconds*float64(cpus), seconds*(float64(milliGPUs)/1000)
 	if r.has(job.StartedAt) && job.Attempt <= 1 {
 		s.Jobs, s.Wait = 1, waitOf(job).Seconds()
@@ -135,6 +139,14 @@ func (r *Report) sum(job *core.Job) Sum {
 		}
 	}
 	return s
+}
+
+func sizeOf(job *core.Job) (cpus, milliGPUs uint64) {
+	for _, placement := range job.Placements {
+		cpus += uint64(placement.CPUs)
+		milliGPUs += 1000*uint64(placement.Gres.Count("gpu")) + placement.Shards.MilliGPUs()
+	}
+	return cpus, milliGPUs
 }
 
 // spread adds an amount to a curve from one time to another, and returns the seconds of that

@@ -151,11 +151,12 @@ func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (mis
 	type texts struct {
 		payload core.JobID // which an array's elements share
 		script  bool
+		rerun   bool
 	}
 	rules, stored := &view.Rules().Spec().Jobs, map[texts][]byte{}
 	all := rules.StoreScripts || rules.StoreEnvironments
 	for _, job := range jobs {
-		key := texts{job.PayloadID(), rules.KeepsScript(job, 0)}
+		key := texts{payload: job.PayloadID(), script: rules.KeepsScript(job, 0), rerun: rules.KeepsRerunEnvironment(job)}
 		if !all && !key.script || !runsScript(job) || hasScript(tx, keyOf(job)) {
 			continue
 		}
@@ -168,6 +169,9 @@ func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (mis
 				continue
 			}
 			script := ScriptOf(payload, rules.KeepsScript(job, len(payload.Script)), rules.StoreEnvironments)
+			if key.rerun {
+				script.Environment = RerunEnvironment(payload.Environment)
+			}
 			if stored[key], err = putTexts(tx, script); err != nil {
 				return 0, err
 			}

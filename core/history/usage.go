@@ -21,7 +21,8 @@ type Usage struct {
 // Usages sums usage by association and job size.
 type Usages map[UsageKey]*Usage
 
-// Add counts the part of an attempt that lies in a period. Suspensions are spread evenly over its run.
+// Add counts the part of an attempt that lies in a period. Suspensions are spread evenly over its run. One that is not
+// billed does not count.
 func (all Usages) Add(job *core.Job, since, until, now time.Time) {
 	start, end, pause := job.StartedAt, job.EndedAt, job.Paused()
 	if !pause.Since.IsZero() {
@@ -29,7 +30,7 @@ func (all Usages) Add(job *core.Job, since, until, now time.Time) {
 	} else if end.IsZero() {
 		end = now
 	}
-	if start.IsZero() {
+	if start.IsZero() || job.Failed().Waived {
 		return
 	}
 	start, end = start.Truncate(time.Second), end.Truncate(time.Second) // as core.Job.Elapsed counts

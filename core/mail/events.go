@@ -38,7 +38,8 @@ type news struct {
 	job   *core.Job
 	array *progress // nil: the news is of the job alone
 
-	message string // of a notice
+	message string    // of a notice
+	attempt *core.Job // of a requeue: the one that has failed; nil: none has
 }
 
 // wants reports whether a job asks for mail about one of the events.
@@ -73,7 +74,26 @@ func between(before, now *state.View) []news {
 			all = append(all, ofArray(before, now, job)...)
 		}
 	}
+	addAttempts(all, before, now)
 	return all
+}
+
+// addAttempts gives the news of requeues the attempts that have failed.
+func addAttempts(all []news, before, now *state.View) {
+	if len(all) == 0 {
+		return
+	}
+	attempts := map[core.JobID]*core.Job{}
+	for attempt := range now.AttemptsEndedSince(before.Index()) {
+		if attempt.State == core.JobNodeFail || attempt.State == core.JobFailed {
+			attempts[attempt.ID] = attempt
+		}
+	}
+	for i := range all {
+		if all[i].event == requeued {
+			all[i].attempt = attempts[all[i].job.ID]
+		}
+	}
 }
 
 // ofJob compares a record with what it was; nil: there was none.
@@ -85,9 +105,12 @@ func ofJob(was, job *core.Job) []news {
 	if job.Attempt > was.Attempt && wants(job, began) {
 		all = append(all, news{event: began, job: job})
 	}
+	waitsAgain := job.State == core.JobPending && (was.State.Allocated() || job.Attempt > was.Attempt)
+	runsAgain := job.State != core.JobPending && was.State.Allocated() && job.Attempt > was.Attempt // between two looks
+	if (waitsAgain || runsAgain) && wants(job, requeued) {
+		all = slices.Insert(all, 0, news{event: requeued, job: job})
+	}
 	switch {
-	case job.State == core.JobPending && (was.State.Allocated() || job.Attempt > was.Attempt) && wants(job, requeued):
-		all = append(all, news{event: requeued, job: job})
 	case job.Awaits != nil && job.Awaits.Never && (was.Awaits == nil || !was.Awaits.Never) && wants(job, invalidDepend):
 		all = append(all, news{event: invalidDepend, job: job})
 	case job.State.Terminal() && !was.State.Terminal():

@@ -18,6 +18,8 @@ type letter struct {
 	environment []string
 	job         *core.Job
 	final       bool // it tells of the end of the job
+
+	failed *core.Job // the attempt whose diagnosis precedes the body; nil: none
 }
 
 // write puts news into words, those of Slurm's mails. Its error says that nobody can get them.
@@ -31,7 +33,10 @@ func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
 	if strict {
 		to, mailType = []string{strings.Join(to, ",")}, n.event.words()
 	}
-	l := letter{to: to, subject: subject(n, strict, now)}
+	l := letter{to: to, subject: subject(n, strict, now), failed: n.attempt}
+	if n.event == failed || n.event == timeLimit {
+		l.failed = job
+	}
 	var b strings.Builder
 	for _, fact := range [][2]string{
 		{"Cluster", cluster},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
+	"strings"
 	"sync"
 	"time"
 
@@ -42,6 +43,8 @@ type StepReader interface {
 type Office struct {
 	// Steps reads the history, for the exit codes of a job's steps. It may be set before Run.
 	Steps StepReader
+	// Diagnose describes an attempt that has failed, with its output. It may be set before Run.
+	Diagnose func(ctx context.Context, attempt *core.Job) *core.Diagnosis
 
 	config Config
 	view   func() *state.View
@@ -104,6 +107,11 @@ func (o *Office) carry(ctx context.Context, letters <-chan letter) {
 
 // send runs the program, and ends it with all that it started when its time is up.
 func (o *Office) send(ctx context.Context, l letter) error {
+	if l.failed != nil && len(l.failed.Placements) > 0 && o.Diagnose != nil {
+		if text := o.Diagnose(ctx, l.failed).Text(l.failed, stamp); text != "" {
+			l.body = strings.TrimPrefix(text, "\n") + "\n" + l.body
+		}
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, o.config.Timeout, fmt.Errorf("timed out after %v", o.config.Timeout))
 	defer cancel()
 	command := program.Command{Argv: []string{o.config.Program, "-s", l.subject}, Timeout: o.config.Timeout}

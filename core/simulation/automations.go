@@ -179,6 +179,9 @@ func (o *operations) finishCalls() error {
 		if call.OnNode && call.Slot != "" && !o.nodes.isHealthy(call.Nodes) {
 			outcome.ExitCode, outcome.Error = 1, "exit status 1"
 		}
+		if call.Command == core.CheckCommand {
+			outcome = automation.CheckOutcome(o.s.store.View(), call, nil, nil) // a fault is a verdict at once
+		}
 		command.Outcomes = append(command.Outcomes, outcome)
 	}
 	if len(command.Outcomes) == 0 {

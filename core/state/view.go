@@ -97,7 +97,7 @@ func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
 // Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
 func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.state.Rules.Denies() }
 
-// UpgradedFrom returns the level for core.SlurmSettings.PreserveDefaultsOf, which every specification of the cluster gets.
+// UpgradedFrom returns the level for core.ClusterSpec.PreserveDefaultsOf, which every specification of the cluster gets.
 func (v *View) UpgradedFrom() uint32 { return v.state.UpgradedFrom }
 
 // SlurmSettings returns the slurm block as it is in effect. Until an upgrade is complete, it has the older defaults.

@@ -382,6 +382,7 @@ type AgentHello struct {
 	SlurmSettings     bool                   `protobuf:"varint,53,opt,name=slurm_settings,json=slurmSettings,proto3" json:"slurm_settings,omitempty"`               // the agent reads ControllerMessage.slurm
 	Discovers         bool                   `protobuf:"varint,140,opt,name=discovers,proto3" json:"discovers,omitempty"`                                           // the agent reads ControllerMessage.controllers
 	ConfirmsEnds      bool                   `protobuf:"varint,54,opt,name=confirms_ends,json=confirmsEnds,proto3" json:"confirms_ends,omitempty"`                  // the agent obeys Terminate.confirm, also without an epilog
+	ReadsForOthers    bool                   `protobuf:"varint,55,opt,name=reads_for_others,json=readsForOthers,proto3" json:"reads_for_others,omitempty"`          // the agent reads the output of a job whose first node is another
 	Recalls           bool                   `protobuf:"varint,141,opt,name=recalls,proto3" json:"recalls,omitempty"`                                               // the agent answers Recall
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	unknownFields     protoimpl.UnknownFields
@@ -505,6 +506,13 @@ func (x *AgentHello) GetDiscovers() bool {
 func (x *AgentHello) GetConfirmsEnds() bool {
 	if x != nil {
 		return x.ConfirmsEnds
+	}
+	return false
+}
+
+func (x *AgentHello) GetReadsForOthers() bool {
+	if x != nil {
+		return x.ReadsForOthers
 	}
 	return false
 }
@@ -2303,6 +2311,7 @@ type ReadOutput struct {
 	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"`
 	Offset        uint64                 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"` // continue until the job finishes; otherwise stop at the end of the file
+	Tail          uint64                 `protobuf:"varint,6,opt,name=tail,proto3" json:"tail,omitempty"`     // not 0: start so many bytes before the end of the file, and ignore offset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2372,6 +2381,13 @@ func (x *ReadOutput) GetFollow() bool {
 	return false
 }
 
+func (x *ReadOutput) GetTail() uint64 {
+	if x != nil {
+		return x.Tail
+	}
+	return 0
+}
+
 type StopOutput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
@@ -2417,14 +2433,15 @@ func (x *StopOutput) GetRequest() uint64 {
 }
 
 type OutputChunk struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
-	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
-	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // of data's first byte
-	Done          bool                   `protobuf:"varint,4,opt,name=done,proto3" json:"done,omitempty"`     // the last chunk
-	Error         string                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`    // error message; done is set too
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Request         uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
+	Data            []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	Offset          uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`                                          // of data's first byte
+	Done            bool                   `protobuf:"varint,4,opt,name=done,proto3" json:"done,omitempty"`                                              // the last chunk
+	Error           string                 `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`                                             // error message; done is set too
+	AgeMilliseconds int64                  `protobuf:"varint,6,opt,name=age_milliseconds,json=ageMilliseconds,proto3" json:"age_milliseconds,omitempty"` // of the last chunk: the time since the file was written, from 1; 0: unknown
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OutputChunk) Reset() {
@@ -2490,6 +2507,13 @@ func (x *OutputChunk) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *OutputChunk) GetAgeMilliseconds() int64 {
+	if x != nil {
+		return x.AgeMilliseconds
+	}
+	return 0
 }
 
 // Recall asks for the results that a node has kept, also those that were acknowledged.
@@ -2642,7 +2666,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
 	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xf0\x04\n" +
+	"\x04kind\"\x9a\x05\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2659,7 +2683,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x13hooks_at_allocation\x184 \x01(\bR\x11hooksAtAllocation\x12%\n" +
 	"\x0eslurm_settings\x185 \x01(\bR\rslurmSettings\x12\x1d\n" +
 	"\tdiscovers\x18\x8c\x01 \x01(\bR\tdiscovers\x12#\n" +
-	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12\x19\n" +
+	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12(\n" +
+	"\x10reads_for_others\x187 \x01(\bR\x0ereadsForOthers\x12\x19\n" +
 	"\arecalls\x18\x8d\x01 \x01(\bR\arecalls\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
@@ -2804,23 +2829,25 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"ReportsAck\x12(\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\x12)\n" +
-	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xa7\x01\n" +
+	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xbb\x01\n" +
 	"\n" +
 	"ReadOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x1f\n" +
 	"\x03job\x18\x02 \x01(\v2\r.rowel.v1.JobR\x03job\x12.\n" +
 	"\x06stream\x18\x03 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x04R\x06offset\x12\x16\n" +
-	"\x06follow\x18\x05 \x01(\bR\x06follow\"&\n" +
+	"\x06follow\x18\x05 \x01(\bR\x06follow\x12\x12\n" +
+	"\x04tail\x18\x06 \x01(\x04R\x04tail\"&\n" +
 	"\n" +
 	"StopOutput\x12\x18\n" +
-	"\arequest\x18\x01 \x01(\x04R\arequest\"}\n" +
+	"\arequest\x18\x01 \x01(\x04R\arequest\"\xa8\x01\n" +
 	"\vOutputChunk\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x12\n" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
-	"\x05error\x18\x05 \x01(\tR\x05error\"\b\n" +
+	"\x05error\x18\x05 \x01(\tR\x05error\x12)\n" +
+	"\x10age_milliseconds\x18\x06 \x01(\x03R\x0fageMilliseconds\"\b\n" +
 	"\x06Recall\":\n" +
 	"\bRecalled\x12.\n" +
 	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\"Z\n" +

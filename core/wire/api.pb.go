@@ -2205,9 +2205,12 @@ type ReportResponse struct {
 	Partitions    []*ReportSum           `protobuf:"bytes,7,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Waits         []*Job                 `protobuf:"bytes,8,rep,name=waits,proto3" json:"waits,omitempty"` // jobs with the longest waits, descending
 	Step          *durationpb.Duration   `protobuf:"bytes,9,opt,name=step,proto3" json:"step,omitempty"`
-	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`       // mean number of allocated CPUs in each interval
-	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"` // mean number of pending jobs in each interval
-	Usages        []*AssociationUsage    `protobuf:"bytes,12,rep,name=usages,proto3" json:"usages,omitempty"`            // in no order
+	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`                            // mean number of allocated CPUs in each interval
+	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"`                      // mean number of pending jobs in each interval
+	Usages        []*AssociationUsage    `protobuf:"bytes,12,rep,name=usages,proto3" json:"usages,omitempty"`                                 // in no order
+	NodeFailures  []*FailureSum          `protobuf:"bytes,13,rep,name=node_failures,json=nodeFailures,proto3" json:"node_failures,omitempty"` // by GPU time, then CPU time, descending
+	Gpus          uint64                 `protobuf:"varint,14,opt,name=gpus,proto3" json:"gpus,omitempty"`                                    // like cpus
+	BusyGpus      []float64              `protobuf:"fixed64,15,rep,packed,name=busy_gpus,json=busyGpus,proto3" json:"busy_gpus,omitempty"`    // like busy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2326,6 +2329,104 @@ func (x *ReportResponse) GetUsages() []*AssociationUsage {
 	return nil
 }
 
+func (x *ReportResponse) GetNodeFailures() []*FailureSum {
+	if x != nil {
+		return x.NodeFailures
+	}
+	return nil
+}
+
+func (x *ReportResponse) GetGpus() uint64 {
+	if x != nil {
+		return x.Gpus
+	}
+	return 0
+}
+
+func (x *ReportResponse) GetBusyGpus() []float64 {
+	if x != nil {
+		return x.BusyGpus
+	}
+	return nil
+}
+
+// The attempts that ended as NODE_FAIL in the period because of one node and cause.
+type FailureSum struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"` // empty: not recorded
+	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	Attempts      uint64                 `protobuf:"varint,3,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	CpuSeconds    float64                `protobuf:"fixed64,4,opt,name=cpu_seconds,json=cpuSeconds,proto3" json:"cpu_seconds,omitempty"` // that they had held on all their nodes
+	GpuSeconds    float64                `protobuf:"fixed64,5,opt,name=gpu_seconds,json=gpuSeconds,proto3" json:"gpu_seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailureSum) Reset() {
+	*x = FailureSum{}
+	mi := &file_core_wire_api_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailureSum) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailureSum) ProtoMessage() {}
+
+func (x *FailureSum) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailureSum.ProtoReflect.Descriptor instead.
+func (*FailureSum) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *FailureSum) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *FailureSum) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *FailureSum) GetAttempts() uint64 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *FailureSum) GetCpuSeconds() float64 {
+	if x != nil {
+		return x.CpuSeconds
+	}
+	return 0
+}
+
+func (x *FailureSum) GetGpuSeconds() float64 {
+	if x != nil {
+		return x.GpuSeconds
+	}
+	return 0
+}
+
 // What the jobs of one account, user and size held in the period, while they were not suspended.
 type AssociationUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2341,7 +2442,7 @@ type AssociationUsage struct {
 
 func (x *AssociationUsage) Reset() {
 	*x = AssociationUsage{}
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2454,7 @@ func (x *AssociationUsage) String() string {
 func (*AssociationUsage) ProtoMessage() {}
 
 func (x *AssociationUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[36]
+	mi := &file_core_wire_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2467,7 @@ func (x *AssociationUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssociationUsage.ProtoReflect.Descriptor instead.
 func (*AssociationUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AssociationUsage) GetAccount() string {
@@ -2428,7 +2529,7 @@ type ReportSum struct {
 
 func (x *ReportSum) Reset() {
 	*x = ReportSum{}
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2541,7 @@ func (x *ReportSum) String() string {
 func (*ReportSum) ProtoMessage() {}
 
 func (x *ReportSum) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[37]
+	mi := &file_core_wire_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2554,7 @@ func (x *ReportSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportSum.ProtoReflect.Descriptor instead.
 func (*ReportSum) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReportSum) GetName() string {
@@ -2515,13 +2616,14 @@ func (x *ReportSum) GetLongestWaitSeconds() float64 {
 type ExplainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           *JobRef                `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Diagnose      bool                   `protobuf:"varint,2,opt,name=diagnose,proto3" json:"diagnose,omitempty"` // also answer for a job that has started; an older controller refuses that as not_pending
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2635,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[38]
+	mi := &file_core_wire_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2648,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExplainRequest) GetRef() *JobRef {
@@ -2554,6 +2656,13 @@ func (x *ExplainRequest) GetRef() *JobRef {
 		return x.Ref
 	}
 	return nil
+}
+
+func (x *ExplainRequest) GetDiagnose() bool {
+	if x != nil {
+		return x.Diagnose
+	}
+	return false
 }
 
 // Fields are those of core.Explanation.
@@ -2574,13 +2683,14 @@ type ExplainResponse struct {
 	Site          int64                  `protobuf:"zigzag64,13,opt,name=site,proto3" json:"site,omitempty"`                                  // the share of the site's rule or policy in the priority
 	Score         float64                `protobuf:"fixed64,14,opt,name=score,proto3" json:"score,omitempty"`                                 // from the site's rule
 	UnknownOrder  string                 `protobuf:"bytes,15,opt,name=unknown_order,json=unknownOrder,proto3" json:"unknown_order,omitempty"` // its policy, if that does not report its order; `ahead` is then 0
+	Diagnosis     *Diagnosis             `protobuf:"bytes,16,opt,name=diagnosis,proto3" json:"diagnosis,omitempty"`                           // only on request; of a job that is not pending, there is only `job` beside it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2702,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[39]
+	mi := &file_core_wire_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2715,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExplainResponse) GetJob() *Job {
@@ -2713,6 +2823,207 @@ func (x *ExplainResponse) GetUnknownOrder() string {
 	return ""
 }
 
+func (x *ExplainResponse) GetDiagnosis() *Diagnosis {
+	if x != nil {
+		return x.Diagnosis
+	}
+	return nil
+}
+
+// How an attempt has failed, or what its nodes are doing.
+type Diagnosis struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	First              *TaskFailure           `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`                                                      // the task that failed first; not set: none is known
+	Previous           string                 `protobuf:"bytes,2,opt,name=previous,proto3" json:"previous,omitempty"`                                                // how the attempt before this one has ended
+	Output             string                 `protobuf:"bytes,3,opt,name=output,proto3" json:"output,omitempty"`                                                    // the lines around the first failure, or else the last lines
+	OutputNote         string                 `protobuf:"bytes,4,opt,name=output_note,json=outputNote,proto3" json:"output_note,omitempty"`                          // why the output cannot be read
+	SilenceNanoseconds int64                  `protobuf:"varint,5,opt,name=silence_nanoseconds,json=silenceNanoseconds,proto3" json:"silence_nanoseconds,omitempty"` // since the last output of a running job, or before a time limit; 0: unknown
+	Nodes              []*NodeActivity        `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Unreachable        string                 `protobuf:"bytes,7,opt,name=unreachable,proto3" json:"unreachable,omitempty"` // host list of the nodes that did not answer
+	Outlier            string                 `protobuf:"bytes,8,opt,name=outlier,proto3" json:"outlier,omitempty"`         // the node that differs from the others
+	Difference         string                 `protobuf:"bytes,9,opt,name=difference,proto3" json:"difference,omitempty"`   // in what
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *Diagnosis) Reset() {
+	*x = Diagnosis{}
+	mi := &file_core_wire_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Diagnosis) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Diagnosis) ProtoMessage() {}
+
+func (x *Diagnosis) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Diagnosis.ProtoReflect.Descriptor instead.
+func (*Diagnosis) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Diagnosis) GetFirst() *TaskFailure {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *Diagnosis) GetPrevious() string {
+	if x != nil {
+		return x.Previous
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetOutput() string {
+	if x != nil {
+		return x.Output
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetOutputNote() string {
+	if x != nil {
+		return x.OutputNote
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetSilenceNanoseconds() int64 {
+	if x != nil {
+		return x.SilenceNanoseconds
+	}
+	return 0
+}
+
+func (x *Diagnosis) GetNodes() []*NodeActivity {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *Diagnosis) GetUnreachable() string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetOutlier() string {
+	if x != nil {
+		return x.Outlier
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetDifference() string {
+	if x != nil {
+		return x.Difference
+	}
+	return ""
+}
+
+// What an attempt has used on a node in the last half minute.
+type NodeActivity struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Cpus          uint32                 `protobuf:"varint,2,opt,name=cpus,proto3" json:"cpus,omitempty"` // allocated
+	BusyCpus      float64                `protobuf:"fixed64,3,opt,name=busy_cpus,json=busyCpus,proto3" json:"busy_cpus,omitempty"`
+	MemoryBytes   uint64                 `protobuf:"varint,4,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	Gpus          float64                `protobuf:"fixed64,5,opt,name=gpus,proto3" json:"gpus,omitempty"` // allocated, if they are measured
+	BusyGpus      float64                `protobuf:"fixed64,6,opt,name=busy_gpus,json=busyGpus,proto3" json:"busy_gpus,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeActivity) Reset() {
+	*x = NodeActivity{}
+	mi := &file_core_wire_api_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeActivity) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeActivity) ProtoMessage() {}
+
+func (x *NodeActivity) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeActivity.ProtoReflect.Descriptor instead.
+func (*NodeActivity) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *NodeActivity) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeActivity) GetCpus() uint32 {
+	if x != nil {
+		return x.Cpus
+	}
+	return 0
+}
+
+func (x *NodeActivity) GetBusyCpus() float64 {
+	if x != nil {
+		return x.BusyCpus
+	}
+	return 0
+}
+
+func (x *NodeActivity) GetMemoryBytes() uint64 {
+	if x != nil {
+		return x.MemoryBytes
+	}
+	return 0
+}
+
+func (x *NodeActivity) GetGpus() float64 {
+	if x != nil {
+		return x.Gpus
+	}
+	return 0
+}
+
+func (x *NodeActivity) GetBusyGpus() float64 {
+	if x != nil {
+		return x.BusyGpus
+	}
+	return 0
+}
+
 type RuleCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rule          string                 `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`    // description of the scheduling rule
@@ -2724,7 +3035,7 @@ type RuleCount struct {
 
 func (x *RuleCount) Reset() {
 	*x = RuleCount{}
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2736,7 +3047,7 @@ func (x *RuleCount) String() string {
 func (*RuleCount) ProtoMessage() {}
 
 func (x *RuleCount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[40]
+	mi := &file_core_wire_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2749,7 +3060,7 @@ func (x *RuleCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RuleCount.ProtoReflect.Descriptor instead.
 func (*RuleCount) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RuleCount) GetRule() string {
@@ -2781,7 +3092,7 @@ type LastChangeRequest struct {
 
 func (x *LastChangeRequest) Reset() {
 	*x = LastChangeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +3104,7 @@ func (x *LastChangeRequest) String() string {
 func (*LastChangeRequest) ProtoMessage() {}
 
 func (x *LastChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[41]
+	mi := &file_core_wire_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +3117,7 @@ func (x *LastChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastChangeRequest.ProtoReflect.Descriptor instead.
 func (*LastChangeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
 }
 
 type LastChangeResponse struct {
@@ -2821,7 +3132,7 @@ type LastChangeResponse struct {
 
 func (x *LastChangeResponse) Reset() {
 	*x = LastChangeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +3144,7 @@ func (x *LastChangeResponse) String() string {
 func (*LastChangeResponse) ProtoMessage() {}
 
 func (x *LastChangeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[42]
+	mi := &file_core_wire_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +3157,7 @@ func (x *LastChangeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LastChangeResponse.ProtoReflect.Descriptor instead.
 func (*LastChangeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LastChangeResponse) GetUnchangedSince() int64 {
@@ -2885,7 +3196,7 @@ type ExpectedRequest struct {
 
 func (x *ExpectedRequest) Reset() {
 	*x = ExpectedRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2897,7 +3208,7 @@ func (x *ExpectedRequest) String() string {
 func (*ExpectedRequest) ProtoMessage() {}
 
 func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[43]
+	mi := &file_core_wire_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2910,7 +3221,7 @@ func (x *ExpectedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedRequest.ProtoReflect.Descriptor instead.
 func (*ExpectedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
 }
 
 type ExpectedResponse struct {
@@ -2922,7 +3233,7 @@ type ExpectedResponse struct {
 
 func (x *ExpectedResponse) Reset() {
 	*x = ExpectedResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2934,7 +3245,7 @@ func (x *ExpectedResponse) String() string {
 func (*ExpectedResponse) ProtoMessage() {}
 
 func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[44]
+	mi := &file_core_wire_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2947,7 +3258,7 @@ func (x *ExpectedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedResponse.ProtoReflect.Descriptor instead.
 func (*ExpectedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExpectedResponse) GetStarts() []*ExpectedStart {
@@ -2969,7 +3280,7 @@ type ExpectedStart struct {
 
 func (x *ExpectedStart) Reset() {
 	*x = ExpectedStart{}
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2981,7 +3292,7 @@ func (x *ExpectedStart) String() string {
 func (*ExpectedStart) ProtoMessage() {}
 
 func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[45]
+	mi := &file_core_wire_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2994,7 +3305,7 @@ func (x *ExpectedStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectedStart.ProtoReflect.Descriptor instead.
 func (*ExpectedStart) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExpectedStart) GetJob() uint64 {
@@ -3037,7 +3348,7 @@ type PrioritiesRequest struct {
 
 func (x *PrioritiesRequest) Reset() {
 	*x = PrioritiesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3360,7 @@ func (x *PrioritiesRequest) String() string {
 func (*PrioritiesRequest) ProtoMessage() {}
 
 func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[46]
+	mi := &file_core_wire_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3373,7 @@ func (x *PrioritiesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesRequest.ProtoReflect.Descriptor instead.
 func (*PrioritiesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PrioritiesRequest) GetIds() []uint64 {
@@ -3106,7 +3417,7 @@ type PrioritiesResponse struct {
 
 func (x *PrioritiesResponse) Reset() {
 	*x = PrioritiesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3118,7 +3429,7 @@ func (x *PrioritiesResponse) String() string {
 func (*PrioritiesResponse) ProtoMessage() {}
 
 func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[47]
+	mi := &file_core_wire_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3131,7 +3442,7 @@ func (x *PrioritiesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrioritiesResponse.ProtoReflect.Descriptor instead.
 func (*PrioritiesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PrioritiesResponse) GetJobs() []*JobPriority {
@@ -3179,7 +3490,7 @@ type JobPriority struct {
 
 func (x *JobPriority) Reset() {
 	*x = JobPriority{}
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3502,7 @@ func (x *JobPriority) String() string {
 func (*JobPriority) ProtoMessage() {}
 
 func (x *JobPriority) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[48]
+	mi := &file_core_wire_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3515,7 @@ func (x *JobPriority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobPriority.ProtoReflect.Descriptor instead.
 func (*JobPriority) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *JobPriority) GetJob() *Job {
@@ -3239,7 +3550,7 @@ type Factors struct {
 
 func (x *Factors) Reset() {
 	*x = Factors{}
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3251,7 +3562,7 @@ func (x *Factors) String() string {
 func (*Factors) ProtoMessage() {}
 
 func (x *Factors) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[49]
+	mi := &file_core_wire_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3264,7 +3575,7 @@ func (x *Factors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Factors.ProtoReflect.Descriptor instead.
 func (*Factors) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Factors) GetBase() uint32 {
@@ -3344,7 +3655,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3356,7 +3667,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[50]
+	mi := &file_core_wire_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3369,7 +3680,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListNodesRequest) GetStale() bool {
@@ -3427,7 +3738,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3439,7 +3750,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[51]
+	mi := &file_core_wire_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3452,7 +3763,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -3501,7 +3812,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3824,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[52]
+	mi := &file_core_wire_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3837,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -3553,7 +3864,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3565,7 +3876,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[53]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3578,7 +3889,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -3611,7 +3922,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3623,7 +3934,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[54]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3636,7 +3947,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -3709,7 +4020,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3721,7 +4032,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3734,7 +4045,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -3780,7 +4091,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3792,7 +4103,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3805,7 +4116,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 type RebootNodesRequest struct {
@@ -3821,7 +4132,7 @@ type RebootNodesRequest struct {
 
 func (x *RebootNodesRequest) Reset() {
 	*x = RebootNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +4144,7 @@ func (x *RebootNodesRequest) String() string {
 func (*RebootNodesRequest) ProtoMessage() {}
 
 func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +4157,7 @@ func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
 func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RebootNodesRequest) GetNames() []string {
@@ -3892,7 +4203,7 @@ type RebootNodesResponse struct {
 
 func (x *RebootNodesResponse) Reset() {
 	*x = RebootNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3904,7 +4215,7 @@ func (x *RebootNodesResponse) String() string {
 func (*RebootNodesResponse) ProtoMessage() {}
 
 func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3917,7 +4228,7 @@ func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
 func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 type PowerNodesRequest struct {
@@ -3933,7 +4244,7 @@ type PowerNodesRequest struct {
 
 func (x *PowerNodesRequest) Reset() {
 	*x = PowerNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4256,7 @@ func (x *PowerNodesRequest) String() string {
 func (*PowerNodesRequest) ProtoMessage() {}
 
 func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4269,7 @@ func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesRequest.ProtoReflect.Descriptor instead.
 func (*PowerNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *PowerNodesRequest) GetNames() []string {
@@ -4004,7 +4315,7 @@ type PowerNodesResponse struct {
 
 func (x *PowerNodesResponse) Reset() {
 	*x = PowerNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4327,7 @@ func (x *PowerNodesResponse) String() string {
 func (*PowerNodesResponse) ProtoMessage() {}
 
 func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4340,7 @@ func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesResponse.ProtoReflect.Descriptor instead.
 func (*PowerNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 type ListRunsRequest struct {
@@ -4043,7 +4354,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4055,7 +4366,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4068,7 +4379,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ListRunsRequest) GetAutomation() string {
@@ -4101,7 +4412,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4113,7 +4424,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4126,7 +4437,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListRunsResponse) GetRuns() []*CommandRun {
@@ -4147,7 +4458,7 @@ type CommandRun struct {
 
 func (x *CommandRun) Reset() {
 	*x = CommandRun{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4159,7 +4470,7 @@ func (x *CommandRun) String() string {
 func (*CommandRun) ProtoMessage() {}
 
 func (x *CommandRun) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4172,7 +4483,7 @@ func (x *CommandRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandRun.ProtoReflect.Descriptor instead.
 func (*CommandRun) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CommandRun) GetCall() *CommandCall {
@@ -4206,7 +4517,7 @@ type ControlRunsRequest struct {
 
 func (x *ControlRunsRequest) Reset() {
 	*x = ControlRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4218,7 +4529,7 @@ func (x *ControlRunsRequest) String() string {
 func (*ControlRunsRequest) ProtoMessage() {}
 
 func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4231,7 +4542,7 @@ func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsRequest.ProtoReflect.Descriptor instead.
 func (*ControlRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ControlRunsRequest) GetVerb() string {
@@ -4256,7 +4567,7 @@ type ControlRunsResponse struct {
 
 func (x *ControlRunsResponse) Reset() {
 	*x = ControlRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4268,7 +4579,7 @@ func (x *ControlRunsResponse) String() string {
 func (*ControlRunsResponse) ProtoMessage() {}
 
 func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4281,7 +4592,7 @@ func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsResponse.ProtoReflect.Descriptor instead.
 func (*ControlRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 type ResumeRequest struct {
@@ -4293,7 +4604,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4616,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4318,7 +4629,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -4337,7 +4648,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4349,7 +4660,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4362,7 +4673,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -4382,7 +4693,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4394,7 +4705,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4407,7 +4718,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -4433,7 +4744,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4445,7 +4756,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4458,7 +4769,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -4478,7 +4789,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4490,7 +4801,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4503,7 +4814,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -4533,7 +4844,7 @@ type CallerStatus struct {
 
 func (x *CallerStatus) Reset() {
 	*x = CallerStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4545,7 +4856,7 @@ func (x *CallerStatus) String() string {
 func (*CallerStatus) ProtoMessage() {}
 
 func (x *CallerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4558,7 +4869,7 @@ func (x *CallerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
 func (*CallerStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CallerStatus) GetUid() uint32 {
@@ -4632,7 +4943,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4955,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4968,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -4864,7 +5175,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4876,7 +5187,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4889,7 +5200,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
 }
 
 type ResetStatisticsResponse struct {
@@ -4900,7 +5211,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4912,7 +5223,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4925,7 +5236,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -4950,7 +5261,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4962,7 +5273,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4975,7 +5286,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -5080,7 +5391,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5092,7 +5403,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5105,7 +5416,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -5139,7 +5450,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5151,7 +5462,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5164,7 +5475,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -5190,7 +5501,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5202,7 +5513,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5215,7 +5526,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -5240,7 +5551,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[79]
+	mi := &file_core_wire_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5252,7 +5563,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[79]
+	mi := &file_core_wire_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5265,7 +5576,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{79}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -5336,7 +5647,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[80]
+	mi := &file_core_wire_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5659,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[80]
+	mi := &file_core_wire_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5672,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{80}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -5606,7 +5917,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x18\n" +
 	"\aarchive\x18\a \x01(\bR\aarchive\x12\x16\n" +
 	"\x06usages\x18\b \x01(\bR\x06usages\x12\"\n" +
-	"\rusages_by_qos\x18\t \x01(\bR\vusagesByQos\"\xf6\x03\n" +
+	"\rusages_by_qos\x18\t \x01(\bR\vusagesByQos\"\xe2\x04\n" +
 	"\x0eReportResponse\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x12\n" +
@@ -5622,7 +5933,19 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04busy\x18\n" +
 	" \x03(\x01R\x04busy\x12\x18\n" +
 	"\awaiting\x18\v \x03(\x01R\awaiting\x122\n" +
-	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\"\xf9\x01\n" +
+	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\x129\n" +
+	"\rnode_failures\x18\r \x03(\v2\x14.rowel.v1.FailureSumR\fnodeFailures\x12\x12\n" +
+	"\x04gpus\x18\x0e \x01(\x04R\x04gpus\x12\x1b\n" +
+	"\tbusy_gpus\x18\x0f \x03(\x01R\bbusyGpus\"\x94\x01\n" +
+	"\n" +
+	"FailureSum\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x1a\n" +
+	"\battempts\x18\x03 \x01(\x04R\battempts\x12\x1f\n" +
+	"\vcpu_seconds\x18\x04 \x01(\x01R\n" +
+	"cpuSeconds\x12\x1f\n" +
+	"\vgpu_seconds\x18\x05 \x01(\x01R\n" +
+	"gpuSeconds\"\xf9\x01\n" +
 	"\x10AssociationUsage\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
@@ -5643,9 +5966,10 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"gpuSeconds\x12(\n" +
 	"\x10used_cpu_seconds\x18\x06 \x01(\x01R\x0eusedCpuSeconds\x12!\n" +
 	"\fwait_seconds\x18\a \x01(\x01R\vwaitSeconds\x120\n" +
-	"\x14longest_wait_seconds\x18\b \x01(\x01R\x12longestWaitSeconds\"4\n" +
+	"\x14longest_wait_seconds\x18\b \x01(\x01R\x12longestWaitSeconds\"P\n" +
 	"\x0eExplainRequest\x12\"\n" +
-	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\"\xdc\x03\n" +
+	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x1a\n" +
+	"\bdiagnose\x18\x02 \x01(\bR\bdiagnose\"\x8f\x04\n" +
 	"\x0fExplainResponse\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +
@@ -5662,7 +5986,28 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\bpriority\x18\f \x01(\rR\bpriority\x12\x12\n" +
 	"\x04site\x18\r \x01(\x12R\x04site\x12\x14\n" +
 	"\x05score\x18\x0e \x01(\x01R\x05score\x12#\n" +
-	"\runknown_order\x18\x0f \x01(\tR\funknownOrder\"Q\n" +
+	"\runknown_order\x18\x0f \x01(\tR\funknownOrder\x121\n" +
+	"\tdiagnosis\x18\x10 \x01(\v2\x13.rowel.v1.DiagnosisR\tdiagnosis\"\xc8\x02\n" +
+	"\tDiagnosis\x12+\n" +
+	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12\x1a\n" +
+	"\bprevious\x18\x02 \x01(\tR\bprevious\x12\x16\n" +
+	"\x06output\x18\x03 \x01(\tR\x06output\x12\x1f\n" +
+	"\voutput_note\x18\x04 \x01(\tR\n" +
+	"outputNote\x12/\n" +
+	"\x13silence_nanoseconds\x18\x05 \x01(\x03R\x12silenceNanoseconds\x12,\n" +
+	"\x05nodes\x18\x06 \x03(\v2\x16.rowel.v1.NodeActivityR\x05nodes\x12 \n" +
+	"\vunreachable\x18\a \x01(\tR\vunreachable\x12\x18\n" +
+	"\aoutlier\x18\b \x01(\tR\aoutlier\x12\x1e\n" +
+	"\n" +
+	"difference\x18\t \x01(\tR\n" +
+	"difference\"\xa7\x01\n" +
+	"\fNodeActivity\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x1b\n" +
+	"\tbusy_cpus\x18\x03 \x01(\x01R\bbusyCpus\x12!\n" +
+	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\x12\x12\n" +
+	"\x04gpus\x18\x05 \x01(\x01R\x04gpus\x12\x1b\n" +
+	"\tbusy_gpus\x18\x06 \x01(\x01R\bbusyGpus\"Q\n" +
 	"\tRuleCount\x12\x12\n" +
 	"\x04rule\x18\x01 \x01(\tR\x04rule\x12\x14\n" +
 	"\x05nodes\x18\x02 \x01(\rR\x05nodes\x12\x1a\n" +
@@ -5961,7 +6306,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -5999,254 +6344,262 @@ var (
 		(*EndedResponse)(nil),           // 33: rowel.v1.EndedResponse
 		(*ReportRequest)(nil),           // 34: rowel.v1.ReportRequest
 		(*ReportResponse)(nil),          // 35: rowel.v1.ReportResponse
-		(*AssociationUsage)(nil),        // 36: rowel.v1.AssociationUsage
-		(*ReportSum)(nil),               // 37: rowel.v1.ReportSum
-		(*ExplainRequest)(nil),          // 38: rowel.v1.ExplainRequest
-		(*ExplainResponse)(nil),         // 39: rowel.v1.ExplainResponse
-		(*RuleCount)(nil),               // 40: rowel.v1.RuleCount
-		(*LastChangeRequest)(nil),       // 41: rowel.v1.LastChangeRequest
-		(*LastChangeResponse)(nil),      // 42: rowel.v1.LastChangeResponse
-		(*ExpectedRequest)(nil),         // 43: rowel.v1.ExpectedRequest
-		(*ExpectedResponse)(nil),        // 44: rowel.v1.ExpectedResponse
-		(*ExpectedStart)(nil),           // 45: rowel.v1.ExpectedStart
-		(*PrioritiesRequest)(nil),       // 46: rowel.v1.PrioritiesRequest
-		(*PrioritiesResponse)(nil),      // 47: rowel.v1.PrioritiesResponse
-		(*JobPriority)(nil),             // 48: rowel.v1.JobPriority
-		(*Factors)(nil),                 // 49: rowel.v1.Factors
-		(*ListNodesRequest)(nil),        // 50: rowel.v1.ListNodesRequest
-		(*ListNodesResponse)(nil),       // 51: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),                // 52: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),          // 53: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),         // 54: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),            // 55: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),           // 56: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),      // 57: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),     // 58: rowel.v1.RebootNodesResponse
-		(*PowerNodesRequest)(nil),       // 59: rowel.v1.PowerNodesRequest
-		(*PowerNodesResponse)(nil),      // 60: rowel.v1.PowerNodesResponse
-		(*ListRunsRequest)(nil),         // 61: rowel.v1.ListRunsRequest
-		(*ListRunsResponse)(nil),        // 62: rowel.v1.ListRunsResponse
-		(*CommandRun)(nil),              // 63: rowel.v1.CommandRun
-		(*ControlRunsRequest)(nil),      // 64: rowel.v1.ControlRunsRequest
-		(*ControlRunsResponse)(nil),     // 65: rowel.v1.ControlRunsResponse
-		(*ResumeRequest)(nil),           // 66: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),          // 67: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),      // 68: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),     // 69: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),           // 70: rowel.v1.StatusRequest
-		(*CallerStatus)(nil),            // 71: rowel.v1.CallerStatus
-		(*StatusResponse)(nil),          // 72: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 73: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 74: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 75: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 76: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 77: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 78: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 79: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 80: rowel.v1.PolicyStatus
-		nil,                             // 81: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 82: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 83: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 84: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 85: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 86: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 87: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 88: rowel.v1.CodedMessage
-		JobState(0),                     // 89: rowel.v1.JobState
-		(*Job)(nil),                     // 90: rowel.v1.Job
-		(*JobRef)(nil),                  // 91: rowel.v1.JobRef
-		(*Payload)(nil),                 // 92: rowel.v1.Payload
-		(*JobFilter)(nil),               // 93: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 94: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 95: rowel.v1.JobChanges
-		SignalScope(0),                  // 96: rowel.v1.SignalScope
-		OutputStream(0),                 // 97: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 98: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 99: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 100: google.protobuf.Duration
-		(*Resources)(nil),               // 101: rowel.v1.Resources
-		(*Node)(nil),                    // 102: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 103: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 104: rowel.v1.Outage
-		(*CheckReport)(nil),             // 105: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 106: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 107: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 108: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 109: rowel.v1.CertificateSummary
+		(*FailureSum)(nil),              // 36: rowel.v1.FailureSum
+		(*AssociationUsage)(nil),        // 37: rowel.v1.AssociationUsage
+		(*ReportSum)(nil),               // 38: rowel.v1.ReportSum
+		(*ExplainRequest)(nil),          // 39: rowel.v1.ExplainRequest
+		(*ExplainResponse)(nil),         // 40: rowel.v1.ExplainResponse
+		(*Diagnosis)(nil),               // 41: rowel.v1.Diagnosis
+		(*NodeActivity)(nil),            // 42: rowel.v1.NodeActivity
+		(*RuleCount)(nil),               // 43: rowel.v1.RuleCount
+		(*LastChangeRequest)(nil),       // 44: rowel.v1.LastChangeRequest
+		(*LastChangeResponse)(nil),      // 45: rowel.v1.LastChangeResponse
+		(*ExpectedRequest)(nil),         // 46: rowel.v1.ExpectedRequest
+		(*ExpectedResponse)(nil),        // 47: rowel.v1.ExpectedResponse
+		(*ExpectedStart)(nil),           // 48: rowel.v1.ExpectedStart
+		(*PrioritiesRequest)(nil),       // 49: rowel.v1.PrioritiesRequest
+		(*PrioritiesResponse)(nil),      // 50: rowel.v1.PrioritiesResponse
+		(*JobPriority)(nil),             // 51: rowel.v1.JobPriority
+		(*Factors)(nil),                 // 52: rowel.v1.Factors
+		(*ListNodesRequest)(nil),        // 53: rowel.v1.ListNodesRequest
+		(*ListNodesResponse)(nil),       // 54: rowel.v1.ListNodesResponse
+		(*NodeLoad)(nil),                // 55: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),          // 56: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),         // 57: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),            // 58: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),           // 59: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),      // 60: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),     // 61: rowel.v1.RebootNodesResponse
+		(*PowerNodesRequest)(nil),       // 62: rowel.v1.PowerNodesRequest
+		(*PowerNodesResponse)(nil),      // 63: rowel.v1.PowerNodesResponse
+		(*ListRunsRequest)(nil),         // 64: rowel.v1.ListRunsRequest
+		(*ListRunsResponse)(nil),        // 65: rowel.v1.ListRunsResponse
+		(*CommandRun)(nil),              // 66: rowel.v1.CommandRun
+		(*ControlRunsRequest)(nil),      // 67: rowel.v1.ControlRunsRequest
+		(*ControlRunsResponse)(nil),     // 68: rowel.v1.ControlRunsResponse
+		(*ResumeRequest)(nil),           // 69: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 70: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 71: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 72: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 73: rowel.v1.StatusRequest
+		(*CallerStatus)(nil),            // 74: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 75: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 76: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 77: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 78: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 79: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 80: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 81: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 82: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 83: rowel.v1.PolicyStatus
+		nil,                             // 84: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 85: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 86: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 87: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 88: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 89: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 90: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 91: rowel.v1.CodedMessage
+		JobState(0),                     // 92: rowel.v1.JobState
+		(*Job)(nil),                     // 93: rowel.v1.Job
+		(*JobRef)(nil),                  // 94: rowel.v1.JobRef
+		(*Payload)(nil),                 // 95: rowel.v1.Payload
+		(*JobFilter)(nil),               // 96: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 97: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 98: rowel.v1.JobChanges
+		SignalScope(0),                  // 99: rowel.v1.SignalScope
+		OutputStream(0),                 // 100: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 101: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 102: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 103: google.protobuf.Duration
+		(*Resources)(nil),               // 104: rowel.v1.Resources
+		(*TaskFailure)(nil),             // 105: rowel.v1.TaskFailure
+		(*Node)(nil),                    // 106: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 107: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 108: rowel.v1.Outage
+		(*CheckReport)(nil),             // 109: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 110: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 111: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 112: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 113: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	87,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	90,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
-	39,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
+	40,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	88,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	89,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	90,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	91,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	92,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	93,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	91,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	90,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	92,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	91,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	93,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	94,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	93,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	95,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	94,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	96,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	94,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	95,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	94,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	94,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	96,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	97,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	97,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	97,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	97,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	97,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	97,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	97,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	88,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	91,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	90,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	91,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	97,  // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	97,  // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	98,  // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	89,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	99,  // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	99,  // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	99,  // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	91,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	94,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	93,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	94,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	100, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	100, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	101, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	92,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	102, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	102, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	102, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
 	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
-	99,  // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
-	90,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	102, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	93,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
 	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
-	90,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	99,  // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	99,  // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	99,  // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	99,  // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	37,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	37,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	37,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	37,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	90,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	100, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	36,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	81,  // 53: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	91,  // 54: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	90,  // 55: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	101, // 56: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	40,  // 57: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	45,  // 58: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	88,  // 59: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
-	45,  // 60: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	99,  // 61: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	48,  // 62: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	49,  // 63: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	90,  // 64: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	49,  // 65: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	102, // 66: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	82,  // 67: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	103, // 68: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	83,  // 69: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	104, // 70: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	102, // 71: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	90,  // 72: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	99,  // 73: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	100, // 74: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	105, // 75: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	103, // 76: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	63,  // 77: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	106, // 78: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	107, // 79: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	84,  // 80: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	85,  // 81: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	80,  // 82: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	99,  // 83: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	71,  // 84: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	75,  // 85: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	108, // 86: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	109, // 87: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	86,  // 88: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	76,  // 89: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	99,  // 90: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	99,  // 91: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	79,  // 92: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	99,  // 93: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	52,  // 94: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 95: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 96: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 97: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 98: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 99: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 100: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 101: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 102: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 103: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 104: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 105: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 106: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 107: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 108: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 109: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 110: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 111: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	32,  // 112: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	34,  // 113: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	38,  // 114: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	43,  // 115: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	46,  // 116: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	41,  // 117: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
-	50,  // 118: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	53,  // 119: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	55,  // 120: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	66,  // 121: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	68,  // 122: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	57,  // 123: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	59,  // 124: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	61,  // 125: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	64,  // 126: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	70,  // 127: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	77,  // 128: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	73,  // 129: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 130: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 131: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 132: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 133: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 134: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 135: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 136: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 137: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 138: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 139: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 140: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 141: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 142: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 143: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 144: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	98,  // 145: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	31,  // 146: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	33,  // 147: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	35,  // 148: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	39,  // 149: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	44,  // 150: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	47,  // 151: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	42,  // 152: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
-	51,  // 153: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	54,  // 154: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	56,  // 155: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	67,  // 156: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	69,  // 157: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	58,  // 158: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	60,  // 159: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	62,  // 160: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	65,  // 161: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	72,  // 162: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	78,  // 163: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	74,  // 164: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	130, // [130:165] is the sub-list for method output_type
-	95,  // [95:130] is the sub-list for method input_type
-	95,  // [95:95] is the sub-list for extension type_name
-	95,  // [95:95] is the sub-list for extension extendee
-	0,   // [0:95] is the sub-list for field type_name
+	93,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	102, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	102, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	102, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	102, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	38,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	38,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	38,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	38,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	93,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	103, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	37,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
+	36,  // 53: rowel.v1.ReportResponse.node_failures:type_name -> rowel.v1.FailureSum
+	84,  // 54: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	94,  // 55: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	93,  // 56: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	104, // 57: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	43,  // 58: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	48,  // 59: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	91,  // 60: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	41,  // 61: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
+	105, // 62: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
+	42,  // 63: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
+	48,  // 64: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	102, // 65: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	51,  // 66: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	52,  // 67: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	93,  // 68: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	52,  // 69: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	106, // 70: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	85,  // 71: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	107, // 72: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	86,  // 73: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	108, // 74: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	106, // 75: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	93,  // 76: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	102, // 77: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	103, // 78: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	109, // 79: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	107, // 80: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	66,  // 81: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	110, // 82: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	111, // 83: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	87,  // 84: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	88,  // 85: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	83,  // 86: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	102, // 87: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	74,  // 88: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	78,  // 89: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	112, // 90: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	113, // 91: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	89,  // 92: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	79,  // 93: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	102, // 94: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	102, // 95: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	82,  // 96: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	102, // 97: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	55,  // 98: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 99: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 100: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 101: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 102: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 103: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 104: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 105: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 106: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 107: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 108: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 109: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 110: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 111: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 112: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 113: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 114: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 115: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	32,  // 116: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	34,  // 117: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	39,  // 118: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	46,  // 119: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	49,  // 120: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	44,  // 121: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
+	53,  // 122: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	56,  // 123: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	58,  // 124: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	69,  // 125: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	71,  // 126: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	60,  // 127: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	62,  // 128: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	64,  // 129: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	67,  // 130: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	73,  // 131: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	80,  // 132: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	76,  // 133: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 134: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 135: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 136: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 137: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 138: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 139: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 140: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 141: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 142: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 143: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 144: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 145: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 146: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 147: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 148: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	101, // 149: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 150: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 151: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 152: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	40,  // 153: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	47,  // 154: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	50,  // 155: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	45,  // 156: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
+	54,  // 157: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	57,  // 158: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	59,  // 159: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	70,  // 160: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	72,  // 161: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	61,  // 162: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	63,  // 163: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	65,  // 164: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	68,  // 165: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	75,  // 166: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	81,  // 167: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	77,  // 168: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	134, // [134:169] is the sub-list for method output_type
+	99,  // [99:134] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -6268,7 +6621,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   87,
+			NumMessages:   90,
 			NumExtensions: 0,
 			NumServices:   8,
 		},

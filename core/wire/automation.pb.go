@@ -43,6 +43,7 @@ type AutomationEvent struct {
 	Coded         *CodedMessage          `protobuf:"bytes,14,opt,name=coded,proto3" json:"coded,omitempty"` // instead of the reason
 	Holder        string                 `protobuf:"bytes,15,opt,name=holder,proto3" json:"holder,omitempty"`
 	Seconds       string                 `protobuf:"bytes,16,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Faults        *NodeFaults            `protobuf:"bytes,17,opt,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -189,6 +190,125 @@ func (x *AutomationEvent) GetSeconds() string {
 	return ""
 }
 
+func (x *AutomationEvent) GetFaults() *NodeFaults {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
+type NodeFaults struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	List          []*NodeFault           `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
+	Unchecked     string                 `protobuf:"bytes,2,opt,name=unchecked,proto3" json:"unchecked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeFaults) Reset() {
+	*x = NodeFaults{}
+	mi := &file_core_wire_automation_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeFaults) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeFaults) ProtoMessage() {}
+
+func (x *NodeFaults) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_automation_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeFaults.ProtoReflect.Descriptor instead.
+func (*NodeFaults) Descriptor() ([]byte, []int) {
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *NodeFaults) GetList() []*NodeFault {
+	if x != nil {
+		return x.List
+	}
+	return nil
+}
+
+func (x *NodeFaults) GetUnchecked() string {
+	if x != nil {
+		return x.Unchecked
+	}
+	return ""
+}
+
+type NodeFault struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeFault) Reset() {
+	*x = NodeFault{}
+	mi := &file_core_wire_automation_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeFault) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeFault) ProtoMessage() {}
+
+func (x *NodeFault) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_automation_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeFault.ProtoReflect.Descriptor instead.
+func (*NodeFault) Descriptor() ([]byte, []int) {
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *NodeFault) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeFault) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *NodeFault) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type EventBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         uint64                 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -201,7 +321,7 @@ type EventBatch struct {
 
 func (x *EventBatch) Reset() {
 	*x = EventBatch{}
-	mi := &file_core_wire_automation_proto_msgTypes[1]
+	mi := &file_core_wire_automation_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -213,7 +333,7 @@ func (x *EventBatch) String() string {
 func (*EventBatch) ProtoMessage() {}
 
 func (x *EventBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[1]
+	mi := &file_core_wire_automation_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -226,7 +346,7 @@ func (x *EventBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventBatch.ProtoReflect.Descriptor instead.
 func (*EventBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *EventBatch) GetFirst() uint64 {
@@ -268,7 +388,7 @@ type EventCursor struct {
 
 func (x *EventCursor) Reset() {
 	*x = EventCursor{}
-	mi := &file_core_wire_automation_proto_msgTypes[2]
+	mi := &file_core_wire_automation_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -280,7 +400,7 @@ func (x *EventCursor) String() string {
 func (*EventCursor) ProtoMessage() {}
 
 func (x *EventCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[2]
+	mi := &file_core_wire_automation_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -293,7 +413,7 @@ func (x *EventCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCursor.ProtoReflect.Descriptor instead.
 func (*EventCursor) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EventCursor) GetSlot() string {
@@ -345,13 +465,14 @@ type Action struct {
 	Refusal       *CodedMessage          `protobuf:"bytes,24,opt,name=refusal,proto3" json:"refusal,omitempty"`
 	Holder        string                 `protobuf:"bytes,25,opt,name=holder,proto3" json:"holder,omitempty"`
 	Reservation   string                 `protobuf:"bytes,26,opt,name=reservation,proto3" json:"reservation,omitempty"`
+	Cause         string                 `protobuf:"bytes,27,opt,name=cause,proto3" json:"cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Action) Reset() {
 	*x = Action{}
-	mi := &file_core_wire_automation_proto_msgTypes[3]
+	mi := &file_core_wire_automation_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -363,7 +484,7 @@ func (x *Action) String() string {
 func (*Action) ProtoMessage() {}
 
 func (x *Action) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[3]
+	mi := &file_core_wire_automation_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -376,7 +497,7 @@ func (x *Action) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Action.ProtoReflect.Descriptor instead.
 func (*Action) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Action) GetKind() string {
@@ -561,6 +682,13 @@ func (x *Action) GetReservation() string {
 	return ""
 }
 
+func (x *Action) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 type ApplyActions struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Slot          string                 `protobuf:"bytes,1,opt,name=slot,proto3" json:"slot,omitempty"`
@@ -575,7 +703,7 @@ type ApplyActions struct {
 
 func (x *ApplyActions) Reset() {
 	*x = ApplyActions{}
-	mi := &file_core_wire_automation_proto_msgTypes[4]
+	mi := &file_core_wire_automation_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +715,7 @@ func (x *ApplyActions) String() string {
 func (*ApplyActions) ProtoMessage() {}
 
 func (x *ApplyActions) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[4]
+	mi := &file_core_wire_automation_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +728,7 @@ func (x *ApplyActions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyActions.ProtoReflect.Descriptor instead.
 func (*ApplyActions) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ApplyActions) GetSlot() string {
@@ -671,7 +799,7 @@ type CommandCall struct {
 
 func (x *CommandCall) Reset() {
 	*x = CommandCall{}
-	mi := &file_core_wire_automation_proto_msgTypes[5]
+	mi := &file_core_wire_automation_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -683,7 +811,7 @@ func (x *CommandCall) String() string {
 func (*CommandCall) ProtoMessage() {}
 
 func (x *CommandCall) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[5]
+	mi := &file_core_wire_automation_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -696,7 +824,7 @@ func (x *CommandCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandCall.ProtoReflect.Descriptor instead.
 func (*CommandCall) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CommandCall) GetId() string {
@@ -836,7 +964,7 @@ type ControlRuns struct {
 
 func (x *ControlRuns) Reset() {
 	*x = ControlRuns{}
-	mi := &file_core_wire_automation_proto_msgTypes[6]
+	mi := &file_core_wire_automation_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +976,7 @@ func (x *ControlRuns) String() string {
 func (*ControlRuns) ProtoMessage() {}
 
 func (x *ControlRuns) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[6]
+	mi := &file_core_wire_automation_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +989,7 @@ func (x *ControlRuns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRuns.ProtoReflect.Descriptor instead.
 func (*ControlRuns) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ControlRuns) GetVerb() string {
@@ -891,13 +1019,14 @@ type CommandOutcome struct {
 	ExitCode      int32                  `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
 	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
 	Output        string                 `protobuf:"bytes,4,opt,name=output,proto3" json:"output,omitempty"`
+	Faults        *NodeFaults            `protobuf:"bytes,5,opt,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CommandOutcome) Reset() {
 	*x = CommandOutcome{}
-	mi := &file_core_wire_automation_proto_msgTypes[7]
+	mi := &file_core_wire_automation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1038,7 @@ func (x *CommandOutcome) String() string {
 func (*CommandOutcome) ProtoMessage() {}
 
 func (x *CommandOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[7]
+	mi := &file_core_wire_automation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1051,7 @@ func (x *CommandOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandOutcome.ProtoReflect.Descriptor instead.
 func (*CommandOutcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CommandOutcome) GetId() string {
@@ -953,6 +1082,13 @@ func (x *CommandOutcome) GetOutput() string {
 	return ""
 }
 
+func (x *CommandOutcome) GetFaults() *NodeFaults {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
 type FinishCalls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Outcomes      []*CommandOutcome      `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"`
@@ -962,7 +1098,7 @@ type FinishCalls struct {
 
 func (x *FinishCalls) Reset() {
 	*x = FinishCalls{}
-	mi := &file_core_wire_automation_proto_msgTypes[8]
+	mi := &file_core_wire_automation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1110,7 @@ func (x *FinishCalls) String() string {
 func (*FinishCalls) ProtoMessage() {}
 
 func (x *FinishCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[8]
+	mi := &file_core_wire_automation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1123,7 @@ func (x *FinishCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCalls.ProtoReflect.Descriptor instead.
 func (*FinishCalls) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FinishCalls) GetOutcomes() []*CommandOutcome {
@@ -1010,7 +1146,7 @@ type Allowance struct {
 
 func (x *Allowance) Reset() {
 	*x = Allowance{}
-	mi := &file_core_wire_automation_proto_msgTypes[9]
+	mi := &file_core_wire_automation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1022,7 +1158,7 @@ func (x *Allowance) String() string {
 func (*Allowance) ProtoMessage() {}
 
 func (x *Allowance) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[9]
+	mi := &file_core_wire_automation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1035,7 +1171,7 @@ func (x *Allowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Allowance.ProtoReflect.Descriptor instead.
 func (*Allowance) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Allowance) GetAccount() string {
@@ -1084,7 +1220,7 @@ type RebootNodes struct {
 
 func (x *RebootNodes) Reset() {
 	*x = RebootNodes{}
-	mi := &file_core_wire_automation_proto_msgTypes[10]
+	mi := &file_core_wire_automation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1232,7 @@ func (x *RebootNodes) String() string {
 func (*RebootNodes) ProtoMessage() {}
 
 func (x *RebootNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[10]
+	mi := &file_core_wire_automation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1245,7 @@ func (x *RebootNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodes.ProtoReflect.Descriptor instead.
 func (*RebootNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RebootNodes) GetNames() []string {
@@ -1143,7 +1279,7 @@ type WantNodes struct {
 
 func (x *WantNodes) Reset() {
 	*x = WantNodes{}
-	mi := &file_core_wire_automation_proto_msgTypes[11]
+	mi := &file_core_wire_automation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1291,7 @@ func (x *WantNodes) String() string {
 func (*WantNodes) ProtoMessage() {}
 
 func (x *WantNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[11]
+	mi := &file_core_wire_automation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1304,7 @@ func (x *WantNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantNodes.ProtoReflect.Descriptor instead.
 func (*WantNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *WantNodes) GetNames() []string {
@@ -1199,7 +1335,7 @@ type PowerNodes struct {
 
 func (x *PowerNodes) Reset() {
 	*x = PowerNodes{}
-	mi := &file_core_wire_automation_proto_msgTypes[12]
+	mi := &file_core_wire_automation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1347,7 @@ func (x *PowerNodes) String() string {
 func (*PowerNodes) ProtoMessage() {}
 
 func (x *PowerNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_automation_proto_msgTypes[12]
+	mi := &file_core_wire_automation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1360,7 @@ func (x *PowerNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodes.ProtoReflect.Descriptor instead.
 func (*PowerNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_automation_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_automation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PowerNodes) GetNames() []string {
@@ -1273,7 +1409,7 @@ var File_core_wire_automation_proto protoreflect.FileDescriptor
 
 const file_core_wire_automation_proto_rawDesc = "" +
 	"\n" +
-	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x15core/wire/types.proto\"\x9b\x03\n" +
+	"\x1acore/wire/automation.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x15core/wire/types.proto\"\xc9\x03\n" +
 	"\x0fAutomationEvent\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -1292,7 +1428,16 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"runSeconds\x12,\n" +
 	"\x05coded\x18\x0e \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\x12\x16\n" +
 	"\x06holder\x18\x0f \x01(\tR\x06holder\x12\x18\n" +
-	"\aseconds\x18\x10 \x01(\tR\aseconds\"\x97\x01\n" +
+	"\aseconds\x18\x10 \x01(\tR\aseconds\x12,\n" +
+	"\x06faults\x18\x11 \x01(\v2\x14.rowel.v1.NodeFaultsR\x06faults\"S\n" +
+	"\n" +
+	"NodeFaults\x12'\n" +
+	"\x04list\x18\x01 \x03(\v2\x13.rowel.v1.NodeFaultR\x04list\x12\x1c\n" +
+	"\tunchecked\x18\x02 \x01(\tR\tunchecked\"M\n" +
+	"\tNodeFault\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x97\x01\n" +
 	"\n" +
 	"EventBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +
@@ -1302,7 +1447,7 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\vEventCursor\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x04R\x04next\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\x90\x05\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xa6\x05\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x10\n" +
@@ -1330,7 +1475,8 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\x05split\x18\x17 \x01(\bR\x05split\x120\n" +
 	"\arefusal\x18\x18 \x01(\v2\x16.rowel.v1.CodedMessageR\arefusal\x12\x16\n" +
 	"\x06holder\x18\x19 \x01(\tR\x06holder\x12 \n" +
-	"\vreservation\x18\x1a \x01(\tR\vreservation\"\xbf\x01\n" +
+	"\vreservation\x18\x1a \x01(\tR\vreservation\x12\x14\n" +
+	"\x05cause\x18\x1b \x01(\tR\x05cause\"\xbf\x01\n" +
 	"\fApplyActions\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\tR\x04slot\x12\x1e\n" +
 	"\n" +
@@ -1363,12 +1509,13 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\vControlRuns\x12\x12\n" +
 	"\x04verb\x18\x01 \x01(\tR\x04verb\x12\x10\n" +
 	"\x03ids\x18\x02 \x03(\tR\x03ids\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\tR\x02by\"k\n" +
+	"\x02by\x18\x03 \x01(\tR\x02by\"\x99\x01\n" +
 	"\x0eCommandOutcome\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\x05R\bexitCode\x12\x14\n" +
 	"\x05error\x18\x03 \x01(\tR\x05error\x12\x16\n" +
-	"\x06output\x18\x04 \x01(\tR\x06output\"C\n" +
+	"\x06output\x18\x04 \x01(\tR\x06output\x12,\n" +
+	"\x06faults\x18\x05 \x01(\v2\x14.rowel.v1.NodeFaultsR\x06faults\"C\n" +
 	"\vFinishCalls\x124\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x18.rowel.v1.CommandOutcomeR\boutcomes\"\x81\x01\n" +
 	"\tAllowance\x12\x18\n" +
@@ -1406,43 +1553,48 @@ func file_core_wire_automation_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_automation_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+	file_core_wire_automation_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 	file_core_wire_automation_proto_goTypes  = []any{
 		(*AutomationEvent)(nil),       // 0: rowel.v1.AutomationEvent
-		(*EventBatch)(nil),            // 1: rowel.v1.EventBatch
-		(*EventCursor)(nil),           // 2: rowel.v1.EventCursor
-		(*Action)(nil),                // 3: rowel.v1.Action
-		(*ApplyActions)(nil),          // 4: rowel.v1.ApplyActions
-		(*CommandCall)(nil),           // 5: rowel.v1.CommandCall
-		(*ControlRuns)(nil),           // 6: rowel.v1.ControlRuns
-		(*CommandOutcome)(nil),        // 7: rowel.v1.CommandOutcome
-		(*FinishCalls)(nil),           // 8: rowel.v1.FinishCalls
-		(*Allowance)(nil),             // 9: rowel.v1.Allowance
-		(*RebootNodes)(nil),           // 10: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 11: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 12: rowel.v1.PowerNodes
-		(*CodedMessage)(nil),          // 13: rowel.v1.CodedMessage
-		(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-		(*StateChange)(nil),           // 15: rowel.v1.StateChange
-		(*Reboot)(nil),                // 16: rowel.v1.Reboot
+		(*NodeFaults)(nil),            // 1: rowel.v1.NodeFaults
+		(*NodeFault)(nil),             // 2: rowel.v1.NodeFault
+		(*EventBatch)(nil),            // 3: rowel.v1.EventBatch
+		(*EventCursor)(nil),           // 4: rowel.v1.EventCursor
+		(*Action)(nil),                // 5: rowel.v1.Action
+		(*ApplyActions)(nil),          // 6: rowel.v1.ApplyActions
+		(*CommandCall)(nil),           // 7: rowel.v1.CommandCall
+		(*ControlRuns)(nil),           // 8: rowel.v1.ControlRuns
+		(*CommandOutcome)(nil),        // 9: rowel.v1.CommandOutcome
+		(*FinishCalls)(nil),           // 10: rowel.v1.FinishCalls
+		(*Allowance)(nil),             // 11: rowel.v1.Allowance
+		(*RebootNodes)(nil),           // 12: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 13: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 14: rowel.v1.PowerNodes
+		(*CodedMessage)(nil),          // 15: rowel.v1.CodedMessage
+		(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+		(*StateChange)(nil),           // 17: rowel.v1.StateChange
+		(*Reboot)(nil),                // 18: rowel.v1.Reboot
 	}
 )
 
 var file_core_wire_automation_proto_depIdxs = []int32{
-	13, // 0: rowel.v1.AutomationEvent.coded:type_name -> rowel.v1.CodedMessage
-	14, // 1: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
-	0,  // 2: rowel.v1.EventBatch.events:type_name -> rowel.v1.AutomationEvent
-	13, // 3: rowel.v1.Action.refusal:type_name -> rowel.v1.CodedMessage
-	15, // 4: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
-	3,  // 5: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
-	14, // 6: rowel.v1.CommandCall.at:type_name -> google.protobuf.Timestamp
-	7,  // 7: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
-	16, // 8: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	15, // 0: rowel.v1.AutomationEvent.coded:type_name -> rowel.v1.CodedMessage
+	1,  // 1: rowel.v1.AutomationEvent.faults:type_name -> rowel.v1.NodeFaults
+	2,  // 2: rowel.v1.NodeFaults.list:type_name -> rowel.v1.NodeFault
+	16, // 3: rowel.v1.EventBatch.at:type_name -> google.protobuf.Timestamp
+	0,  // 4: rowel.v1.EventBatch.events:type_name -> rowel.v1.AutomationEvent
+	15, // 5: rowel.v1.Action.refusal:type_name -> rowel.v1.CodedMessage
+	17, // 6: rowel.v1.ApplyActions.state:type_name -> rowel.v1.StateChange
+	5,  // 7: rowel.v1.ApplyActions.actions:type_name -> rowel.v1.Action
+	16, // 8: rowel.v1.CommandCall.at:type_name -> google.protobuf.Timestamp
+	1,  // 9: rowel.v1.CommandOutcome.faults:type_name -> rowel.v1.NodeFaults
+	9,  // 10: rowel.v1.FinishCalls.outcomes:type_name -> rowel.v1.CommandOutcome
+	18, // 11: rowel.v1.RebootNodes.reboot:type_name -> rowel.v1.Reboot
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_automation_proto_init() }
@@ -1459,7 +1611,7 @@ func file_core_wire_automation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_automation_proto_rawDesc), len(file_core_wire_automation_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

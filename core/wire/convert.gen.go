@@ -131,6 +131,15 @@ func FromExternalJob(v *core.ExternalJob) (m *ExternalJob) {
 	return m
 }
 
+// FromFailure returns the protobuf form of v.
+func FromFailure(v *core.Failure) (m *Failure) {
+	if v != nil {
+		m = new(Failure)
+		encodeFailure(m, v)
+	}
+	return m
+}
+
 // FromFeed returns the protobuf form of v.
 func FromFeed(v *core.Feed) (m *Feed) {
 	if v != nil {
@@ -477,6 +486,15 @@ func FromSubmission(v *core.Submission) (m *Submission) {
 	return m
 }
 
+// FromTaskFailure returns the protobuf form of v.
+func FromTaskFailure(v core.TaskFailure) (m *TaskFailure) {
+	if v != (core.TaskFailure{}) {
+		m = new(TaskFailure)
+		encodeTaskFailure(m, &v)
+	}
+	return m
+}
+
 // FromTaskUsage returns the protobuf form of v.
 func FromTaskUsage(v core.TaskUsage) (m *TaskUsage) {
 	if v != (core.TaskUsage{}) {
@@ -605,6 +623,15 @@ func ToExternalJob(m *ExternalJob) (v core.ExternalJob, err error) {
 		return *new(core.ExternalJob), err
 	}
 	return v, nil
+}
+
+// ToFailure is the inverse of [FromFailure].
+func ToFailure(m *Failure) (v *core.Failure) {
+	if m != nil {
+		v = new(core.Failure)
+		decodeFailure(v, m)
+	}
+	return v
 }
 
 // ToFeed is the inverse of [FromFeed].
@@ -924,6 +951,14 @@ func ToSubmission(m *Submission) (v core.Submission, err error) {
 	return v, nil
 }
 
+// ToTaskFailure is the inverse of [FromTaskFailure].
+func ToTaskFailure(m *TaskFailure) (v core.TaskFailure) {
+	if m != nil {
+		decodeTaskFailure(&v, m)
+	}
+	return v
+}
+
 // ToTaskUsage is the inverse of [FromTaskUsage].
 func ToTaskUsage(m *TaskUsage) (v core.TaskUsage) {
 	if m != nil {
@@ -978,6 +1013,7 @@ func decodeAction(v *core.Action, m *Action) {
 	v.Refusal = ToMessage(m.Refusal)
 	v.Holder = m.Holder
 	v.Reservation = m.Reservation
+	v.Cause = m.Cause
 }
 
 func decodeActivatePlugin(v *core.ActivatePlugin, m *ActivatePlugin) {
@@ -1201,6 +1237,10 @@ func decodeAutomationEvent(v *core.AutomationEvent, m *AutomationEvent) {
 	v.Coded = ToMessage(m.Coded)
 	v.Holder = m.Holder
 	v.Seconds = core.Budget(m.Seconds)
+	if m.Faults != nil {
+		v.Faults = new(core.NodeFaults)
+		decodeNodeFaults(v.Faults, m.Faults)
+	}
 	afterDecodeAutomationEvent(v, m)
 }
 
@@ -1417,6 +1457,10 @@ func decodeCommandOutcome(v *core.CommandOutcome, m *CommandOutcome) {
 	v.ExitCode = m.ExitCode
 	v.Error = m.Error
 	v.Output = m.Output
+	if m.Faults != nil {
+		v.Faults = new(core.NodeFaults)
+		decodeNodeFaults(v.Faults, m.Faults)
+	}
 }
 
 func decodeControlRuns(v *core.ControlRuns, m *ControlRuns) {
@@ -1484,6 +1528,28 @@ func decodeDependency(v *core.Dependency, m *Dependency) (err error) {
 	return nil
 }
 
+func decodeDiagnosis(v *core.Diagnosis, m *Diagnosis) {
+	if m == nil {
+		m = new(Diagnosis)
+	}
+	if m.First != nil {
+		decodeTaskFailure(&v.First, m.First)
+	}
+	v.Previous = m.Previous
+	v.Output = m.Output
+	v.OutputNote = m.OutputNote
+	v.Silence = toNanoseconds(m.SilenceNanoseconds)
+	if len(m.Nodes) > 0 {
+		v.Nodes = make([]core.NodeActivity, len(m.Nodes))
+	}
+	for i := range m.Nodes {
+		decodeNodeActivity(&v.Nodes[i], m.Nodes[i])
+	}
+	v.Unreachable = m.Unreachable
+	v.Outlier = m.Outlier
+	v.Difference = m.Difference
+}
+
 func decodeDrainNode(v *core.DrainNode, m *DrainNode) {
 	if m == nil {
 		m = new(DrainNode)
@@ -1494,6 +1560,7 @@ func decodeDrainNode(v *core.DrainNode, m *DrainNode) {
 	v.By = m.By
 	v.Down = m.Down
 	v.Since = toUnixNano(m.SinceUnixNano)
+	v.Self = m.Self
 }
 
 func decodeEditSpec(v *core.EditSpec, m *EditSpec) (err error) {
@@ -1598,6 +1665,10 @@ func decodeExplainResponse(v *core.Explanation, m *ExplainResponse) (err error) 
 	v.Site = m.Site
 	v.Score = m.Score
 	v.UnknownOrder = m.UnknownOrder
+	if m.Diagnosis != nil {
+		v.Diagnosis = new(core.Diagnosis)
+		decodeDiagnosis(v.Diagnosis, m.Diagnosis)
+	}
 	return nil
 }
 
@@ -1689,6 +1760,21 @@ func decodeExternalUsage(v *core.ExternalUsage, m *ExternalUsage) (err error) {
 	v.ID = core.JobID(m.Id)
 	v.Index = m.Index
 	return nil
+}
+
+func decodeFailure(v *core.Failure, m *Failure) {
+	if m == nil {
+		m = new(Failure)
+	}
+	if m.First != nil {
+		decodeTaskFailure(&v.First, m.First)
+	}
+	v.OutputOffset = m.OutputOffset
+	v.Silence = toNanoseconds(m.SilenceNanoseconds)
+	v.Node = m.Node
+	v.Cause = m.Cause
+	v.Blamed = m.Blamed
+	v.Waived = m.Waived
 }
 
 func decodeFeed(v *core.Feed, m *Feed) {
@@ -1937,6 +2023,10 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 		return err
 	}
 	vPause.Unbilled = m.SuspensionUnbilled
+	if m.Failure != nil {
+		vPause.Failure = new(core.Failure)
+		decodeFailure(vPause.Failure, m.Failure)
+	}
 	vPlaced.Imported = core.Columns(m.Imported)
 	if vPlaced != (core.Placer{}) {
 		v.Placed = new(vPlaced)
@@ -2064,6 +2154,10 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 	v.Completing = m.Completing
 	if m.Counters != nil {
 		decodeCounters(&v.Counters, m.Counters)
+	}
+	if m.Failure != nil {
+		v.Failure = new(core.Failure)
+		decodeFailure(v.Failure, m.Failure)
 	}
 	afterDecodeJobReport(v, m)
 	return nil
@@ -2331,6 +2425,40 @@ func decodeNode(v *core.Node, m *Node) (err error) {
 		return err
 	}
 	return nil
+}
+
+func decodeNodeActivity(v *core.NodeActivity, m *NodeActivity) {
+	if m == nil {
+		m = new(NodeActivity)
+	}
+	v.Node = m.Node
+	v.CPUs = m.Cpus
+	v.BusyCPUs = m.BusyCpus
+	v.MemoryBytes = m.MemoryBytes
+	v.GPUs = m.Gpus
+	v.BusyGPUs = m.BusyGpus
+}
+
+func decodeNodeFault(v *core.NodeFault, m *NodeFault) {
+	if m == nil {
+		m = new(NodeFault)
+	}
+	v.Node = m.Node
+	v.Cause = m.Cause
+	v.Reason = m.Reason
+}
+
+func decodeNodeFaults(v *core.NodeFaults, m *NodeFaults) {
+	if m == nil {
+		m = new(NodeFaults)
+	}
+	if len(m.List) > 0 {
+		v.List = make([]core.NodeFault, len(m.List))
+	}
+	for i := range m.List {
+		decodeNodeFault(&v.List[i], m.List[i])
+	}
+	v.Unchecked = m.Unchecked
 }
 
 func decodeNodeMark(v *core.NodeMark, m *NodeMark) {
@@ -3193,6 +3321,9 @@ func decodeStepRecord(v *core.Step, m *StepRecord) (err error) {
 	}
 	v.Message = m.Message
 	v.Shards = m.Shards
+	if m.FirstFailure != nil {
+		decodeTaskFailure(&v.FirstFailure, m.FirstFailure)
+	}
 	if v.JobSubmittedAt, err = ToTime(m.JobSubmittedAt); err != nil {
 		return err
 	}
@@ -3307,6 +3438,19 @@ func decodeTaskCount(v *core.TaskCount, m *TaskCount) {
 	v.MaxTask = m.MaxTask
 	v.MaxNode = m.MaxNode
 	v.Total = m.Total
+}
+
+func decodeTaskFailure(v *core.TaskFailure, m *TaskFailure) {
+	if m == nil {
+		m = new(TaskFailure)
+	}
+	v.Step = core.StepID(m.Step)
+	v.Task = m.Task
+	v.Node = m.Node
+	v.At = toAnyTime(m.At)
+	v.ExitCode = m.ExitCode
+	v.Signal = m.Signal
+	v.OutOfMemory = m.OutOfMemory
 }
 
 func decodeTaskUsage(v *core.TaskUsage, m *TaskUsage) {
@@ -3516,6 +3660,7 @@ func encodeAction(m *Action, v *core.Action) {
 	m.Refusal = FromMessage(v.Refusal)
 	m.Holder = v.Holder
 	m.Reservation = v.Reservation
+	m.Cause = v.Cause
 }
 
 func encodeActivatePlugin(m *ActivatePlugin, v *core.ActivatePlugin) {
@@ -3697,6 +3842,10 @@ func encodeAutomationEvent(m *AutomationEvent, v *core.AutomationEvent) {
 	m.Coded = FromMessage(v.Coded)
 	m.Holder = v.Holder
 	m.Seconds = string(v.Seconds)
+	if v.Faults != nil {
+		m.Faults = new(NodeFaults)
+		encodeNodeFaults(m.Faults, v.Faults)
+	}
 	afterEncodeAutomationEvent(m, v)
 }
 
@@ -3851,6 +4000,10 @@ func encodeCommandOutcome(m *CommandOutcome, v *core.CommandOutcome) {
 	m.ExitCode = v.ExitCode
 	m.Error = v.Error
 	m.Output = v.Output
+	if v.Faults != nil {
+		m.Faults = new(NodeFaults)
+		encodeNodeFaults(m.Faults, v.Faults)
+	}
 }
 
 func encodeControlRuns(m *ControlRuns, v *core.ControlRuns) {
@@ -3893,6 +4046,27 @@ func encodeDependency(m *Dependency, v *core.Dependency) {
 	m.DelaySeconds = fromTimeLimit(v.Delay)
 }
 
+func encodeDiagnosis(m *Diagnosis, v *core.Diagnosis) {
+	if v.First != (core.TaskFailure{}) {
+		m.First = new(TaskFailure)
+		encodeTaskFailure(m.First, &v.First)
+	}
+	m.Previous = v.Previous
+	m.Output = fromText(v.Output)
+	m.OutputNote = v.OutputNote
+	m.SilenceNanoseconds = fromNanoseconds(v.Silence)
+	if len(v.Nodes) > 0 {
+		m.Nodes = make([]*NodeActivity, len(v.Nodes))
+	}
+	for i := range v.Nodes {
+		m.Nodes[i] = new(NodeActivity)
+		encodeNodeActivity(m.Nodes[i], &v.Nodes[i])
+	}
+	m.Unreachable = v.Unreachable
+	m.Outlier = v.Outlier
+	m.Difference = v.Difference
+}
+
 func encodeDrainNode(m *DrainNode, v *core.DrainNode) {
 	m.Name = v.Name
 	m.Drain = v.Drain
@@ -3900,6 +4074,7 @@ func encodeDrainNode(m *DrainNode, v *core.DrainNode) {
 	m.By = v.By
 	m.Down = v.Down
 	m.SinceUnixNano = fromUnixNano(v.Since)
+	m.Self = v.Self
 }
 
 func encodeEditSpec(m *EditSpec, v *core.EditSpec) (err error) {
@@ -3977,6 +4152,10 @@ func encodeExplainResponse(m *ExplainResponse, v *core.Explanation) {
 	m.Site = v.Site
 	m.Score = v.Score
 	m.UnknownOrder = v.UnknownOrder
+	if v.Diagnosis != nil {
+		m.Diagnosis = new(Diagnosis)
+		encodeDiagnosis(m.Diagnosis, v.Diagnosis)
+	}
 	afterEncodeExplainResponse(m, v)
 }
 
@@ -4030,6 +4209,19 @@ func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {
 	m.EndsAt = FromTime(v.EndsAt)
 	m.Id = uint64(v.ID)
 	m.Index = v.Index
+}
+
+func encodeFailure(m *Failure, v *core.Failure) {
+	if v.First != (core.TaskFailure{}) {
+		m.First = new(TaskFailure)
+		encodeTaskFailure(m.First, &v.First)
+	}
+	m.OutputOffset = v.OutputOffset
+	m.SilenceNanoseconds = fromNanoseconds(v.Silence)
+	m.Node = v.Node
+	m.Cause = v.Cause
+	m.Blamed = v.Blamed
+	m.Waived = v.Waived
 }
 
 func encodeFeed(m *Feed, v *core.Feed) {
@@ -4207,6 +4399,10 @@ func encodeJob(m *Job, v *core.Job) {
 	m.NotAccruing = vPause.NotAccruing
 	m.AccruesAt = FromTime(vPause.Accrues)
 	m.SuspensionUnbilled = vPause.Unbilled
+	if vPause.Failure != nil {
+		m.Failure = new(Failure)
+		encodeFailure(m.Failure, vPause.Failure)
+	}
 	m.Imported = string(vPlaced.Imported)
 }
 
@@ -4307,6 +4503,10 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 	if v.Counters != (core.Counters{}) {
 		m.Counters = new(Counters)
 		encodeCounters(m.Counters, &v.Counters)
+	}
+	if v.Failure != nil {
+		m.Failure = new(Failure)
+		encodeFailure(m.Failure, v.Failure)
 	}
 	afterEncodeJobReport(m, v)
 }
@@ -4519,6 +4719,32 @@ func encodeNode(m *Node, v *core.Node) {
 	}
 	m.SetDown = v.SetDown
 	m.LastBusyAt = FromTime(v.LastBusyAt)
+}
+
+func encodeNodeActivity(m *NodeActivity, v *core.NodeActivity) {
+	m.Node = v.Node
+	m.Cpus = v.CPUs
+	m.BusyCpus = v.BusyCPUs
+	m.MemoryBytes = v.MemoryBytes
+	m.Gpus = v.GPUs
+	m.BusyGpus = v.BusyGPUs
+}
+
+func encodeNodeFault(m *NodeFault, v *core.NodeFault) {
+	m.Node = v.Node
+	m.Cause = v.Cause
+	m.Reason = fromText(v.Reason)
+}
+
+func encodeNodeFaults(m *NodeFaults, v *core.NodeFaults) {
+	if len(v.List) > 0 {
+		m.List = make([]*NodeFault, len(v.List))
+	}
+	for i := range v.List {
+		m.List[i] = new(NodeFault)
+		encodeNodeFault(m.List[i], &v.List[i])
+	}
+	m.Unchecked = v.Unchecked
 }
 
 func encodeNodeMark(m *NodeMark, v *core.NodeMark) {
@@ -5168,6 +5394,10 @@ func encodeStepRecord(m *StepRecord, v *core.Step) {
 	}
 	m.Message = v.Message
 	m.Shards = v.Shards
+	if v.FirstFailure != (core.TaskFailure{}) {
+		m.FirstFailure = new(TaskFailure)
+		encodeTaskFailure(m.FirstFailure, &v.FirstFailure)
+	}
 	m.JobSubmittedAt = FromTime(v.JobSubmittedAt)
 	m.Imported = string(v.Imported)
 }
@@ -5261,6 +5491,16 @@ func encodeTaskCount(m *TaskCount, v *core.TaskCount) {
 	m.MaxTask = v.MaxTask
 	m.MaxNode = v.MaxNode
 	m.Total = v.Total
+}
+
+func encodeTaskFailure(m *TaskFailure, v *core.TaskFailure) {
+	m.Step = uint32(v.Step)
+	m.Task = v.Task
+	m.Node = fromText(v.Node)
+	m.At = FromTime(v.At)
+	m.ExitCode = v.ExitCode
+	m.Signal = v.Signal
+	m.OutOfMemory = v.OutOfMemory
 }
 
 func encodeTaskUsage(m *TaskUsage, v *core.TaskUsage) {

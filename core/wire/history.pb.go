@@ -78,11 +78,13 @@ func (x *ScriptRequest) GetSubmittedAt() *timestamppb.Timestamp {
 }
 
 type JobScript struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Script        []byte                 `protobuf:"bytes,1,opt,name=script,proto3" json:"script,omitempty"`
-	Environment   []byte                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"` // NAME=value and a newline, for each variable
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Script           []byte                 `protobuf:"bytes,1,opt,name=script,proto3" json:"script,omitempty"`
+	Environment      []byte                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`                                   // NAME=value and a newline, for each variable
+	RerunEnvironment []byte                 `protobuf:"bytes,3,opt,name=rerun_environment,json=rerunEnvironment,proto3" json:"rerun_environment,omitempty"` // likewise, of a failed job without environment, for its owner: what is no secret
+	Omitted          []string               `protobuf:"bytes,4,rep,name=omitted,proto3" json:"omitted,omitempty"`                                           // the names of the variables that rerun_environment lacks
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *JobScript) Reset() {
@@ -125,6 +127,20 @@ func (x *JobScript) GetScript() []byte {
 func (x *JobScript) GetEnvironment() []byte {
 	if x != nil {
 		return x.Environment
+	}
+	return nil
+}
+
+func (x *JobScript) GetRerunEnvironment() []byte {
+	if x != nil {
+		return x.RerunEnvironment
+	}
+	return nil
+}
+
+func (x *JobScript) GetOmitted() []string {
+	if x != nil {
+		return x.Omitted
 	}
 	return nil
 }
@@ -979,10 +995,12 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\x17core/wire/history.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"r\n" +
 	"\rScriptRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12=\n" +
-	"\fsubmitted_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"E\n" +
+	"\fsubmitted_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\vsubmittedAt\"\x8c\x01\n" +
 	"\tJobScript\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12 \n" +
-	"\venvironment\x18\x02 \x01(\fR\venvironment\"`\n" +
+	"\venvironment\x18\x02 \x01(\fR\venvironment\x12+\n" +
+	"\x11rerun_environment\x18\x03 \x01(\fR\x10rerunEnvironment\x12\x18\n" +
+	"\aomitted\x18\x04 \x03(\tR\aomitted\"`\n" +
 	"\x06JobKey\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12.\n" +
 	"\x13submitted_unix_nano\x18\x02 \x01(\x03R\x11submittedUnixNano\x12\x16\n" +

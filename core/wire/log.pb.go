@@ -3793,6 +3793,7 @@ type JobReport struct {
 	Completing     bool                   `protobuf:"varint,14,opt,name=completing,proto3" json:"completing,omitempty"`                               // the job's processes have exited and an epilog runs; a final report follows
 	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
 	Counters       *Counters              `protobuf:"bytes,15,opt,name=counters,proto3" json:"counters,omitempty"`
+	Failure        *Failure               `protobuf:"bytes,16,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3935,6 +3936,13 @@ func (x *JobReport) GetUsage() *Usage {
 func (x *JobReport) GetCounters() *Counters {
 	if x != nil {
 		return x.Counters
+	}
+	return nil
+}
+
+func (x *JobReport) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
 	}
 	return nil
 }
@@ -4288,6 +4296,7 @@ type DrainNode struct {
 	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
 	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
 	SinceUnixNano int64                  `protobuf:"varint,6,opt,name=since_unix_nano,json=sinceUnixNano,proto3" json:"since_unix_nano,omitempty"`
+	Self          bool                   `protobuf:"varint,7,opt,name=self,proto3" json:"self,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4362,6 +4371,13 @@ func (x *DrainNode) GetSinceUnixNano() int64 {
 		return x.SinceUnixNano
 	}
 	return 0
+}
+
+func (x *DrainNode) GetSelf() bool {
+	if x != nil {
+		return x.Self
+	}
+	return false
 }
 
 type MarkNodes struct {
@@ -7176,7 +7192,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\x97\x04\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xc4\x04\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -7197,7 +7213,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"completing\x18\x0e \x01(\bR\n" +
 	"completing\x12%\n" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
-	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\"^\n" +
+	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12+\n" +
+	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +
@@ -7226,14 +7243,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"JobAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x99\x01\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xad\x01\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x12\n" +
 	"\x04down\x18\x05 \x01(\bR\x04down\x12&\n" +
-	"\x0fsince_unix_nano\x18\x06 \x01(\x03R\rsinceUnixNano\"5\n" +
+	"\x0fsince_unix_nano\x18\x06 \x01(\x03R\rsinceUnixNano\x12\x12\n" +
+	"\x04self\x18\a \x01(\bR\x04self\"5\n" +
 	"\tMarkNodes\x12(\n" +
 	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x81\x01\n" +
 	"\bNodeMark\x12\x12\n" +
@@ -7562,28 +7580,29 @@ var (
 		JobState(0),                   // 112: rowel.v1.JobState
 		(*Usage)(nil),                 // 113: rowel.v1.Usage
 		(*Counters)(nil),              // 114: rowel.v1.Counters
-		(*StepRecord)(nil),            // 115: rowel.v1.StepRecord
-		(*Resources)(nil),             // 116: rowel.v1.Resources
-		(*Member)(nil),                // 117: rowel.v1.Member
-		(*Node)(nil),                  // 118: rowel.v1.Node
-		(*Job)(nil),                   // 119: rowel.v1.Job
-		(*Plugin)(nil),                // 120: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 121: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 122: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 123: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 124: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 125: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 126: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 127: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 128: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 129: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 130: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 131: rowel.v1.Allowance
-		(*Outage)(nil),                // 132: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 133: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 134: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 135: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 136: rowel.v1.EditedBlock
+		(*Failure)(nil),               // 115: rowel.v1.Failure
+		(*StepRecord)(nil),            // 116: rowel.v1.StepRecord
+		(*Resources)(nil),             // 117: rowel.v1.Resources
+		(*Member)(nil),                // 118: rowel.v1.Member
+		(*Node)(nil),                  // 119: rowel.v1.Node
+		(*Job)(nil),                   // 120: rowel.v1.Job
+		(*Plugin)(nil),                // 121: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 122: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 123: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 124: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 125: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 126: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 127: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 128: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 129: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 130: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 131: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 132: rowel.v1.Allowance
+		(*Outage)(nil),                // 133: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 134: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 135: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 136: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 137: rowel.v1.EditedBlock
 	}
 )
 
@@ -7711,75 +7730,76 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	106, // 120: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
 	113, // 121: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
 	114, // 122: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	115, // 123: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 124: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 125: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	113, // 126: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	114, // 127: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	77,  // 128: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	116, // 129: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 130: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	50,  // 131: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	106, // 132: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	52,  // 133: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	106, // 134: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	117, // 135: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	106, // 136: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	106, // 137: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	106, // 138: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	106, // 139: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	106, // 140: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	64,  // 141: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	117, // 142: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	65,  // 143: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	69,  // 144: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	118, // 145: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	119, // 146: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	119, // 147: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	70,  // 148: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	72,  // 149: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	120, // 150: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	121, // 151: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	122, // 152: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	123, // 153: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	124, // 154: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	99,  // 155: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	97,  // 156: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 157: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	125, // 158: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	126, // 159: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	127, // 160: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	68,  // 161: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	66,  // 162: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	101, // 163: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	67,  // 164: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	128, // 165: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	129, // 166: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	130, // 167: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	131, // 168: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	75,  // 169: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	132, // 170: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	133, // 171: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	130, // 172: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 173: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	132, // 174: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 175: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	73,  // 176: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 177: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	58,  // 178: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	60,  // 179: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 180: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	100, // 181: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	134, // 182: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	103, // 183: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	71,  // 184: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	135, // 185: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	136, // 186: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	187, // [187:187] is the sub-list for method output_type
-	187, // [187:187] is the sub-list for method input_type
-	187, // [187:187] is the sub-list for extension type_name
-	187, // [187:187] is the sub-list for extension extendee
-	0,   // [0:187] is the sub-list for field type_name
+	115, // 123: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	116, // 124: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 125: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 126: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	113, // 127: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	114, // 128: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	77,  // 129: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	117, // 130: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 131: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	50,  // 132: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	106, // 133: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	52,  // 134: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	106, // 135: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	118, // 136: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	106, // 137: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	106, // 138: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	106, // 139: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	106, // 140: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	106, // 141: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	64,  // 142: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	118, // 143: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	65,  // 144: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	69,  // 145: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	119, // 146: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	120, // 147: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	120, // 148: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	70,  // 149: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	72,  // 150: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	121, // 151: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	122, // 152: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	123, // 153: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	124, // 154: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	125, // 155: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	99,  // 156: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	97,  // 157: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 158: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	126, // 159: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	127, // 160: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	128, // 161: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	68,  // 162: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	66,  // 163: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	101, // 164: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	67,  // 165: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	129, // 166: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	130, // 167: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	131, // 168: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	132, // 169: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	75,  // 170: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	133, // 171: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	134, // 172: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	131, // 173: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 174: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	133, // 175: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 176: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	73,  // 177: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 178: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	58,  // 179: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	60,  // 180: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 181: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	100, // 182: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	135, // 183: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	103, // 184: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	71,  // 185: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	136, // 186: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	137, // 187: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	188, // [188:188] is the sub-list for method output_type
+	188, // [188:188] is the sub-list for method input_type
+	188, // [188:188] is the sub-list for extension type_name
+	188, // [188:188] is the sub-list for extension extendee
+	0,   // [0:188] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

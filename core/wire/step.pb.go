@@ -1473,18 +1473,19 @@ func (x *TaskOutput) GetGap() bool {
 }
 
 type TaskEnd struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rank          uint32                 `protobuf:"varint,1,opt,name=rank,proto3" json:"rank,omitempty"`
-	ExitCode      uint32                 `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`            // 128+signal if a signal ended it
-	Problem       string                 `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`                               // why it did not start
-	Signal        int32                  `protobuf:"varint,4,opt,name=signal,proto3" json:"signal,omitempty"`                                // that ended it
-	InMpi         bool                   `protobuf:"varint,5,opt,name=in_mpi,json=inMpi,proto3" json:"in_mpi,omitempty"`                     // it initialized MPI and did not finalize it
-	Usage         *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                                   // of all tasks of the node; set when the last has exited
-	Errno         int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                                  // with problem: of exec, if that failed
-	OutOfMemory   bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"` // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
-	Terminated    bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                        // of a heterogeneous step: it was told to end, by the caller or because its job ends
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Rank           uint32                 `protobuf:"varint,1,opt,name=rank,proto3" json:"rank,omitempty"`
+	ExitCode       uint32                 `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`                      // 128+signal if a signal ended it
+	Problem        string                 `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`                                         // why it did not start
+	Signal         int32                  `protobuf:"varint,4,opt,name=signal,proto3" json:"signal,omitempty"`                                          // that ended it
+	InMpi          bool                   `protobuf:"varint,5,opt,name=in_mpi,json=inMpi,proto3" json:"in_mpi,omitempty"`                               // it initialized MPI and did not finalize it
+	Usage          *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                                             // of all tasks of the node; set when the last has exited
+	Errno          int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                                            // with problem: of exec, if that failed
+	OutOfMemory    bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`           // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
+	Terminated     bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                                  // of a heterogeneous step: it was told to end, by the caller or because its job ends
+	FailedUnixNano int64                  `protobuf:"varint,10,opt,name=failed_unix_nano,json=failedUnixNano,proto3" json:"failed_unix_nano,omitempty"` // when it exited, by its node's clock, if it has failed before it was told to end
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TaskEnd) Reset() {
@@ -1578,6 +1579,13 @@ func (x *TaskEnd) GetTerminated() bool {
 		return x.Terminated
 	}
 	return false
+}
+
+func (x *TaskEnd) GetFailedUnixNano() int64 {
+	if x != nil {
+		return x.FailedUnixNano
+	}
+	return 0
 }
 
 type EndHold struct {
@@ -1820,7 +1828,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\x12\x16\n" +
 	"\x06viewer\x18\x04 \x01(\tR\x06viewer\x12\x10\n" +
-	"\x03gap\x18\x05 \x01(\bR\x03gap\"\x88\x02\n" +
+	"\x03gap\x18\x05 \x01(\bR\x03gap\"\xb2\x02\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
@@ -1832,7 +1840,9 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\rout_of_memory\x18\b \x01(\bR\voutOfMemory\x12\x1e\n" +
 	"\n" +
 	"terminated\x18\t \x01(\bR\n" +
-	"terminated\"&\n" +
+	"terminated\x12(\n" +
+	"\x10failed_unix_nano\x18\n" +
+	" \x01(\x03R\x0efailedUnixNano\"&\n" +
 	"\aEndHold\x12\x1b\n" +
 	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
 	"\vStepTransit\x12/\n" +

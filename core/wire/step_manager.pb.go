@@ -849,6 +849,9 @@ type StepProgress struct {
 	OutOfMemory    string                 `protobuf:"bytes,3,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`          // from a host: why it has killed its tasks
 	Job            uint64                 `protobuf:"varint,4,opt,name=job,proto3" json:"job,omitempty"`                                              // of a step across components: the one that the usage is of
 	OutOfProcesses string                 `protobuf:"bytes,5,opt,name=out_of_processes,json=outOfProcesses,proto3" json:"out_of_processes,omitempty"` // like out_of_memory
+	Failure        *TaskFailure           `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`                                       // the earliest so far
+	LaterOutput    uint64                 `protobuf:"varint,7,opt,name=later_output,json=laterOutput,proto3" json:"later_output,omitempty"`           // with failure: the bytes that the caller has written since that task's last error message
+	LaterErrors    uint64                 `protobuf:"varint,8,opt,name=later_errors,json=laterErrors,proto3" json:"later_errors,omitempty"`           // the same for standard error
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -916,6 +919,27 @@ func (x *StepProgress) GetOutOfProcesses() string {
 		return x.OutOfProcesses
 	}
 	return ""
+}
+
+func (x *StepProgress) GetFailure() *TaskFailure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *StepProgress) GetLaterOutput() uint64 {
+	if x != nil {
+		return x.LaterOutput
+	}
+	return 0
+}
+
+func (x *StepProgress) GetLaterErrors() uint64 {
+	if x != nil {
+		return x.LaterErrors
+	}
+	return 0
 }
 
 // How a step ended, or that its caller no longer waits for resources.
@@ -1100,13 +1124,16 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x03job\x18\a \x01(\x04R\x03job\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
-	"\x04step\x18\x01 \x01(\rR\x04step\"\xb5\x01\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\"\xac\x02\n" +
 	"\fStepProgress\x12)\n" +
 	"\x05usage\x18\x01 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\x05R\bsessions\x12\"\n" +
 	"\rout_of_memory\x18\x03 \x01(\tR\voutOfMemory\x12\x10\n" +
 	"\x03job\x18\x04 \x01(\x04R\x03job\x12(\n" +
-	"\x10out_of_processes\x18\x05 \x01(\tR\x0eoutOfProcesses\"\xf8\x01\n" +
+	"\x10out_of_processes\x18\x05 \x01(\tR\x0eoutOfProcesses\x12/\n" +
+	"\afailure\x18\x06 \x01(\v2\x15.rowel.v1.TaskFailureR\afailure\x12!\n" +
+	"\flater_output\x18\a \x01(\x04R\vlaterOutput\x12!\n" +
+	"\flater_errors\x18\b \x01(\x04R\vlaterErrors\"\xf8\x01\n" +
 	"\n" +
 	"StepResult\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.rowel.v1.JobStateR\x05state\x12\x1b\n" +
@@ -1153,7 +1180,8 @@ var (
 		(*StepResult)(nil),   // 9: rowel.v1.StepResult
 		(*StepShare)(nil),    // 10: rowel.v1.StepShare
 		(*StepUsage)(nil),    // 11: rowel.v1.StepUsage
-		JobState(0),          // 12: rowel.v1.JobState
+		(*TaskFailure)(nil),  // 12: rowel.v1.TaskFailure
+		JobState(0),          // 13: rowel.v1.JobState
 	}
 )
 
@@ -1166,14 +1194,15 @@ var file_core_wire_step_manager_proto_depIdxs = []int32{
 	5,  // 5: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
 	10, // 6: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
 	11, // 7: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
-	12, // 8: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
-	11, // 9: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
-	9,  // 10: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	12, // 8: rowel.v1.StepProgress.failure:type_name -> rowel.v1.TaskFailure
+	13, // 9: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
+	11, // 10: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
+	9,  // 11: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_manager_proto_init() }

@@ -47,6 +47,7 @@ type StepRecord struct {
 	Usage            *StepUsage             `protobuf:"bytes,17,opt,name=usage,proto3" json:"usage,omitempty"`                                           // of a running step: the latest sample
 	Message          string                 `protobuf:"bytes,18,opt,name=message,proto3" json:"message,omitempty"`                                       // why it was ended; may be empty
 	Shards           uint32                 `protobuf:"varint,19,opt,name=shards,proto3" json:"shards,omitempty"`                                        // on all nodes together
+	FirstFailure     *TaskFailure           `protobuf:"bytes,20,opt,name=first_failure,json=firstFailure,proto3" json:"first_failure,omitempty"`         // not set: no task has failed by itself
 	JobSubmittedAt   *timestamppb.Timestamp `protobuf:"bytes,30,opt,name=job_submitted_at,json=jobSubmittedAt,proto3" json:"job_submitted_at,omitempty"` // set by the leader, which also converts the times to its clock
 	Imported         string                 `protobuf:"bytes,31,opt,name=imported,proto3" json:"imported,omitempty"`                                     // as in Job
 	unknownFields    protoimpl.UnknownFields
@@ -214,6 +215,13 @@ func (x *StepRecord) GetShards() uint32 {
 		return x.Shards
 	}
 	return 0
+}
+
+func (x *StepRecord) GetFirstFailure() *TaskFailure {
+	if x != nil {
+		return x.FirstFailure
+	}
+	return nil
 }
 
 func (x *StepRecord) GetJobSubmittedAt() *timestamppb.Timestamp {
@@ -515,6 +523,7 @@ type StepQuery struct {
 	TimeLimit     *StepTimeLimit         `protobuf:"bytes,201,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`        // instead of the above
 	Assignment    bool                   `protobuf:"varint,202,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // instead of the above, to any node of the job: its CPUs and devices there
 	UsageSeries   bool                   `protobuf:"varint,203,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // instead of the above, to any node of the job, also after its end
+	Waits         bool                   `protobuf:"varint,204,opt,name=waits,proto3" json:"waits,omitempty"`                                // with usage_series: also what the job's processes wait for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -622,6 +631,13 @@ func (x *StepQuery) GetAssignment() bool {
 func (x *StepQuery) GetUsageSeries() bool {
 	if x != nil {
 		return x.UsageSeries
+	}
+	return false
+}
+
+func (x *StepQuery) GetWaits() bool {
+	if x != nil {
+		return x.Waits
 	}
 	return false
 }
@@ -746,6 +762,8 @@ type StepAnswer struct {
 	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`                           // the query's notice or time limit; an older agent or shim ignores them
 	Assignment    *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // not set: the agent is older, or has not assigned the job anything yet
 	UsageSeries   *UsageSeries           `protobuf:"bytes,202,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // not set: the agent is older, or has no samples
+	Waits         []*ProcessWait         `protobuf:"bytes,203,rep,name=waits,proto3" json:"waits,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,204,opt,name=failure,proto3" json:"failure,omitempty"` // of the job so far
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -822,6 +840,73 @@ func (x *StepAnswer) GetUsageSeries() *UsageSeries {
 	return nil
 }
 
+func (x *StepAnswer) GetWaits() []*ProcessWait {
+	if x != nil {
+		return x.Waits
+	}
+	return nil
+}
+
+func (x *StepAnswer) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+// Processes of one name that stay in the same state.
+type ProcessWait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // "running", "stopped", or the kernel function in which they sleep
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProcessWait) Reset() {
+	*x = ProcessWait{}
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProcessWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProcessWait) ProtoMessage() {}
+
+func (x *ProcessWait) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProcessWait.ProtoReflect.Descriptor instead.
+func (*ProcessWait) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ProcessWait) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ProcessWait) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
 // What an attempt of a job has used on one node, over time. The node keeps it; it is not replicated.
 type UsageSeries struct {
 	state                  protoimpl.MessageState `protogen:"open.v1"`
@@ -836,7 +921,7 @@ type UsageSeries struct {
 
 func (x *UsageSeries) Reset() {
 	*x = UsageSeries{}
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +933,7 @@ func (x *UsageSeries) String() string {
 func (*UsageSeries) ProtoMessage() {}
 
 func (x *UsageSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[8]
+	mi := &file_core_wire_step_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +946,7 @@ func (x *UsageSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageSeries.ProtoReflect.Descriptor instead.
 func (*UsageSeries) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UsageSeries) GetNode() string {
@@ -913,7 +998,7 @@ type UsagePoint struct {
 
 func (x *UsagePoint) Reset() {
 	*x = UsagePoint{}
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -925,7 +1010,7 @@ func (x *UsagePoint) String() string {
 func (*UsagePoint) ProtoMessage() {}
 
 func (x *UsagePoint) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[9]
+	mi := &file_core_wire_step_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -938,7 +1023,7 @@ func (x *UsagePoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsagePoint.ProtoReflect.Descriptor instead.
 func (*UsagePoint) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UsagePoint) GetMilliseconds() uint64 {
@@ -996,7 +1081,7 @@ type NodeAssignment struct {
 
 func (x *NodeAssignment) Reset() {
 	*x = NodeAssignment{}
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1008,7 +1093,7 @@ func (x *NodeAssignment) String() string {
 func (*NodeAssignment) ProtoMessage() {}
 
 func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[10]
+	mi := &file_core_wire_step_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1021,7 +1106,7 @@ func (x *NodeAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeAssignment.ProtoReflect.Descriptor instead.
 func (*NodeAssignment) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *NodeAssignment) GetJob() uint64 {
@@ -1063,7 +1148,7 @@ type AssignedDevice struct {
 
 func (x *AssignedDevice) Reset() {
 	*x = AssignedDevice{}
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1160,7 @@ func (x *AssignedDevice) String() string {
 func (*AssignedDevice) ProtoMessage() {}
 
 func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[11]
+	mi := &file_core_wire_step_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1173,7 @@ func (x *AssignedDevice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignedDevice.ProtoReflect.Descriptor instead.
 func (*AssignedDevice) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AssignedDevice) GetName() string {
@@ -1123,7 +1208,7 @@ type StepReport struct {
 
 func (x *StepReport) Reset() {
 	*x = StepReport{}
-	mi := &file_core_wire_step_record_proto_msgTypes[12]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1220,7 @@ func (x *StepReport) String() string {
 func (*StepReport) ProtoMessage() {}
 
 func (x *StepReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[12]
+	mi := &file_core_wire_step_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1233,7 @@ func (x *StepReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepReport.ProtoReflect.Descriptor instead.
 func (*StepReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *StepReport) GetRange() *StepRange {
@@ -1178,7 +1263,7 @@ type StepRange struct {
 
 func (x *StepRange) Reset() {
 	*x = StepRange{}
-	mi := &file_core_wire_step_record_proto_msgTypes[13]
+	mi := &file_core_wire_step_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1190,7 +1275,7 @@ func (x *StepRange) String() string {
 func (*StepRange) ProtoMessage() {}
 
 func (x *StepRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[13]
+	mi := &file_core_wire_step_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1203,7 +1288,7 @@ func (x *StepRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepRange.ProtoReflect.Descriptor instead.
 func (*StepRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StepRange) GetJob() uint64 {
@@ -1245,7 +1330,7 @@ type StepBatch struct {
 
 func (x *StepBatch) Reset() {
 	*x = StepBatch{}
-	mi := &file_core_wire_step_record_proto_msgTypes[14]
+	mi := &file_core_wire_step_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1342,7 @@ func (x *StepBatch) String() string {
 func (*StepBatch) ProtoMessage() {}
 
 func (x *StepBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_record_proto_msgTypes[14]
+	mi := &file_core_wire_step_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1355,7 @@ func (x *StepBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepBatch.ProtoReflect.Descriptor instead.
 func (*StepBatch) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_record_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_step_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StepBatch) GetIndex() uint64 {
@@ -1291,7 +1376,7 @@ var File_core_wire_step_record_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xb0\x05\n" +
+	"\x1bcore/wire/step_record.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x15core/wire/types.proto\"\xec\x05\n" +
 	"\n" +
 	"StepRecord\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -1316,7 +1401,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x06signal\x18\x10 \x01(\x05R\x06signal\x12)\n" +
 	"\x05usage\x18\x11 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x18\n" +
 	"\amessage\x18\x12 \x01(\tR\amessage\x12\x16\n" +
-	"\x06shards\x18\x13 \x01(\rR\x06shards\x12D\n" +
+	"\x06shards\x18\x13 \x01(\rR\x06shards\x12:\n" +
+	"\rfirst_failure\x18\x14 \x01(\v2\x15.rowel.v1.TaskFailureR\ffirstFailure\x12D\n" +
 	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\x12\x1a\n" +
 	"\bimported\x18\x1f \x01(\tR\bimported\"\x82\x04\n" +
 	"\tStepUsage\x12+\n" +
@@ -1345,7 +1431,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
 	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"\xe6\x02\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\xfd\x02\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -1360,7 +1446,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
 	"assignment\x18\xca\x01 \x01(\bR\n" +
 	"assignment\x12\"\n" +
-	"\fusage_series\x18\xcb\x01 \x01(\bR\vusageSeries\"=\n" +
+	"\fusage_series\x18\xcb\x01 \x01(\bR\vusageSeries\x12\x15\n" +
+	"\x05waits\x18\xcc\x01 \x01(\bR\x05waits\"=\n" +
 	"\rStepTimeLimit\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x18\n" +
 	"\aseconds\x18\x02 \x01(\rR\aseconds\"L\n" +
@@ -1368,7 +1455,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"\xf9\x01\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\xd5\x02\n" +
 	"\n" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
@@ -1378,7 +1465,12 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\n" +
 	"assignment\x18\xc9\x01 \x01(\v2\x18.rowel.v1.NodeAssignmentR\n" +
 	"assignment\x129\n" +
-	"\fusage_series\x18\xca\x01 \x01(\v2\x15.rowel.v1.UsageSeriesR\vusageSeries\"\xf4\x01\n" +
+	"\fusage_series\x18\xca\x01 \x01(\v2\x15.rowel.v1.UsageSeriesR\vusageSeries\x12,\n" +
+	"\x05waits\x18\xcb\x01 \x03(\v2\x15.rowel.v1.ProcessWaitR\x05waits\x12,\n" +
+	"\afailure\x18\xcc\x01 \x01(\v2\x11.rowel.v1.FailureR\afailure\"7\n" +
+	"\vProcessWait\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\"\xf4\x01\n" +
 	"\vUsageSeries\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x126\n" +
 	"\x17start_unix_milliseconds\x18\x02 \x01(\x03R\x15startUnixMilliseconds\x12,\n" +
@@ -1428,7 +1520,7 @@ func file_core_wire_step_record_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+	file_core_wire_step_record_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 	file_core_wire_step_record_proto_goTypes  = []any{
 		(*StepRecord)(nil),            // 0: rowel.v1.StepRecord
 		(*StepUsage)(nil),             // 1: rowel.v1.StepUsage
@@ -1438,44 +1530,50 @@ var (
 		(*StepTimeLimit)(nil),         // 5: rowel.v1.StepTimeLimit
 		(*StepSignal)(nil),            // 6: rowel.v1.StepSignal
 		(*StepAnswer)(nil),            // 7: rowel.v1.StepAnswer
-		(*UsageSeries)(nil),           // 8: rowel.v1.UsageSeries
-		(*UsagePoint)(nil),            // 9: rowel.v1.UsagePoint
-		(*NodeAssignment)(nil),        // 10: rowel.v1.NodeAssignment
-		(*AssignedDevice)(nil),        // 11: rowel.v1.AssignedDevice
-		(*StepReport)(nil),            // 12: rowel.v1.StepReport
-		(*StepRange)(nil),             // 13: rowel.v1.StepRange
-		(*StepBatch)(nil),             // 14: rowel.v1.StepBatch
-		JobState(0),                   // 15: rowel.v1.JobState
-		(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+		(*ProcessWait)(nil),           // 8: rowel.v1.ProcessWait
+		(*UsageSeries)(nil),           // 9: rowel.v1.UsageSeries
+		(*UsagePoint)(nil),            // 10: rowel.v1.UsagePoint
+		(*NodeAssignment)(nil),        // 11: rowel.v1.NodeAssignment
+		(*AssignedDevice)(nil),        // 12: rowel.v1.AssignedDevice
+		(*StepReport)(nil),            // 13: rowel.v1.StepReport
+		(*StepRange)(nil),             // 14: rowel.v1.StepRange
+		(*StepBatch)(nil),             // 15: rowel.v1.StepBatch
+		JobState(0),                   // 16: rowel.v1.JobState
+		(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
+		(*TaskFailure)(nil),           // 18: rowel.v1.TaskFailure
+		(*Failure)(nil),               // 19: rowel.v1.Failure
 	}
 )
 
 var file_core_wire_step_record_proto_depIdxs = []int32{
-	15, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
-	16, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
-	16, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
+	16, // 0: rowel.v1.StepRecord.state:type_name -> rowel.v1.JobState
+	17, // 1: rowel.v1.StepRecord.started_at:type_name -> google.protobuf.Timestamp
+	17, // 2: rowel.v1.StepRecord.ended_at:type_name -> google.protobuf.Timestamp
 	1,  // 3: rowel.v1.StepRecord.usage:type_name -> rowel.v1.StepUsage
-	16, // 4: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
-	3,  // 5: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
-	3,  // 6: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
-	2,  // 7: rowel.v1.StepUsage.disk_read:type_name -> rowel.v1.TaskCount
-	2,  // 8: rowel.v1.StepUsage.disk_written:type_name -> rowel.v1.TaskCount
-	2,  // 9: rowel.v1.StepUsage.energy:type_name -> rowel.v1.TaskCount
-	6,  // 10: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
-	5,  // 11: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
-	0,  // 12: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
-	10, // 13: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
-	8,  // 14: rowel.v1.StepAnswer.usage_series:type_name -> rowel.v1.UsageSeries
-	9,  // 15: rowel.v1.UsageSeries.points:type_name -> rowel.v1.UsagePoint
-	11, // 16: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
-	13, // 17: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
-	0,  // 18: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
-	0,  // 19: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
-	20, // [20:20] is the sub-list for method output_type
-	20, // [20:20] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	18, // 4: rowel.v1.StepRecord.first_failure:type_name -> rowel.v1.TaskFailure
+	17, // 5: rowel.v1.StepRecord.job_submitted_at:type_name -> google.protobuf.Timestamp
+	3,  // 6: rowel.v1.StepUsage.gpu_memory:type_name -> rowel.v1.TaskUsage
+	3,  // 7: rowel.v1.StepUsage.gpu_utilization:type_name -> rowel.v1.TaskUsage
+	2,  // 8: rowel.v1.StepUsage.disk_read:type_name -> rowel.v1.TaskCount
+	2,  // 9: rowel.v1.StepUsage.disk_written:type_name -> rowel.v1.TaskCount
+	2,  // 10: rowel.v1.StepUsage.energy:type_name -> rowel.v1.TaskCount
+	6,  // 11: rowel.v1.StepQuery.signal:type_name -> rowel.v1.StepSignal
+	5,  // 12: rowel.v1.StepQuery.time_limit:type_name -> rowel.v1.StepTimeLimit
+	0,  // 13: rowel.v1.StepAnswer.steps:type_name -> rowel.v1.StepRecord
+	11, // 14: rowel.v1.StepAnswer.assignment:type_name -> rowel.v1.NodeAssignment
+	9,  // 15: rowel.v1.StepAnswer.usage_series:type_name -> rowel.v1.UsageSeries
+	8,  // 16: rowel.v1.StepAnswer.waits:type_name -> rowel.v1.ProcessWait
+	19, // 17: rowel.v1.StepAnswer.failure:type_name -> rowel.v1.Failure
+	10, // 18: rowel.v1.UsageSeries.points:type_name -> rowel.v1.UsagePoint
+	12, // 19: rowel.v1.NodeAssignment.devices:type_name -> rowel.v1.AssignedDevice
+	14, // 20: rowel.v1.StepReport.range:type_name -> rowel.v1.StepRange
+	0,  // 21: rowel.v1.StepReport.steps:type_name -> rowel.v1.StepRecord
+	0,  // 22: rowel.v1.StepBatch.steps:type_name -> rowel.v1.StepRecord
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_record_proto_init() }
@@ -1490,7 +1588,7 @@ func file_core_wire_step_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_record_proto_rawDesc), len(file_core_wire_step_record_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

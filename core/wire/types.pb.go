@@ -1562,6 +1562,7 @@ type Job struct {
 	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"`                      // a limit on accruing jobs stops its age priority
 	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                             // when that last changed
 	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
+	Failure              *Failure               `protobuf:"bytes,112,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // not set: nothing is known beyond its exit status
 	Imported             string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                               // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -1954,11 +1955,204 @@ func (x *Job) GetSuspensionUnbilled() bool {
 	return false
 }
 
+func (x *Job) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 func (x *Job) GetImported() string {
 	if x != nil {
 		return x.Imported
 	}
 	return ""
+}
+
+// How an attempt has failed.
+type Failure struct {
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	First              *TaskFailure           `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`                                                      // not set: no task of a step has failed
+	OutputOffset       uint64                 `protobuf:"varint,2,opt,name=output_offset,json=outputOffset,proto3" json:"output_offset,omitempty"`                   // in the job's error stream, when that task failed; 0: unknown
+	SilenceNanoseconds int64                  `protobuf:"varint,3,opt,name=silence_nanoseconds,json=silenceNanoseconds,proto3" json:"silence_nanoseconds,omitempty"` // without output before the time limit; 0: unknown
+	Node               string                 `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`                                                        // the faulty node of a NODE_FAIL
+	Cause              string                 `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`                                                      // a health check's name, "down", "drained", "launch", or an automation's word
+	Blamed             bool                   `protobuf:"varint,6,opt,name=blamed,proto3" json:"blamed,omitempty"`                                                   // the job has exited by itself, and an automation has blamed the node
+	Waived             bool                   `protobuf:"varint,7,opt,name=waived,proto3" json:"waived,omitempty"`                                                   // the attempt is not billed
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *Failure) Reset() {
+	*x = Failure{}
+	mi := &file_core_wire_types_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Failure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Failure) ProtoMessage() {}
+
+func (x *Failure) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Failure.ProtoReflect.Descriptor instead.
+func (*Failure) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Failure) GetFirst() *TaskFailure {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *Failure) GetOutputOffset() uint64 {
+	if x != nil {
+		return x.OutputOffset
+	}
+	return 0
+}
+
+func (x *Failure) GetSilenceNanoseconds() int64 {
+	if x != nil {
+		return x.SilenceNanoseconds
+	}
+	return 0
+}
+
+func (x *Failure) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Failure) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Failure) GetBlamed() bool {
+	if x != nil {
+		return x.Blamed
+	}
+	return false
+}
+
+func (x *Failure) GetWaived() bool {
+	if x != nil {
+		return x.Waived
+	}
+	return false
+}
+
+// The end of a task that has failed by itself.
+type TaskFailure struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
+	Task          uint32                 `protobuf:"varint,2,opt,name=task,proto3" json:"task,omitempty"`
+	Node          string                 `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
+	At            *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=at,proto3" json:"at,omitempty"`
+	ExitCode      int32                  `protobuf:"varint,5,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"` // 0 if a signal has ended it
+	Signal        int32                  `protobuf:"varint,6,opt,name=signal,proto3" json:"signal,omitempty"`
+	OutOfMemory   bool                   `protobuf:"varint,7,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskFailure) Reset() {
+	*x = TaskFailure{}
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskFailure) ProtoMessage() {}
+
+func (x *TaskFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskFailure.ProtoReflect.Descriptor instead.
+func (*TaskFailure) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *TaskFailure) GetStep() uint32 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *TaskFailure) GetTask() uint32 {
+	if x != nil {
+		return x.Task
+	}
+	return 0
+}
+
+func (x *TaskFailure) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *TaskFailure) GetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.At
+	}
+	return nil
+}
+
+func (x *TaskFailure) GetExitCode() int32 {
+	if x != nil {
+		return x.ExitCode
+	}
+	return 0
+}
+
+func (x *TaskFailure) GetSignal() int32 {
+	if x != nil {
+		return x.Signal
+	}
+	return 0
+}
+
+func (x *TaskFailure) GetOutOfMemory() bool {
+	if x != nil {
+		return x.OutOfMemory
+	}
+	return false
 }
 
 // Marks a COMPLETING job that has exited, while automations decide about its end.
@@ -1973,7 +2167,7 @@ type HeldEnd struct {
 
 func (x *HeldEnd) Reset() {
 	*x = HeldEnd{}
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +2179,7 @@ func (x *HeldEnd) String() string {
 func (*HeldEnd) ProtoMessage() {}
 
 func (x *HeldEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[13]
+	mi := &file_core_wire_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +2192,7 @@ func (x *HeldEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldEnd.ProtoReflect.Descriptor instead.
 func (*HeldEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *HeldEnd) GetSince() *timestamppb.Timestamp {
@@ -2035,7 +2229,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2241,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[14]
+	mi := &file_core_wire_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2254,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Usage) GetCpuMilliseconds() uint64 {
@@ -2103,7 +2297,7 @@ type Counters struct {
 
 func (x *Counters) Reset() {
 	*x = Counters{}
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2309,7 @@ func (x *Counters) String() string {
 func (*Counters) ProtoMessage() {}
 
 func (x *Counters) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[15]
+	mi := &file_core_wire_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2322,7 @@ func (x *Counters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Counters.ProtoReflect.Descriptor instead.
 func (*Counters) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Counters) GetReadBytes() uint64 {
@@ -2166,7 +2360,7 @@ type GpuUsage struct {
 
 func (x *GpuUsage) Reset() {
 	*x = GpuUsage{}
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2372,7 @@ func (x *GpuUsage) String() string {
 func (*GpuUsage) ProtoMessage() {}
 
 func (x *GpuUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[16]
+	mi := &file_core_wire_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2385,7 @@ func (x *GpuUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GpuUsage.ProtoReflect.Descriptor instead.
 func (*GpuUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GpuUsage) GetPercent() uint32 {
@@ -2260,7 +2454,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2272,7 +2466,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[17]
+	mi := &file_core_wire_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2285,7 +2479,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Node) GetName() string {
@@ -2467,7 +2661,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2479,7 +2673,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[18]
+	mi := &file_core_wire_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2686,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Power) GetState() string {
@@ -2571,7 +2765,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2777,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[19]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2790,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2639,7 +2833,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2651,7 +2845,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2664,7 +2858,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2700,7 +2894,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2906,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2919,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2760,7 +2954,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2966,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2979,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Claim) GetCheck() string {
@@ -2828,7 +3022,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2840,7 +3034,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2853,7 +3047,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -2937,7 +3131,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2949,7 +3143,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2962,7 +3156,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -2990,7 +3184,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3002,7 +3196,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3015,7 +3209,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -3051,7 +3245,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3257,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3270,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Member) GetServerId() string {
@@ -3119,7 +3313,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3131,7 +3325,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3144,7 +3338,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -3185,7 +3379,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3197,7 +3391,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3210,7 +3404,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -3281,7 +3475,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3293,7 +3487,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3500,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -3340,7 +3534,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3352,7 +3546,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3365,7 +3559,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3416,7 +3610,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3428,7 +3622,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3441,7 +3635,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3641,7 +3835,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3653,7 +3847,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3666,7 +3860,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -3778,7 +3972,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3984,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +3997,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -3881,7 +4075,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3893,7 +4087,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3906,7 +4100,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -4094,7 +4288,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x9c\x10\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xc9\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4158,8 +4352,25 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\fnot_accruing\x18Z \x01(\bR\vnotAccruing\x129\n" +
 	"\n" +
 	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\x12/\n" +
-	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12\x1a\n" +
-	"\bimported\x18n \x01(\tR\bimported\"\x9d\x01\n" +
+	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12+\n" +
+	"\afailure\x18p \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1a\n" +
+	"\bimported\x18n \x01(\tR\bimported\"\xe6\x01\n" +
+	"\aFailure\x12+\n" +
+	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12#\n" +
+	"\routput_offset\x18\x02 \x01(\x04R\foutputOffset\x12/\n" +
+	"\x13silence_nanoseconds\x18\x03 \x01(\x03R\x12silenceNanoseconds\x12\x12\n" +
+	"\x04node\x18\x04 \x01(\tR\x04node\x12\x14\n" +
+	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06blamed\x18\x06 \x01(\bR\x06blamed\x12\x16\n" +
+	"\x06waived\x18\a \x01(\bR\x06waived\"\xce\x01\n" +
+	"\vTaskFailure\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\x12\x12\n" +
+	"\x04task\x18\x02 \x01(\rR\x04task\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12*\n" +
+	"\x02at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x1b\n" +
+	"\texit_code\x18\x05 \x01(\x05R\bexitCode\x12\x16\n" +
+	"\x06signal\x18\x06 \x01(\x05R\x06signal\x12\"\n" +
+	"\rout_of_memory\x18\a \x01(\bR\voutOfMemory\"\x9d\x01\n" +
 	"\aHeldEnd\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x127\n" +
 	"\texited_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bexitedAt\x12'\n" +
@@ -4438,7 +4649,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 38)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 40)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -4454,34 +4665,36 @@ var (
 		(*Payload)(nil),               // 11: rowel.v1.Payload
 		(*Placement)(nil),             // 12: rowel.v1.Placement
 		(*Job)(nil),                   // 13: rowel.v1.Job
-		(*HeldEnd)(nil),               // 14: rowel.v1.HeldEnd
-		(*Usage)(nil),                 // 15: rowel.v1.Usage
-		(*Counters)(nil),              // 16: rowel.v1.Counters
-		(*GpuUsage)(nil),              // 17: rowel.v1.GpuUsage
-		(*Node)(nil),                  // 18: rowel.v1.Node
-		(*Power)(nil),                 // 19: rowel.v1.Power
-		(*Reboot)(nil),                // 20: rowel.v1.Reboot
-		(*Recovery)(nil),              // 21: rowel.v1.Recovery
-		(*Objection)(nil),             // 22: rowel.v1.Objection
-		(*Claim)(nil),                 // 23: rowel.v1.Claim
-		(*CheckReport)(nil),           // 24: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 25: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 26: rowel.v1.JobValues
-		(*Member)(nil),                // 27: rowel.v1.Member
-		(*JobRef)(nil),                // 28: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 29: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 30: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 31: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 32: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 33: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 34: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 35: rowel.v1.AgentSettings
-		nil,                           // 36: rowel.v1.Node.LabelsEntry
-		nil,                           // 37: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 38: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 39: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 40: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 41: google.protobuf.Duration
+		(*Failure)(nil),               // 14: rowel.v1.Failure
+		(*TaskFailure)(nil),           // 15: rowel.v1.TaskFailure
+		(*HeldEnd)(nil),               // 16: rowel.v1.HeldEnd
+		(*Usage)(nil),                 // 17: rowel.v1.Usage
+		(*Counters)(nil),              // 18: rowel.v1.Counters
+		(*GpuUsage)(nil),              // 19: rowel.v1.GpuUsage
+		(*Node)(nil),                  // 20: rowel.v1.Node
+		(*Power)(nil),                 // 21: rowel.v1.Power
+		(*Reboot)(nil),                // 22: rowel.v1.Reboot
+		(*Recovery)(nil),              // 23: rowel.v1.Recovery
+		(*Objection)(nil),             // 24: rowel.v1.Objection
+		(*Claim)(nil),                 // 25: rowel.v1.Claim
+		(*CheckReport)(nil),           // 26: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 27: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 28: rowel.v1.JobValues
+		(*Member)(nil),                // 29: rowel.v1.Member
+		(*JobRef)(nil),                // 30: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 31: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 32: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 33: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 34: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 35: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 36: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 37: rowel.v1.AgentSettings
+		nil,                           // 38: rowel.v1.Node.LabelsEntry
+		nil,                           // 39: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 40: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 41: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 42: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 43: google.protobuf.Duration
 	}
 )
 
@@ -4489,76 +4702,79 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	39, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	39, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	41, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	41, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	28, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	30, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	39, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	41, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
-	15, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
-	16, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
+	17, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
+	18, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
 	4,  // 15: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
 	0,  // 16: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 17: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 18: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	39, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	39, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	39, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	41, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	41, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	41, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 22: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	15, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	39, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	17, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	41, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 25: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	39, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	21, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	39, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	39, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	40, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
-	14, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	39, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
-	39, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	41, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	23, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	41, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	41, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	42, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	16, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
+	41, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	41, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
 	4,  // 34: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
-	39, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
-	39, // 36: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	39, // 37: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	17, // 38: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	36, // 39: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 40: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 41: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	39, // 42: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	39, // 43: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	22, // 44: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	23, // 45: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	19, // 46: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	39, // 47: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	39, // 48: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	20, // 49: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	39, // 50: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	39, // 51: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	39, // 52: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	41, // 53: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	41, // 54: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	25, // 55: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	37, // 56: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	26, // 57: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	38, // 58: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 59: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	28, // 60: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	29, // 61: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 62: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	31, // 63: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	33, // 64: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	39, // 65: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	39, // 66: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 67: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	41, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	14, // 36: rowel.v1.Job.failure:type_name -> rowel.v1.Failure
+	15, // 37: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
+	41, // 38: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
+	41, // 39: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	41, // 40: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	19, // 41: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	38, // 42: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 43: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 44: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	41, // 45: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	41, // 46: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	24, // 47: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	25, // 48: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	21, // 49: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	41, // 50: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	41, // 51: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	22, // 52: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	41, // 53: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	41, // 54: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	41, // 55: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	43, // 56: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	43, // 57: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	27, // 58: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	39, // 59: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	28, // 60: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	40, // 61: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 62: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	30, // 63: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	31, // 64: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 65: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	33, // 66: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	35, // 67: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	41, // 68: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	41, // 69: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 70: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	71, // [71:71] is the sub-list for method output_type
+	71, // [71:71] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4567,17 +4783,17 @@ func file_core_wire_types_proto_init() {
 		return
 	}
 	file_core_wire_message_proto_init()
-	file_core_wire_types_proto_msgTypes[27].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[32].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[33].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -245,8 +245,8 @@ func (t *tester) automationRequest(l *lua.LState) *abi.AutomationRequest {
 	t.setClock(&r.Now)
 	for i := range r.Events {
 		r.Events[i].At = cmp.Or(r.Events[i].At, r.Now)
-		if grant := abi.GrantActionPrefix + abi.ActionHoldEnd; r.Events[i].Kind == abi.EventEnding && !slices.Contains(t.grants, grant) {
-			l.RaiseError("the event ending requires the grant %q: add it to grants", grant)
+		if !synthetic.IsGranted(&r.Events[i], t.grants) {
+			l.RaiseError("the event ending requires the grant %q: add it to grants", abi.GrantActionPrefix+abi.ActionHoldEnd)
 		}
 	}
 	return &r

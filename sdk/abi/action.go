@@ -28,6 +28,14 @@ const (
 	// ActionEndReservation deletes the advance reservation Reservation, as scontrol does. It is refused while a job runs
 	// in it. Since ABI 1.7.
 	ActionEndReservation = "end_reservation"
+
+	// ActionCheck runs the health checks of Nodes now, or without Nodes those of all nodes of Job. EventChecked follows
+	// within Seconds. If this automation holds the end of Job open, it stays so until then. Since ABI 1.7.
+	ActionCheck = "check"
+
+	// ActionBlame makes the end of Job, which this automation holds open, a NODE_FAIL of the first of Nodes, with a Cause.
+	// ActionRequeue may follow. Since ABI 1.7.
+	ActionBlame = "blame"
 )
 
 // The values of Action.Scope. Without one, the job's steps get the signal.
@@ -39,12 +47,18 @@ const (
 // MaxEndSeconds bounds how long automations can hold a job's end open.
 const MaxEndSeconds = 3600
 
+// DefaultCheckSeconds is how long ActionCheck waits for nodes if it has no Seconds.
+const DefaultCheckSeconds = 120
+
+// MaxCauseBytes bounds Action.Cause.
+const MaxCauseBytes = 64
+
 // GrantedActions returns the kinds of action that need a grant of their own.
 func GrantedActions() []string {
 	return []string{
 		ActionCancel, ActionRequeue, ActionHold, ActionRelease, ActionNotify, ActionAnnotate, ActionDrain, ActionResume,
 		ActionPower, ActionReboot, ActionAllow, ActionUpdate, ActionSignal, ActionSuspend, ActionResumeJob, ActionSubmit,
-		ActionRequeueFinished, ActionHoldEnd, ActionEndReservation,
+		ActionRequeueFinished, ActionHoldEnd, ActionEndReservation, ActionCheck, ActionBlame,
 	}
 }
 
@@ -72,7 +86,7 @@ type AutomationAnswer struct {
 // Action is one proposal of an automation. One that no longer applies is refused, and the others still take effect.
 type Action struct {
 	Kind   string `json:"kind"`
-	Reason string `json:"reason,omitempty"` // one sentence, for the audit log and for users; required except to run, allow and warn
+	Reason string `json:"reason,omitempty"` // one sentence, for the audit log and for users; required except to run, allow, check and warn
 	Tag    string `json:"tag,omitempty"`    // returned in EventResult and EventRefused
 
 	Job     uint64 `json:"job,omitempty"`
@@ -93,7 +107,7 @@ type Action struct {
 
 	Account  string `json:"account,omitempty"`
 	Resource string `json:"resource,omitempty"`
-	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0; to hold an end, up to 3600
+	Seconds  int64  `json:"seconds,omitempty"` // added to Allowance.Left, which starts at 0; to check or to hold an end, up to 3600
 	Remove   bool   `json:"remove,omitempty"`
 
 	// Since ABI 1.5.
@@ -109,6 +123,7 @@ type Action struct {
 	WithPrevious bool `json:"with_previous,omitempty"`
 
 	Reservation string `json:"reservation,omitempty"` // a name; since ABI 1.7
+	Cause       string `json:"cause,omitempty"`       // a word by which reports group failures; since ABI 1.7
 }
 
 // Wake asks for a timer call no later than at.

@@ -1,5 +1,7 @@
 package abi
 
+import "slices"
+
 // The inputs of an automation. The first four select events; the others add to a request.
 const (
 	InputJobStarts  = "job-starts"  // EventSubmitted and EventStarted
@@ -50,7 +52,13 @@ const (
 
 	// EventEnding is sent to an automation that has the grant of ActionHoldEnd, when a batch job has exited by itself.
 	// The job stays COMPLETING until this call is committed, or for as long as ActionHoldEnd asks. Since ABI 1.5.
+	//
+	// With only the grant of ActionBlame, it is sent for jobs that have not succeeded, and one with a single node frees
+	// that node meanwhile.
 	EventEnding = "ending"
+
+	// EventChecked is the result of ActionCheck. It holds a job's end open as EventEnding does. Since ABI 1.7.
+	EventChecked = "checked"
 
 	// EventUsageReset requires InputBudgets. Since ABI 1.5.
 	EventUsageReset = "usage_reset"
@@ -132,6 +140,41 @@ type Event struct {
 	Output   string   `json:"output,omitempty"`    // the first 4 KiB of its standard output
 
 	Reset *UsageReset `json:"reset,omitempty"` // of EventUsageReset
+
+	// Faults is of EventChecked, with at most 64. Nodes then has those that did not run their checks in time.
+	Faults []NodeFault `json:"faults,omitempty"`
+}
+
+// NodeFault is evidence against a node.
+type NodeFault struct {
+	Node   string `json:"node"`
+	Cause  string `json:"cause"` // the name of a health check, CauseDown or CauseDrained
+	Reason string `json:"reason"`
+
+	// InService means that the node still accepts jobs, as when the drain limit is reached.
+	InService bool `json:"in_service,omitempty"`
+}
+
+// The causes of a NodeFault that are no health checks.
+const (
+	CauseDown    = "down"    // the node does not respond
+	CauseDrained = "drained" // it has drained itself when the job ended, as by a failed epilog
+)
+
+// TaskFailure is the task of a job that failed first.
+type TaskFailure struct {
+	Step     uint32 `json:"step"`
+	Task     uint32 `json:"task"`
+	Node     string `json:"node"`
+	At       int64  `json:"at"`
+	ExitCode int32  `json:"exit_code,omitempty"`
+	Signal   int32  `json:"signal,omitempty"`
+}
+
+// HoldsEnds reports whether an automation with these grants gets EventEnding for a job that has exited in a state.
+func HoldsEnds(grants []string, state string) bool {
+	return slices.Contains(grants, GrantActionPrefix+ActionHoldEnd) ||
+		(state != "COMPLETED" && slices.Contains(grants, GrantActionPrefix+ActionBlame))
 }
 
 // JobInfo describes one attempt of a job. Its sizes are totals: as allocated, or as requested if it has not started.
@@ -187,6 +230,13 @@ type JobInfo struct {
 	Charge      *Charge     `json:"charge,omitempty"`      // once it has started; requires InputBudgets
 
 	Partitions []string `json:"partitions,omitempty"` // of a pending job with a partition list: all of them; since ABI 1.7
+
+	// Since ABI 1.7.
+	FirstFailure *TaskFailure `json:"first_failure,omitempty"` // only of a task that srun has started
+	FailedNode   string       `json:"failed_node,omitempty"`   // of a NODE_FAIL, like the next two
+	Cause        string       `json:"cause,omitempty"`
+	Blamed       bool         `json:"blamed,omitempty"` // by ActionBlame
+	NoRequeue    bool         `json:"no_requeue,omitempty"`
 
 	// JSON is the text from which the SDK decoded the other fields.
 	JSON string `json:"-"`

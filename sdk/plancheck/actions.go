@@ -28,12 +28,13 @@ func checkAction(a *abi.Action) error {
 	onJob := []string{
 		abi.ActionCancel, abi.ActionRequeue, abi.ActionHold, abi.ActionRelease, abi.ActionNotify, abi.ActionAnnotate,
 		abi.ActionUpdate, abi.ActionSignal, abi.ActionSuspend, abi.ActionResumeJob, abi.ActionRequeueFinished, abi.ActionHoldEnd,
+		abi.ActionBlame,
 	}
-	onNodes := []string{abi.ActionDrain, abi.ActionResume, abi.ActionPower, abi.ActionReboot}
+	onNodes := []string{abi.ActionDrain, abi.ActionResume, abi.ActionPower, abi.ActionReboot, abi.ActionBlame}
 	switch {
 	case needsOwnGrant(a) && !slices.Contains(abi.GrantedActions(), a.Kind):
 		return fmt.Errorf("unknown kind: use run, warn or one of %s", strings.Join(abi.GrantedActions(), ", "))
-	case a.Reason == "" && needsOwnGrant(a) && a.Kind != abi.ActionAllow:
+	case a.Reason == "" && needsOwnGrant(a) && a.Kind != abi.ActionAllow && a.Kind != abi.ActionCheck:
 		return errors.New("a reason is required")
 	case len(a.Reason) > abi.MaxSentence || len(a.Tag) > abi.MaxTagBytes:
 		return fmt.Errorf("a reason has at most %d bytes, and a tag %d", abi.MaxSentence, abi.MaxTagBytes)
@@ -45,6 +46,12 @@ func checkAction(a *abi.Action) error {
 		return errors.New("end_reservation requires a reservation, and no other action takes one")
 	case len(a.Reservation) > abi.MaxSentence:
 		return errors.New("the reservation's name is too long")
+	case a.Kind == abi.ActionCheck && a.Job == 0 && len(a.Nodes) == 0:
+		return errors.New("it names neither a job nor nodes")
+	case (a.Kind == abi.ActionBlame) != (a.Cause != ""):
+		return errors.New("blame requires a cause, and no other action takes one")
+	case len(a.Cause) > abi.MaxCauseBytes:
+		return fmt.Errorf("a cause has at most %d bytes", abi.MaxCauseBytes)
 	case a.Kind == abi.ActionRun && a.Command == "":
 		return errors.New("it names no command")
 	case a.Command != "" && a.Kind != abi.ActionRun && a.Kind != abi.ActionPower:
@@ -76,7 +83,7 @@ func checkJobAction(a *abi.Action) error {
 		return errors.New("the signal must be a number from 1 to 64")
 	case a.Scope != "" && a.Scope != abi.ScopeScript && a.Scope != abi.ScopeAll:
 		return errors.New("the scope must be script, all or empty")
-	case a.Kind == abi.ActionHoldEnd && (a.Seconds < 0 || a.Seconds > abi.MaxEndSeconds):
+	case (a.Kind == abi.ActionHoldEnd || a.Kind == abi.ActionCheck) && (a.Seconds < 0 || a.Seconds > abi.MaxEndSeconds):
 		return fmt.Errorf("seconds must be from 0 to %d", abi.MaxEndSeconds)
 	}
 	return nil

@@ -69,6 +69,9 @@ func newCluster(automation string, r *abi.AutomationRequest, owned map[subject]b
 				abi.EventSubmitted: cmp.Or(e.Job.State, jobPending), abi.EventStarted: cmp.Or(e.Job.State, jobRunning),
 				abi.EventRequeued: jobPending, abi.EventEnding: jobEnding, abi.EventEnded: jobFinished,
 			}
+			if e.Kind == abi.EventChecked && !slices.Contains([]string{jobPending, jobRunning, jobSuspended}, e.Job.State) {
+				states[e.Kind] = jobEnding
+			}
 			c.addJob(*e.Job, cmp.Or(states[e.Kind], e.Job.State))
 		}
 	}
@@ -129,6 +132,7 @@ func ruleOf(a *abi.Action) (_ jobRule, restricted bool) {
 		abi.ActionResumeJob:       {[]string{jobSuspended}, ""}, // it runs again after the call
 		abi.ActionRequeueFinished: {[]string{jobFinished}, jobPending},
 		abi.ActionHoldEnd:         {[]string{jobEnding}, ""},
+		abi.ActionBlame:           {[]string{jobEnding}, ""},
 	}[a.Kind]
 	return rule, restricted
 }
@@ -161,7 +165,7 @@ func (c *cluster) onJob(a *abi.Action, job *abi.JobInfo) (refusal string) {
 		return fmt.Sprintf("job %d has never started", job.ID)
 	case job.Interactive && (requeues || a.Kind == abi.ActionSubmit):
 		return fmt.Sprintf("job %d has no batch script", job.ID)
-	case requeues && job.Request != nil && job.Request.NoRequeue:
+	case requeues && (job.NoRequeue || (job.Request != nil && job.Request.NoRequeue)):
 		return fmt.Sprintf("job %d was submitted with --no-requeue", job.ID)
 	case undoes && !c.owned[subject{job: job.ID}] && !strings.Contains(job.Message, c.user):
 		return fmt.Sprintf("job %d was not held or suspended by this automation", job.ID)

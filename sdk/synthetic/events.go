@@ -1,6 +1,7 @@
 package synthetic
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -42,10 +43,13 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 
 // Granted removes from the result of Declared the events that require a grant which the automation lacks.
 func Granted(r *abi.AutomationRequest, grants []string) *abi.AutomationRequest {
-	if !slices.Contains(grants, abi.GrantActionPrefix+abi.ActionHoldEnd) {
-		r.Events = slices.DeleteFunc(r.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding })
-	}
+	r.Events = slices.DeleteFunc(r.Events, func(e abi.Event) bool { return !IsGranted(&e, grants) })
 	return r
+}
+
+// IsGranted reports whether an automation with these grants can get an event.
+func IsGranted(e *abi.Event, grants []string) bool {
+	return e.Kind != abi.EventEnding || abi.HoldsEnds(grants, cmp.Or(e.Job, &abi.JobInfo{}).State)
 }
 
 func declaredOf(jobs []abi.JobInfo, inputs []string) []abi.JobInfo {

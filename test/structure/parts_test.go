@@ -35,7 +35,7 @@ var parts = []part{
 		"core/api/client":       3,
 		"core/internal/admit":   4,
 		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,
-		"core/api": 5, "core/internal/automation": 5,
+		"core/api": 5, "core/internal/automation": 5, "core/internal/diagnose": 5,
 		"core/controller": 6,
 	}},
 	{"Tools", map[string]int{

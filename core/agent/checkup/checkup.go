@@ -52,7 +52,7 @@ type Config struct {
 type pace struct {
 	spread time.Duration // over which agents that learn of a check at the same time fetch it
 	retry  time.Duration // after a check could not be started; it doubles, up to ten times this
-	again  time.Duration // between two answers of a check that has the node to itself
+	again  time.Duration // between two answers of a check that has the node to itself, or confirms a failure
 }
 
 // Checkup asks checks. Its methods may be called from any goroutine.
@@ -70,6 +70,8 @@ type Checkup struct {
 	told    bool                        // guarded by mu; the leader has said what is active
 	orders  []Order                     // guarded by mu; those of its last word
 	reports map[string]core.CheckReport // guarded by mu; by check
+
+	examiners map[string]*examiner // guarded by mu; the last that was started for each check
 }
 
 // New opens the directory. It starts nothing.
@@ -81,7 +83,7 @@ func New(config Config) (*Checkup, error) {
 	c := &Checkup{
 		config: config, store: store, pace: pace{spread: 2 * time.Second, retry: 30 * time.Second, again: time.Second},
 		turn: make(chan struct{}, 1), news: make(chan struct{}, 1), wake: make(chan struct{}, 1),
-		reports: map[string]core.CheckReport{}, runners: newRunners(config.Commands),
+		reports: map[string]core.CheckReport{}, runners: newRunners(config.Commands), examiners: map[string]*examiner{},
 	}
 	c.turn <- struct{}{}
 	return c, nil

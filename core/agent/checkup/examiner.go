@@ -25,6 +25,9 @@ type examiner struct {
 	orders chan Order // the newest that was told
 	stop   func()     // ends it and waits for that
 
+	urgent chan chan<- core.CheckReport // asks for a verdict now; see RunNow
+	done   chan struct{}                // closed when its goroutine has returned
+
 	interrupt atomic.Pointer[context.CancelFunc] // kills the commands that are running
 }
 
@@ -32,7 +35,13 @@ type examiner struct {
 func (c *Checkup) examine(ctx context.Context, order Order) *examiner {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	e := &examiner{Checkup: c, order: order, orders: make(chan Order, 1), stop: func() { cancel(); <-done }}
+	e := &examiner{
+		Checkup: c, order: order, orders: make(chan Order, 1), stop: func() { cancel(); <-done },
+		urgent: make(chan chan<- core.CheckReport), done: done,
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.examiners[order.Name] = e
 	go func() {
 		defer close(done)
 		e.run(ctx, order)
@@ -63,26 +72,35 @@ func (e *examiner) run(ctx context.Context, order Order) {
 			_ = guest.Close(context.WithoutCancel(ctx)) // nobody calls it any more
 		}
 	}()
-	for retry := e.pace.retry; ; retry = min(2*retry, 10*e.pace.retry) {
+	for retry := e.pace.retry; ctx.Err() == nil; retry = min(2*retry, 10*e.pace.retry) {
 		if guest == nil {
 			guest = e.start(ctx, &order)
 		}
 		if guest != nil && (order.Routine.When != core.CheckIdle || order.Claim != 0) {
 			e.ask(ctx, guest, &order)
 		}
-		due := time.NewTimer(e.pause(guest != nil, retry, &order))
+		e.rest(ctx, guest, &order, e.pause(guest != nil, retry, &order))
+	}
+}
+
+// rest serves urgent requests until the next run is due, or a new order has replaced the given one.
+func (e *examiner) rest(ctx context.Context, guest *plugin.Plugin, order *Order, pause time.Duration) {
+	due := time.NewTimer(pause)
+	defer due.Stop()
+	for {
 		select {
+		case answer := <-e.urgent:
+			answer <- e.confirm(ctx, guest, order)
+			continue
 		case next := <-e.orders:
 			if guest != nil && next.ResetIndex != order.ResetIndex {
 				guest.Reset()
 			}
-			order = next
+			*order = next
 		case <-due.C:
 		case <-ctx.Done():
-			due.Stop()
-			return
 		}
-		due.Stop()
+		return
 	}
 }
 

@@ -18,3 +18,18 @@ func JobFile(pattern string, job *core.Job, node string) string {
 	}
 	return cmp.Or(job.Spec.WorkDir, "/") + "/" + path // not cleaned: a/../b may cross a link
 }
+
+// StreamFile returns the file with a started job's standard output or error, or "" if it names none.
+func StreamFile(job *core.Job, stderr bool) string {
+	name := job.Spec.Output
+	if _, own := core.OwnDescriptor(job.Spec.Error); stderr && job.Spec.Error != "" && !(own && job.Spec.SharesOutput()) {
+		name = job.Spec.Error
+	}
+	if fd, _ := core.OwnDescriptor(name); fd == core.Stderr {
+		name = job.Spec.Error
+	}
+	if _, own := core.OwnDescriptor(name); own || name == "" {
+		return ""
+	}
+	return JobFile(name, job, job.BatchHost())
+}

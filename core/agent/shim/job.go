@@ -51,6 +51,7 @@ type job struct {
 	derived atomic.Uint32                       // the highest wait status of its steps
 
 	confinement confinement
+	failure     failureNotes
 
 	mu        sync.Mutex // guards all below
 	stopped   *core.JobReport
@@ -160,6 +161,7 @@ func (j *job) work(acc account) core.JobReport {
 		return j.launchFailure(err)
 	}
 	defer c.closeFiles()
+	j.watchOutput(c)
 	p, err := j.start(c)
 	if err != nil {
 		return j.launchFailure(j.blameStart(c, err))
@@ -188,6 +190,7 @@ func (j *job) work(acc account) core.JobReport {
 	if lostOutput != nil && report.State == core.JobCompleted { // the pipe hid the write error from the job
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}
+	report.Failure = j.failure.final(report.State)
 	used := j.family.takeUsage()
 	report.Usage = core.Usage{CPUTime: (used.User + used.System).Round(time.Millisecond), MaxRSS: max(used.RSS, <-held)}
 	report.SystemTime = used.System.Round(time.Millisecond)

@@ -35,7 +35,11 @@ func (j *job) noticeFile(c command) *os.File {
 // query writes the notice of scontrol notify, and passes any other query to the step manager.
 func (j *job) query(q *wire.StepQuery) *wire.StepAnswer {
 	if q.GetNotice() == "" {
-		return j.steps.Query(q)
+		answer := j.steps.Query(q)
+		if failure := j.failure.current(); failure != nil {
+			answer.Failure = wire.FromFailure(failure)
+		}
+		return answer
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -56,6 +56,7 @@ func newSteps(j *job) *steps {
 	s.Manager = stepmgr.New(stepmgr.Config{
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
 		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: killSessions, Record: j.recordStep,
+		Failed: j.failure.noteTask,
 	})
 	return s
 }

@@ -40,6 +40,9 @@ func (j *job) newLimitClock() *limitClock {
 		c.grace = componentGrace
 	}
 	c.expire = func(limit time.Duration) {
+		if !j.order.GetHost() {
+			j.failure.noteSilence()
+		}
 		j.stop(core.JobReport{
 			State: core.JobTimeout, Reason: core.ReasonTimeLimit,
 			Message: fmt.Sprintf("it reached its time limit of %v", limit),

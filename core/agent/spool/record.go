@@ -60,6 +60,40 @@ type recordEnd struct {
 	UnknownUser bool          `json:"unknown_user,omitempty"`
 	EndedAt     time.Time     `json:"ended_at,omitzero"`
 	Ran         time.Duration `json:"ran_ns,omitempty"`
+
+	Failure *recordFailure `json:"failure,omitempty"`
+}
+
+type recordFailure struct {
+	Step         core.StepID   `json:"step,omitempty"`
+	Task         uint32        `json:"task,omitempty"`
+	Node         string        `json:"node,omitempty"`
+	At           time.Time     `json:"at,omitzero"`
+	ExitCode     int32         `json:"exit_code,omitempty"`
+	Signal       int32         `json:"signal,omitempty"`
+	OutOfMemory  bool          `json:"out_of_memory,omitempty"`
+	OutputOffset uint64        `json:"output_offset,omitempty"`
+	Silence      time.Duration `json:"silence_ns,omitempty"`
+}
+
+func recordOfFailure(f *core.Failure) *recordFailure {
+	if f == nil {
+		return nil
+	}
+	return &recordFailure{
+		Step: f.First.Step, Task: f.First.Task, Node: f.First.Node, At: f.First.At, ExitCode: f.First.ExitCode,
+		Signal: f.First.Signal, OutOfMemory: f.First.OutOfMemory, OutputOffset: f.OutputOffset, Silence: f.Silence,
+	}
+}
+
+func (f *recordFailure) failure() *core.Failure {
+	if f == nil {
+		return nil
+	}
+	first := core.TaskFailure{
+		Step: f.Step, Task: f.Task, Node: f.Node, At: f.At, ExitCode: f.ExitCode, Signal: f.Signal, OutOfMemory: f.OutOfMemory,
+	}
+	return &core.Failure{First: first, OutputOffset: f.OutputOffset, Silence: f.Silence}
 }
 
 func (l recordLine) encode() ([]byte, error) {
@@ -111,6 +145,7 @@ func endLine(r core.JobReport) recordLine {
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
 		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
 		System: r.SystemTime.Milliseconds(), Read: r.Counters.ReadBytes, Written: r.Counters.WrittenBytes,
+		Failure: recordOfFailure(r.Failure),
 	}}
 }
 
@@ -123,5 +158,6 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 		Counters:   core.Counters{ReadBytes: e.Read, WrittenBytes: e.Written},
 		Unstarted:  e.Unstarted, Drain: e.Drain,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
+		Failure: e.Failure.failure(),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -237,12 +238,16 @@ func (c *crew) take(body *wire.StepBody) {
 // await tells the end of a task after the output that it has written.
 func (c *crew) await(t *task) {
 	end := t.wait()
+	exited, told := time.Now(), chans.Closed(c.terminated)
 	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !chans.Closed(c.killed) {
 		end.OutOfMemory = c.limits.OOMKills() > c.limits.oomKills
 	}
 	end.Terminated = c.order.GetStep().GetJob() != 0 && chans.Closed(c.terminated)
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
+	}
+	if failed := end.GetExitCode() != 0 || end.GetInMpi(); failed && !told {
+		end.FailedUnixNano = exited.UnixNano()
 	}
 	t.drain()
 	// Its child processes may still write: in the background, or a checkpoint after SIGTERM has ended their shell.

@@ -23,6 +23,7 @@ type ending struct {
 	exited    []uint32    // ranks
 	firstExit *time.Timer // of --wait
 	afterTerm *time.Timer // of the SIGKILL that follows a forwarded SIGTERM
+	failedAt  time.Time   // of the first task that has failed by itself; zero: none has
 
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
@@ -53,6 +54,7 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
 	from.worst = worse(from.worst, end)
 	r.noteFailure(from, end)
+	r.noteFirstFailure(from, end)
 	stepOver, nodeOver, options := r.left == 0, from.left == 0, from.output.call.options()
 	if options.Wait > 0 && r.firstExit == nil {
 		r.firstExit = time.AfterFunc(options.Wait, func() {

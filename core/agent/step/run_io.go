@@ -30,11 +30,14 @@ type output struct {
 	files    *taskFiles // nil: none were opened
 	closed   bool
 	lost     error // the first error in writing
+	trail    trail
 }
 
 type stream struct {
 	to   io.Writer
 	only *uint32 // the one rank that is shown; nil: all
+
+	redirected bool // to a file of the step's own
 }
 
 func newOutput(c *Call, tasks uint32, strict bool) *output {
@@ -62,7 +65,7 @@ func (o *output) redirect(files *taskFiles) error {
 			if err != nil {
 				return core.Errorf(core.Invalid, "%s: %w", option, err)
 			}
-			o.streams[i].to = file
+			o.streams[i].to, o.streams[i].redirected = file, true
 		}
 	}
 	if options.Input != "" && !onNodes(options.Input) {
@@ -87,8 +90,10 @@ func (o *output) write(chunk *wire.TaskOutput) (err error) {
 	switch {
 	case o.closed || s.to == io.Discard || s.only != nil && *s.only != chunk.GetRank():
 	case !o.call.Label:
+		o.trail.note(chunk, 0, s.redirected)
 		_, err = s.to.Write(chunk.GetData())
 	default:
+		o.trail.note(chunk, o.labelWidth+len(": "), s.redirected)
 		if o.labelers[key] == nil {
 			o.labelers[key] = newLabeler(s.to, chunk.GetRank(), o.labelWidth)
 		}

@@ -14,7 +14,17 @@ import (
 
 // Explain returns the reason why a job is pending. For an array it explains the first pending record.
 func (c *Client) Explain(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
-	response, err := callJobExplain(ctx, c, &wire.ExplainRequest{Ref: wire.FromJobRef(ref)})
+	return c.explain(ctx, &wire.ExplainRequest{Ref: wire.FromJobRef(ref)})
+}
+
+// Diagnose is Explain for a job in any state. For one that is not pending, only Job and Diagnosis are set. Of an array
+// without pending elements, it takes the one that failed first.
+func (c *Client) Diagnose(ctx context.Context, ref core.JobRef) (core.Explanation, error) {
+	return c.explain(ctx, &wire.ExplainRequest{Ref: wire.FromJobRef(ref), Diagnose: true})
+}
+
+func (c *Client) explain(ctx context.Context, request *wire.ExplainRequest) (core.Explanation, error) {
+	response, err := callJobExplain(ctx, c, request)
 	if err != nil {
 		return core.Explanation{}, err
 	}

@@ -61,7 +61,7 @@ func (c *Client) PreserveDefaults(ctx context.Context, spec *core.ClusterSpec) e
 	if response.GetPreserves() {
 		spec.PreserveStrictDefaults()
 	}
-	spec.Slurm.PreserveDefaultsOf(response.GetUpgradedFrom())
+	spec.PreserveDefaultsOf(response.GetUpgradedFrom())
 	return err
 }
 

@@ -41,7 +41,14 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Accounted(now) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
-		HetLeader: uint64(job.HetLeader()),
+		HetLeader: uint64(job.HetLeader()), NoRequeue: spec.NoRequeue,
+	}
+	failure := job.Failed()
+	info.FailedNode, info.Cause, info.Blamed = failure.Node, failure.Cause, failure.Blamed
+	if first := failure.First; first.Node != "" {
+		info.FirstFailure = &abi.TaskFailure{
+			Step: uint32(first.Step), Task: first.Task, Node: first.Node, At: millis(first.At), ExitCode: first.ExitCode, Signal: first.Signal,
+		}
 	}
 	if job.State == core.JobPending && spec.On().Partitions != "" {
 		info.Partitions = spec.Partitions()

@@ -48,6 +48,8 @@ type Executor struct {
 	// Stopped returns the automations that are known not to run. They hold no job's end. It may be nil.
 	Stopped func() map[string]bool
 
+	rounds checkRounds
+
 	mu       sync.Mutex
 	runs     map[string]*run   // guarded by mu, like their fields; by ID
 	began    map[string]start  // guarded by mu; by node
@@ -75,6 +77,9 @@ type queue struct {
 }
 
 func (q queue) limit() int {
+	if q.command == core.CheckCommand { // these only wait for the rounds that they share
+		return core.MaxCommandCalls
+	}
 	if q.onNode || q.command == core.SignalCommand { // these can wait for an agent
 		return maxNodeRuns
 	}
@@ -91,14 +96,19 @@ func (x *Executor) Run(ctx context.Context) error {
 	var group sync.WaitGroup
 	x.reset()
 	defer x.reset()
+	defer x.rounds.running.Wait()
 	defer group.Wait()
 	finished := make(chan struct{}, 1)
 	launch := func(r *run) {
-		ctx, cancel := context.WithCancel(ctx)
+		running, cancel := context.WithCancel(ctx)
 		call := r.call
 		r.cancel = cancel
 		group.Go(func() {
-			x.record(ctx, r, x.execute(ctx, call))
+			if call.Command == core.CheckCommand {
+				x.record(running, r, x.check(running, ctx, call))
+			} else {
+				x.record(running, r, x.execute(running, call))
+			}
 			chans.Notify(finished)
 		})
 	}
@@ -197,11 +207,15 @@ func (x *Executor) follow(view *state.View, now time.Time) (listed []*run) {
 		r := x.runs[call.ID]
 		if r == nil {
 			r = &run{queue: queue{call.Command, call.OnNode}, backoff: retry.New(time.Second, maxRetry, retry.QuarterJitter)}
-			r.nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
+			if call.Command != core.CheckCommand { // it waits for no other run
+				r.nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
+			}
 			x.runs[call.ID] = r
 		}
 		if r.call != call && (r.call == nil || *r.call != *call) { // it is new, replayed or extended
-			r.due = now.Add(call.Wait) // a new leader starts the wait again
+			if r.due = now; call.Command == core.EndCommand {
+				r.due = now.Add(call.Wait) // a new leader starts the wait again
+			}
 			r.backoff.Reset()
 			if r.outcome != nil && r.outcome.Error != "" {
 				r.outcome = nil

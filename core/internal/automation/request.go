@@ -106,6 +106,9 @@ func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now
 			if request.Events = append(request.Events, *event); event.Job != nil {
 				size += textBytes(event.Job)
 			}
+			for _, fault := range event.Faults {
+				size += len(fault.Node) + len(fault.Reason)
+			}
 		}
 	}
 	return next
@@ -143,6 +146,8 @@ func (r *Runner) eventOf(
 		return nil, batch.Index == view.Restored() // a restore has removed the job
 	case e.Kind == core.EventEnding && (job == nil || job.Attempt != e.Attempt || r.Shadow == nil && !job.EndHeld()):
 		return nil, true // its time is up, or another has decided
+	case e.Kind == core.EventChecked && job != nil && job.Attempt != e.Attempt:
+		job = nil // it has started again
 	case e.Node != "" && view.Node(e.Node) == nil: // it was removed
 		return nil, true
 	}
@@ -155,6 +160,9 @@ func (r *Runner) eventOf(
 			event.Job.RunSeconds = e.RunSeconds
 		}
 	}
+	if e.Faults != nil {
+		addFaults(event, view, e.Faults)
+	}
 	if e.Kind == core.EventUsageReset {
 		event.Reset = plugindata.Reset(view.Rules(), e)
 	}
@@ -162,6 +170,16 @@ func (r *Runner) eventOf(
 		event.Node = r.nodeInfo(view, view.Node(e.Node), now)
 	}
 	return event, true
+}
+
+func addFaults(event *abi.Event, view *state.View, found *core.NodeFaults) {
+	event.Nodes, _ = core.ExpandHosts(found.Unchecked) // FoldHosts has made the list
+	for _, fault := range found.List {
+		node := view.Node(fault.Node)
+		event.Faults = append(event.Faults, abi.NodeFault{
+			Node: fault.Node, Cause: fault.Cause, Reason: fault.Reason, InService: node != nil && node.Schedulable(),
+		})
+	}
 }
 
 // allowancesOf lists an automation's allowances, with what running jobs have reserved of them.

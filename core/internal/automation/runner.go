@@ -166,16 +166,19 @@ func (r *Runner) followListener(now time.Time) {
 // mustPause reports whether the automation has too many unfinished commands. Its events wait meanwhile. A call that
 // might not fit in the state is not made, because the refusal of its commands would lose their input.
 func (r *Runner) mustPause(view *state.View) bool {
-	count, size, failing := 0, 0, 0
+	count, size, failing, checks := 0, 0, 0, 0
 	for call := range view.CommandCalls() {
 		if call.Slot == r.Slot && call.Command != core.EndCommand {
 			count, size = count+1, size+len(call.Stdin)
+		}
+		if call.Slot == r.Slot && call.Command == core.CheckCommand { // the results of others must not wait for it
+			checks++
 		}
 	}
 	if r.Runs != nil {
 		failing = r.Runs.Failing(r.Slot)
 	}
-	return count-failing >= maxQueued || count+abi.MaxActions > core.MaxCommandCalls || size+abi.MaxAnswerBytes > core.MaxCommandCallBytes
+	return count-failing-checks >= maxQueued || count+abi.MaxActions > core.MaxCommandCalls || size+abi.MaxAnswerBytes > core.MaxCommandCallBytes
 }
 
 // commit proposes a call's effects together with the position after its events.
@@ -188,6 +191,9 @@ func (r *Runner) commit(
 		action := actionOf(&answer.Actions[i])
 		if action.Kind == core.ActionEndReservation && !view.Has(feature.ReservationActions) { // Apply refuses the kind
 			action.Reservation = ""
+		}
+		if !view.Has(feature.Failures) { // likewise
+			action.Cause = ""
 		}
 		command.Actions = append(command.Actions, action)
 	}
@@ -203,7 +209,7 @@ func (r *Runner) commit(
 		r.saved = now
 	}
 	overdue := next-r.committed >= lazyEvents || next > r.committed && now.Sub(r.saved) >= lazyTime
-	holdsEnd := slices.ContainsFunc(request.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding })
+	holdsEnd := slices.ContainsFunc(request.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding || e.Kind == abi.EventChecked })
 	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind || holdsEnd {
 		end, err := r.draft(ctx, &command, answer.Actions, now)
 		if err != nil {
@@ -250,7 +256,7 @@ func (r *Runner) tellShadow(actions []core.Action) {
 }
 
 // pay delays the next call until the rate limit has allowed the actions. Unused time counts for up to a minute.
-// Commands, allowances and held ends are free: the queue bounds the first, and the others follow the jobs that end.
+// Commands, allowances, checks and held ends are free: the queue bounds the first, and the others follow the jobs that end.
 func (r *Runner) pay(actions []core.Action, now time.Time) {
 	if earliest := now.Add(-time.Minute); r.paid.Before(earliest) {
 		r.paid = earliest
@@ -260,7 +266,8 @@ func (r *Runner) pay(actions []core.Action, now time.Time) {
 		if r.Actions != nil {
 			r.Actions(kind)
 		}
-		if r.PerMinute > 0 && kind != core.ActionRun && kind != core.ActionAllow && kind != core.ActionHoldEnd {
+		free := kind == core.ActionRun || kind == core.ActionAllow || kind == core.ActionHoldEnd || kind == core.ActionCheck
+		if r.PerMinute > 0 && !free {
 			r.paid = r.paid.Add(time.Minute / time.Duration(r.PerMinute))
 		}
 	}
@@ -307,6 +314,6 @@ func actionOf(a *abi.Action) core.Action {
 		Ahead: a.Ahead, KeepSeconds: a.KeepSeconds, Nodes: a.Nodes, Power: core.PowerState(a.Power),
 		Command: a.Command, Stdin: a.Stdin, OnNode: a.OnNode, Retry: a.Retry,
 		Account: a.Account, Resource: a.Resource, Seconds: a.Seconds, Remove: a.Remove, Holder: a.Holder, Reservation: a.Reservation,
-		Signal: a.Signal, Scope: a.Scope, Undrain: a.Undrain, Split: a.Split,
+		Signal: a.Signal, Scope: a.Scope, Undrain: a.Undrain, Split: a.Split, Cause: a.Cause,
 	}
 }

@@ -90,6 +90,7 @@ const (
 const (
 	ChangedDraws       = 8 // a started job's new time limit changes what it has reserved of allowances
 	EndedReservations  = 8 // a release takes a pending job out of the reservations that have ended
+	Failures           = 8 // an attempt records its failure, automations check and blame nodes, and a node drains itself
 	RequestedBilling   = 8 // core.Origin.Billing
 	ImportLeases       = 8 // the jobs of another system are listed and can be cancelled, while a lease lasts
 	JobTables          = 8 // users' tables of recurring jobs are records of their own

@@ -8,7 +8,7 @@ type export struct {
 }
 
 // nilStaysNil are the ToNAME functions that return nil for a nil message. The others return a zero value.
-var nilStaysNil = []string{"Activation"}
+var nilStaysNil = []string{"Activation", "Failure"}
 
 var exported = []export{
 	{"Activation", "Activation", "*core.Activation", "*core.Activation"},
@@ -24,6 +24,8 @@ var exported = []export{
 	{"ExpectedStart", "ExpectedStart", "core.ExpectedStart", "core.ExpectedStart"},
 	{"Explanation", "ExplainResponse", "*core.Explanation", "core.Explanation"},
 	{"ExternalJob", "ExternalJob", "*core.ExternalJob", "core.ExternalJob"},
+	{"Failure", "Failure", "*core.Failure", "*core.Failure"},
+	{"TaskFailure", "TaskFailure", "core.TaskFailure", "core.TaskFailure"},
 	{"Feed", "Feed", "*core.Feed", "*core.Feed"},
 	{"IDRanges", "IDRange", "[]core.IDRange", "[]core.IDRange"},
 	{"ImportUsage", "ImportUsage", "core.ImportUsage", "core.ImportUsage"},

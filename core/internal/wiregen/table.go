@@ -18,6 +18,7 @@ var codecs = map[string]string{
 	"AuditEvent.Refused": "Text", "JobReport.Message": "Text", "JobReport.Drain": "Text",
 	"Certificate.IssuedAt": "AnyTime", "Certificate.ExpiresAt": "AnyTime",
 	"Revocation.RevokedAt": "AnyTime", "Revocation.ExpiresAt": "AnyTime",
+	"TaskFailure.At": "AnyTime", "TaskFailure.Node": "Text", "NodeFault.Reason": "Text", "Diagnosis.Output": "Text",
 	"CommandCall.At": "OptionalTime", "NodeMark.HeardAt": "OptionalTime", "StoredReceipt.TimeUnixNano": "Instant",
 	"Submission.Spec": "RequiredSpec",
 	"Job.Result":      "Result", "JobSpec.Omitted": "Omitted", "StepRecord.TimeLimitSeconds": "StepTimeLimit",
@@ -56,7 +57,7 @@ var (
 	// omittedIfZero are the messages that are nil for a zero struct.
 	omittedIfZero = []string{
 		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
-		"Counters", "TaskCount", "Rebuild", "BackupStatus", "ImportLease", "ExternalRequest",
+		"Counters", "TaskCount", "TaskFailure", "Rebuild", "BackupStatus", "ImportLease", "ExternalRequest",
 	}
 
 	// wrapped are the messages whose public functions are hand-written, and call the generated encodeNAME and decodeNAME.

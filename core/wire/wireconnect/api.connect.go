@@ -13,6 +13,7 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
+
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -155,7 +156,8 @@ type JobServiceClient interface {
 	Ended(context.Context, *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error)
 	// Report summarizes the usage of jobs in a period.
 	Report(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error)
-	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes.
+	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes. On request it
+	// diagnoses a job that has started.
 	Explain(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error)
 	// Expected lists the start times that the latest plan estimates.
 	Expected(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error)
@@ -475,7 +477,8 @@ type JobServiceHandler interface {
 	Ended(context.Context, *connect.Request[wire.EndedRequest]) (*connect.Response[wire.EndedResponse], error)
 	// Report summarizes the usage of jobs in a period.
 	Report(context.Context, *connect.Request[wire.ReportRequest]) (*connect.Response[wire.ReportResponse], error)
-	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes.
+	// Explain returns the reason why a job is pending, and the nodes that each scheduling rule excludes. On request it
+	// diagnoses a job that has started.
 	Explain(context.Context, *connect.Request[wire.ExplainRequest]) (*connect.Response[wire.ExplainResponse], error)
 	// Expected lists the start times that the latest plan estimates.
 	Expected(context.Context, *connect.Request[wire.ExpectedRequest]) (*connect.Response[wire.ExpectedResponse], error)
@@ -843,6 +846,7 @@ func (UnimplementedJobChangeServiceHandler) LastChange(context.Context, *connect
 type NodeServiceClient interface {
 	List(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error)
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
+	// Root on a node may also drain and resume that node.
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
 }
@@ -917,6 +921,7 @@ func (c *nodeServiceClient) Resume(ctx context.Context, req *connect.Request[wir
 type NodeServiceHandler interface {
 	List(context.Context, *connect.Request[wire.ListNodesRequest]) (*connect.Response[wire.ListNodesResponse], error)
 	Get(context.Context, *connect.Request[wire.GetNodeRequest]) (*connect.Response[wire.GetNodeResponse], error)
+	// Root on a node may also drain and resume that node.
 	Drain(context.Context, *connect.Request[wire.DrainRequest]) (*connect.Response[wire.DrainResponse], error)
 	Resume(context.Context, *connect.Request[wire.ResumeRequest]) (*connect.Response[wire.ResumeResponse], error)
 }

@@ -31,7 +31,7 @@ impl Answer {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Action {
     pub kind: String,
-    /// One sentence, for the audit log and for users. Only `run`, `allow` and `warn` need none.
+    /// One sentence, for the audit log and for users. Only `run`, `allow`, `check` and `warn` need none.
     pub reason: String,
     /// Returned in the events `result` and `refused`.
     pub tag: String,
@@ -76,7 +76,7 @@ pub struct Action {
     pub holder: String,
     /// For `allow`: `cpu`, `gpu` or `billing`, or the budget's resource.
     pub resource: String,
-    /// For `allow`: added to the allowance. For `hold_end`: how long the job waits.
+    /// For `allow`: added to the allowance. For `hold_end` and `check`: how long the job waits.
     pub seconds: i64,
     /// For `allow`: removes the allowance.
     pub remove: bool,
@@ -84,6 +84,8 @@ pub struct Action {
     pub with_previous: bool,
     /// For `end_reservation`: its name.
     pub reservation: String,
+    /// For `blame`: a word by which reports group failures.
+    pub cause: String,
 }
 
 impl Action {
@@ -137,6 +139,7 @@ impl From<&Action> for Json {
             ("user", &a.user),
             ("scope", &a.scope),
             ("reservation", &a.reservation),
+            ("cause", &a.cause),
         ];
         let others: [(&str, bool, Json); 14] = [
             ("job", a.job != 0, a.job.into()),
@@ -180,6 +183,7 @@ impl From<&Json> for Action {
             signal: json["signal"].as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default(),
             scope: text("scope"),
             reservation: text("reservation"),
+            cause: text("cause"),
             undrain: flag("undrain"),
             split: flag("split"),
             nodes: json["nodes"].items().iter().filter_map(Json::as_str).map(Into::into).collect(),

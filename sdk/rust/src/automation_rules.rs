@@ -30,7 +30,7 @@ pub fn declared(request: Json, inputs: &[&str], now: i64) -> Json {
             "node_up" | "node_down" | "drained" | "resumed" | "power" | "wanted" => inputs.contains(&"node-events"),
             "unhealthy" | "healthy" => inputs.contains(&"health"),
             "usage_reset" => inputs.contains(&"budgets"),
-            "result" | "refused" | "ending" => true,
+            "result" | "refused" | "ending" | "checked" => true,
             kind => panic!("unknown kind of event {kind:?}"),
         });
     }
@@ -52,19 +52,22 @@ pub fn check(size: usize, actions: &[Action], grants: &[&str]) -> Result<(), Str
 fn check_form(a: &Action) -> Result<(), &'static str> {
     let kind = a.kind.as_str();
     let on_job = matches!(kind, "cancel" | "requeue" | "hold" | "release" | "notify" | "annotate")
-        || matches!(kind, "update" | "signal" | "suspend" | "resume_job" | "requeue_finished" | "hold_end");
-    let on_nodes = matches!(kind, "drain" | "resume" | "power" | "reboot");
+        || matches!(kind, "update" | "signal" | "suspend" | "resume_job" | "requeue_finished" | "hold_end" | "blame");
+    let on_nodes = matches!(kind, "drain" | "resume" | "power" | "reboot" | "blame");
     let on_reservation = kind == "end_reservation";
     let rules = [
         (on_reservation == a.reservation.is_empty(), "only end_reservation takes a reservation, and requires one"),
         (
-            !on_job && !on_nodes && !on_reservation && !matches!(kind, "run" | "allow" | "submit" | "warn"),
+            !on_job && !on_nodes && !on_reservation && !matches!(kind, "run" | "allow" | "submit" | "warn" | "check"),
             "unknown kind",
         ),
         ((on_job || on_nodes || on_reservation || kind == "submit") && a.reason.is_empty(), "a reason is required"),
         (a.tag.len() > MAX_TAG, "a tag has at most 128 bytes"),
         (on_job && a.job == 0, "it names no job"),
         ((on_nodes || a.on_node) && a.nodes.is_empty(), "it names no nodes"),
+        (kind == "check" && a.job == 0 && a.nodes.is_empty(), "it names neither a job nor nodes"),
+        ((kind == "blame") == a.cause.is_empty(), "only blame takes a cause, and requires one"),
+        (a.cause.len() > 64, "a cause has at most 64 bytes"),
         (kind == "run" && a.command.is_empty(), "it names no command"),
         (!matches!(kind, "run" | "power") && !a.command.is_empty(), "only run and power take a command"),
         (a.split && !a.retry, "split requires retry"),
@@ -75,7 +78,7 @@ fn check_form(a: &Action) -> Result<(), &'static str> {
         (kind == "submit" && (a.job == 0) == a.user.is_empty(), "name either a job to copy or a user"),
         (kind == "signal" && !(1..=64).contains(&a.signal), "the signal must be a number from 1 to 64"),
         (!matches!(a.scope.as_str(), "" | "script" | "all"), "the scope must be script, all or empty"),
-        (kind == "hold_end" && !(0..=3600).contains(&a.seconds), "seconds must be from 0 to 3600"),
+        (matches!(kind, "hold_end" | "check") && !(0..=3600).contains(&a.seconds), "seconds must be from 0 to 3600"),
     ];
     rules.into_iter().find(|rule| rule.0).map_or(Ok(()), |rule| Err(rule.1))
 }

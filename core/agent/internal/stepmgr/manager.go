@@ -33,6 +33,10 @@ type Config struct {
 	Hosts  steplink.Transport     // to the hosts of a step whose caller is gone
 	Kill   func(sessions []int32) // ends the tasks that such a caller had started on this node
 	Record func(*wire.StepRecord) // gets each finished step once for each of its components
+
+	// Failed gets the job's first failure whenever that changes, with the bytes that were written to the job's error
+	// stream after that task's last words. A zero failure withdraws the last. It may be nil.
+	Failed func(first core.TaskFailure, laterOutput uint64)
 }
 
 // Component is a component of a heterogeneous job, or all of another job.
@@ -54,7 +58,9 @@ type Manager struct {
 	running     []*step            // in order of ID
 	lost        map[string]string  // why the job has to do without a node, by node
 	failures    []string           // those of the reasons that are node failures
-	hadShell    bool               // the ID "interactive" is taken
+	failed      *step              // that has the job's first failure; nil: none has
+	failedAt    time.Time
+	hadShell    bool // the ID "interactive" is taken
 	nextID      uint32
 	timer       *time.Timer     // nil: there are no callers
 	paused      time.Duration   // by earlier suspensions
@@ -109,6 +115,9 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 		}
 	case *wire.StepBody_Progress:
 		s.progress(kind.Progress)
+		if kind.Progress.GetFailure() != nil {
+			m.noteFailure(s, kind.Progress)
+		}
 	case *wire.StepBody_Result:
 		m.finish(s, kind.Result)
 	case *wire.StepBody_Output:
@@ -272,6 +281,7 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 	layout.Release(s.parts)
 	m.noteNodeFailure(result)
 	for _, record := range s.end(result) {
+		m.noteSuccess(record)
 		m.config.Record(record)
 	}
 	m.endViewers(s, s.checked(result))

@@ -126,6 +126,8 @@ func (e *Executor) act(by *actor, a *core.Action) error {
 		return e.submitFor(by, a)
 	case a.Kind == core.ActionEndReservation && e.Has(feature.ReservationActions):
 		return e.endReservation(by, a.Reservation)
+	case a.Kind == core.ActionCheck && e.Has(feature.Failures):
+		return e.checkNodes(by, a)
 	}
 	switch a.Kind {
 	case core.ActionRun:
@@ -141,6 +143,9 @@ func (e *Executor) act(by *actor, a *core.Action) error {
 // audit records an action under the automation's name, and tells the automation of a refusal.
 func (e *Executor) audit(by *actor, a *core.Action, refusal error) {
 	if a.Kind == core.ActionAllow && a.Holder != "" && refusal == nil { // these follow every job and the decay
+		return
+	}
+	if a.Kind == core.ActionCheck && refusal == nil { // these follow every failed job, and change nothing
 		return
 	}
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}

@@ -15,17 +15,22 @@ func (e *Executor) extendEnd(by *actor, a *core.Action, job *core.Job) error {
 	if call == nil {
 		return core.Refuse(core.Conflict, "end_not_held", job.DisplayID())
 	}
+	e.holdEndFor(call, time.Duration(a.Seconds)*time.Second)
+	return nil
+}
+
+func (e *Executor) holdEndFor(call *core.CommandCall, wait time.Duration) {
+	job := e.Job(call.Job)
 	left := job.Paused().End.Since.Add(lifecycle.MaxEndHold).Sub(e.At)
 	extended := *call
-	extended.At, extended.Wait = e.At, min(time.Duration(a.Seconds)*time.Second, left)
+	extended.At, extended.Wait = e.At, min(wait, left)
 	extended.Attempt = job.Attempt // it no longer ends with the event
 	if extended.Wait > 0 {
 		db.Calls.Put(e.Txn, &extended)
-		return nil
+		return
 	}
 	db.Calls.Remove(e.Txn, call)
 	e.Jobs.ReleaseEnd(job.ID)
-	return nil
 }
 
 // releaseSeenEnds releases the ends of which a call has been told, unless it has asked for more time.
@@ -36,7 +41,8 @@ func (e *Executor) releaseSeenEnds(c core.ApplyActions) {
 			break
 		}
 		for i, event := range batch.Events {
-			if n := batch.First + uint64(i); event.Kind == core.EventEnding && event.Slot == c.Slot && n >= c.From && n < c.To {
+			holds := event.Kind == core.EventEnding || event.Kind == core.EventChecked
+			if n := batch.First + uint64(i); holds && event.Slot == c.Slot && n >= c.From && n < c.To {
 				seen = append(seen, event)
 			}
 		}

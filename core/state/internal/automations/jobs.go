@@ -13,13 +13,25 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
-func (e *Executor) actOnJob(by *actor, a *core.Action) error {
+// attemptOf returns the record that an action names.
+func (e *Executor) attemptOf(a *core.Action) (*core.Job, error) {
 	job := e.Job(a.Job)
 	switch {
 	case job == nil:
-		return core.Refuse(core.NotFound, "job_unknown", a.Job)
+		return nil, core.Refuse(core.NotFound, "job_unknown", a.Job)
 	case a.Attempt != 0 && a.Attempt != job.Attempt:
-		return core.Refuse(core.Conflict, "job_restarted", job.DisplayID())
+		return nil, core.Refuse(core.Conflict, "job_restarted", job.DisplayID())
+	}
+	return job, nil
+}
+
+func (e *Executor) actOnJob(by *actor, a *core.Action) error {
+	job, err := e.attemptOf(a)
+	switch {
+	case err != nil:
+		return err
+	case a.Kind == core.ActionBlame && e.Has(feature.Failures):
+		return e.blame(by, a, job)
 	case a.Kind == core.ActionNotify:
 		return e.notify(by, a, job)
 	case e.Has(feature.OperatorActions) && isOperatorAction(a.Kind):
@@ -31,7 +43,6 @@ func (e *Executor) actOnJob(by *actor, a *core.Action) error {
 	}
 	selection := core.SelectionOf(job)
 	var done core.Controlled
-	var err error
 	switch {
 	case a.Kind == core.ActionCancel && e.Jobs.EndHold(job.ID, by.Name) != nil:
 		e.EditJob(job.ID).CancelledBy = db.Shorten(by.user+": "+a.Reason, core.MaxNameBytes)

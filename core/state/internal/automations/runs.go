@@ -67,6 +67,8 @@ func (e *Executor) finishCall(call *core.CommandCall, outcome core.CommandOutcom
 	switch {
 	case call.Command == core.EndCommand:
 		e.Jobs.ReleaseEnd(call.Job)
+	case call.Command == core.CheckCommand:
+		e.finishCheck(call, outcome)
 	case call.Slot == "" && outcome.Error != "":
 		e.Nodes.FailReboot(call, outcome.Error)
 	case call.Tag != "":

@@ -50,7 +50,7 @@ func RequeuedOnRequest(job *core.Job) bool {
 // MayHaveResult reports whether a late result can replace the end of an attempt.
 func MayHaveResult(ended *core.Job) bool {
 	return ended.State == core.JobNodeFail && len(ended.Placements) > 0 && !ended.Interactive &&
-		ended.CancelledBy == "" && !RequeuedOnRequest(ended)
+		ended.CancelledBy == "" && !RequeuedOnRequest(ended) && !ended.Failed().Blamed
 }
 
 // FindAttempt returns the newest record of an earlier attempt, or nil.

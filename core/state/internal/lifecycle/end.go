@@ -81,6 +81,7 @@ func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 		}
 		end.EndedAt = j.Usage.Backdate(job, end.JobReport)
 	}
+	j.settleFailure(job, end)
 	if end.Requeue {
 		j.requeue(job, end)
 		j.awaitTableTime(job)

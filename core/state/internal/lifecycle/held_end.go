@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -14,7 +15,7 @@ import (
 // core.EndCommand for the job. The leader finishes that call when its time is up, and the last one ends the job.
 
 const (
-	endAnswerTime = 30 * time.Second // for an automation to see the event
+	EndAnswerTime = 30 * time.Second // for an automation to see the event
 	MaxEndHold    = time.Hour
 )
 
@@ -30,31 +31,47 @@ func (j *Jobs) endHolds(job core.JobID) []*core.CommandCall {
 	return db.Calls.List(j.Txn, []byte(EndHoldID(job, "")))
 }
 
-// endHolders returns the automations that get the event core.EventEnding, including one in shadow mode.
-func (j *Jobs) endHolders() (names []string) {
+// endHolder is an automation that gets the event core.EventEnding.
+type endHolder struct {
+	name string
+	all  bool // otherwise only for jobs that have not succeeded
+}
+
+// endHolders includes an automation in shadow mode.
+func (j *Jobs) endHolders() (holders []endHolder) {
 	if !j.Has(feature.OperatorActions) {
 		return nil
 	}
 	for _, slot := range db.Slots.List(j.Txn, db.SlotKey(core.PluginAutomation, "")) {
-		if slot.Active != nil && slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd) {
-			names = append(names, slot.Name)
+		switch {
+		case slot.Active == nil:
+		case slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd):
+			holders = append(holders, endHolder{name: slot.Name, all: true})
+		case slices.Contains(slot.Active.Grants, "action:"+core.ActionBlame) && j.Has(feature.Failures):
+			holders = append(holders, endHolder{name: slot.Name})
 		}
 	}
-	return names
+	return holders
 }
 
 // holdEnd keeps the final report of a batch job that has exited by itself, and reports whether it did.
-func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []string) (held bool) {
+func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []endHolder) (held bool) {
 	ordered := job.State == core.JobCompleting && job.Result == 0 || job.RequeuedBy != ""
 	if ordered || job.Interactive || report.Unstarted || report.State == core.JobNodeFail && job.Result == 0 {
 		return false
 	}
-	for _, name := range holders {
+	succeeded := cmp.Or(job.Result, report.State) == core.JobCompleted
+	keepsNodes := len(job.Placements) > 1 || job.HetLeader() != 0 // for a rerun on those that are healthy
+	for _, holder := range holders {
+		if succeeded && !holder.all {
+			continue
+		}
+		name := holder.name
 		j.Events = append(j.Events, core.AutomationEvent{Kind: core.EventEnding, Slot: name, Job: job.ID, Attempt: job.Attempt})
 		if name != core.ShadowSlot {
-			held = true
+			held, keepsNodes = true, keepsNodes || holder.all
 			db.Calls.Put(j.Txn, &core.CommandCall{
-				ID: EndHoldID(job.ID, name), Slot: name, Command: core.EndCommand, Job: job.ID, At: j.At, Wait: endAnswerTime,
+				ID: EndHoldID(job.ID, name), Slot: name, Command: core.EndCommand, Job: job.ID, At: j.At, Wait: EndAnswerTime,
 			})
 		}
 	}
@@ -71,6 +88,10 @@ func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []string) (
 	}
 	job.SetPause(pause)
 	job.Usage = report.Usage
+	if !keepsNodes { // so that jobs which fail by themselves follow each other as fast as ever
+		job.Placements = slices.Clone(job.Placements)
+		j.releaseEarly(job, &job.Placements[0], core.NodeUsage{})
+	}
 	return true
 }
 

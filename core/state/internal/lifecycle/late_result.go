@@ -107,7 +107,7 @@ func (j *Jobs) replaceEnd(lost *core.Job, result core.Job) bool {
 	}
 	event := core.AutomationEvent{
 		Kind: core.EventRequeued, Job: lost.ID, Attempt: lost.Attempt, Reason: lateResultReason,
-		Split: true, RunSeconds: db.Seconds(result.Elapsed(j.At) - lost.Elapsed(j.At)),
+		Split: true, RunSeconds: db.Seconds(result.BilledTime(j.At) - lost.BilledTime(j.At)),
 	}
 	earlier := len(j.Events)
 	if own || waits {
@@ -130,6 +130,9 @@ func (j *Jobs) replaceEnd(lost *core.Job, result core.Job) bool {
 // withResult returns a NODE_FAIL record with the reported end, and corrects its payer's bill.
 func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
 	presumed := job.EndedAt
+	if job.Failed().Waived { // nothing is billed so far
+		presumed = presumed.Add(-job.Elapsed(presumed))
+	}
 	if !report.EndedAt.IsZero() {
 		job.EndedAt = db.Earlier(db.Later(report.EndedAt, job.StartedAt.Add(max(report.Ran, 0))), j.At)
 	}
@@ -140,6 +143,7 @@ func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
 	} else if j.Billing {
 		j.Usage.EditBill(j.Rules.Payer(job.Spec)).Cost += j.Usage.CostBetween(&job, usage.Billed(&job), presumed, job.EndedAt)
 	}
+	job.SetFailure(withTasks(core.Failure{}, report.Failure))
 	job.ModifyIndex = j.Index
 	j.SetResult(&job, endingOf(report))
 	setPlacementUsage(&job, report)

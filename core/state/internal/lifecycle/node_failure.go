@@ -17,19 +17,32 @@ func (j *Jobs) FailJobsOn(node string, why core.Message) {
 // FailJobsAsOf is FailJobsOn for a node that was lost at an earlier time; zero means now. The spooled attempts are
 // left to the node's report.
 func (j *Jobs) FailJobsAsOf(node string, why core.Message, lost time.Time, spooled []core.JobAttempt) {
-	j.Flush()
 	reported := map[core.JobAttempt]bool{}
 	for _, attempt := range spooled {
 		reported[attempt] = true
 	}
+	j.failJobs(node, why, lost, func(job *core.Job) bool { return reported[core.JobAttempt{Job: job.ID, Attempt: job.Attempt}] })
+}
+
+// FailJobsOfSilentNode is FailJobsAsOf for a node that has stopped responding. An end that is held open stays so, since
+// the node may be to blame for it.
+func (j *Jobs) FailJobsOfSilentNode(node string, why core.Message, lost time.Time) {
+	j.failJobs(node, why, lost, func(job *core.Job) bool { return job.EndHeld() && j.Has(feature.Failures) })
+}
+
+// failJobs spares those of the jobs whose first node it is for which spared returns true.
+func (j *Jobs) failJobs(node string, why core.Message, lost time.Time, spared func(*core.Job) bool) {
+	j.Flush()
 	for _, job := range slices.Collect(j.Tables.Jobs.On(node)) {
 		first := job.Placements[0].Node == node
 		switch {
-		case first && reported[core.JobAttempt{Job: job.ID, Attempt: job.Attempt}]:
+		case first && spared(job):
 		case !first && (job.Spec.On().NoKill || job.Result != 0 || job.Placements[db.PlaceOf(job, node)].Released):
 		case !first && AwaitsScript(job, j.Level):
+			j.noteFaultyNode(job.ID, node, core.CauseDown)
 			j.stopScript(job, why)
 		default:
+			j.noteFaultyNode(job.ID, node, core.CauseDown)
 			j.FailJob(job.ID, why, lost)
 		}
 	}

@@ -29,6 +29,7 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 		if job.EndHeld() { // told already
 			continue
 		}
+		job = j.noteReportedFailure(job, report)
 		if job.InGrace() { // the signal may have ended it
 			job = j.EditJob(job.ID)
 			j.StopVictim(job)

@@ -140,7 +140,7 @@ func (m *Manager) Mark(c core.MarkNodes) error {
 		}
 		m.setDown(m.EditNode(mark.Name), mark.Down, reason)
 		if mark.Down {
-			m.Jobs.FailJobsAsOf(mark.Name, core.NewMessage("node_down", mark.Name, reason), mark.HeardAt, nil)
+			m.Jobs.FailJobsOfSilentNode(mark.Name, core.NewMessage("node_down", mark.Name, reason), mark.HeardAt)
 		}
 	}
 	return nil

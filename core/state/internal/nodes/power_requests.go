@@ -88,6 +88,9 @@ func (m *Manager) requestDown(name string, c *core.PowerNodes) {
 // DrainOnRequest is Drain for an operator. To resume a node also withdraws an order to power it down, and ends the
 // wait for a step whose command has ended.
 func (m *Manager) DrainOnRequest(c core.DrainNode) error {
+	if c.Self {
+		return m.drainSelf(c)
+	}
 	unregistered := m.Node(c.Name) == nil && m.Has(feature.CloudRules) // level 6 creates an empty record
 	if err := m.Drain(c); err != nil || c.Drain || unregistered || !m.Has(feature.OperatorActions) {
 		return err

@@ -53,11 +53,12 @@ func (box *Outbox) NoteJob(old, job *core.Job) {
 	}
 }
 
-// splitLastEvent fixes the run time of the event of an attempt's end, if a late result may change its record.
+// splitLastEvent fixes the run time of the event of an attempt's end, if a late result may change its record, or if
+// it is not billed.
 func (box *Outbox) splitLastEvent(ended *core.Job) {
-	if box.Has(feature.Results) && db.MayHaveResult(ended) {
+	if (box.Has(feature.Results) && db.MayHaveResult(ended)) || ended.Failed().Waived {
 		event := &box.Events[len(box.Events)-1]
-		event.Split, event.RunSeconds = true, db.Seconds(ended.Elapsed(box.At))
+		event.Split, event.RunSeconds = true, db.Seconds(ended.BilledTime(box.At))
 	}
 }
 

@@ -174,6 +174,7 @@ func (e *entry) recordRun(record *core.Job) {
 	if record.QueuedAgain() {
 		event.Kind = core.EventRequeued
 	}
+	event.Split = record.Failed().Waived // with no run time
 	if e.Outbox.Automated() {
 		e.Events = append(e.Events, event)
 	}
@@ -181,7 +182,7 @@ func (e *entry) recordRun(record *core.Job) {
 
 // bill charges the whole run of an ended attempt.
 func (e *entry) bill(record *core.Job) {
-	if !e.Billing || record.StartedAt.IsZero() {
+	if !e.Billing || record.StartedAt.IsZero() || record.Failed().Waived {
 		return
 	}
 	end := db.Earlier(record.EndedAt, e.At)

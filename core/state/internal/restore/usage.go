@@ -71,7 +71,7 @@ func (e *entry) uncounted(now *entry, cursor *core.EventCursor) (events []core.A
 				events = append(events, event)
 			case ended != nil && (event.Kind == core.EventEnded || event.Kind == core.EventRequeued):
 				if !event.Split { // two records can have its attempt number
-					event.Split, event.RunSeconds = true, db.Seconds(ended.Elapsed(e.At))
+					event.Split, event.RunSeconds = true, db.Seconds(ended.BilledTime(e.At))
 				}
 				taken := e.Tables.Attempts.Get(db.Triple{Major: e.Index, Middle: uint64(ended.ID), Minor: uint64(ended.Attempt)})
 				if taken != nil && taken.StartedAt.IsZero() && event.RunSeconds > 0 { // the cancellation after the run has its key

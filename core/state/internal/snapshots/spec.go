@@ -59,7 +59,7 @@ func (b *loader) applyEdits() error {
 func (b *loader) preserveDefaults() {
 	if b.UpgradedFrom > 0 {
 		spec := *b.Rules.Spec()
-		spec.Slurm.PreserveDefaultsOf(b.UpgradedFrom)
+		spec.PreserveDefaultsOf(b.UpgradedFrom)
 		b.Rules = cluster.NewDenying(&spec, b.denies)
 	}
 }

@@ -46,7 +46,7 @@ func (e *Editor) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
 // PreserveDefaultsOf writes the keys that keep an earlier level's defaults, in this and every later specification.
 func (e *Editor) PreserveDefaultsOf(level uint32) {
 	spec := *e.Rules.Spec()
-	spec.Slurm.PreserveDefaultsOf(level)
+	spec.PreserveDefaultsOf(level)
 	e.UpgradedFrom, e.Rules = level, e.rulesOf(&spec)
 }
 
@@ -103,7 +103,7 @@ func (e *Editor) Replace(c core.ReplaceSpec) (core.SpecReplaced, error) {
 		before.PreserveStrictDefaults()
 		spec.PreserveStrictDefaults()
 	}
-	spec.Slurm.PreserveDefaultsOf(e.UpgradedFrom)
+	spec.PreserveDefaultsOf(e.UpgradedFrom)
 	billing := e.Billing || c.Bills
 	if EqualSpecs(&before, &spec) && billing == e.Billing {
 		return core.SpecReplaced{Index: index, Unchanged: true}, nil

@@ -1,0 +1,112 @@
+package shim
+
+import (
+	"io/fs"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// statTimeout bounds how long a hanging file system can delay the end of a job.
+const statTimeout = time.Second
+
+// failureNotes collects the facts of an attempt's core.Failure.
+type failureNotes struct {
+	mu        sync.Mutex   // guards all below
+	streams   []outputStat // of standard error, then standard output; none before the job starts
+	failure   core.Failure
+	measuring chan struct{} // closed when failure has its output offset; nil: it needs none
+}
+
+// outputStat describes one of the job's output files.
+type outputStat func() (fs.FileInfo, error)
+
+// watchOutput gives the notes the output files of a job that is about to start.
+func (j *job) watchOutput(c command) {
+	stdout, stderr := outputFiles(j.spool, j.info, j.node)
+	statOf := func(file outputFile, open *os.File) outputStat {
+		if file.spool { // the job has a pipe
+			return func() (fs.FileInfo, error) { return os.Stat(file.path) }
+		}
+		return open.Stat
+	}
+	j.failure.mu.Lock()
+	defer j.failure.mu.Unlock()
+	j.failure.streams = []outputStat{statOf(stderr, c.stderr), statOf(stdout, c.stdout)}
+}
+
+// noteTask is stepmgr.Config.Failed.
+func (n *failureNotes) noteTask(first core.TaskFailure, laterOutput uint64) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.failure.First, n.failure.OutputOffset, n.measuring = first, 0, nil
+	if first.Node == "" || len(n.streams) == 0 {
+		return
+	}
+	measuring, stat := make(chan struct{}), n.streams[0]
+	n.measuring = measuring
+	go func() {
+		defer close(measuring)
+		info, err := stat()
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if err == nil && n.measuring == measuring && uint64(info.Size()) > laterOutput {
+			n.failure.OutputOffset = uint64(info.Size()) - laterOutput
+		}
+	}()
+}
+
+// noteSilence measures how long ago the job last wrote output. It must precede the notice of the job's end.
+func (n *failureNotes) noteSilence() {
+	n.mu.Lock()
+	streams := n.streams
+	n.mu.Unlock()
+	written := make(chan time.Time, 1)
+	go func() {
+		var last time.Time
+		for _, stat := range streams {
+			if info, err := stat(); err == nil && info.Mode().IsRegular() && info.ModTime().After(last) {
+				last = info.ModTime()
+			}
+		}
+		written <- last
+	}()
+	select {
+	case last := <-written:
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if !last.IsZero() {
+			n.failure.Silence = max(time.Since(last).Truncate(time.Millisecond), time.Millisecond)
+		}
+	case <-time.After(statTimeout):
+	}
+}
+
+// current returns what is known so far, or nil.
+func (n *failureNotes) current() *core.Failure {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.failure == (core.Failure{}) {
+		return nil
+	}
+	return new(n.failure)
+}
+
+// final returns the failure of an attempt that has ended in a state, or nil.
+func (n *failureNotes) final(state core.JobState) *core.Failure {
+	if state == core.JobCompleted {
+		return nil
+	}
+	n.mu.Lock()
+	measuring := n.measuring
+	n.mu.Unlock()
+	if measuring != nil {
+		select {
+		case <-measuring:
+		case <-time.After(statTimeout):
+		}
+	}
+	return n.current()
+}

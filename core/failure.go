@@ -1,0 +1,127 @@
+package core
+
+import (
+	"fmt"
+	"syscall"
+	"time"
+)
+
+// Failure is what is known about how an attempt has failed, beyond its exit status. It is recorded from feature level 8.
+// It is replaced, never modified.
+type Failure struct {
+	First TaskFailure // zero: no task of a step has failed
+
+	// OutputOffset is how far the job's error stream had been written when that task failed; 0: unknown.
+	OutputOffset uint64
+	// Silence is for how long the job had written no output when it reached its time limit; 0: unknown.
+	Silence time.Duration
+
+	// These are set for NODE_FAIL.
+	Node   string // the faulty one; empty: unknown
+	Cause  string // a health check's name, or a word such as CauseDown
+	Blamed bool   // the job has exited by itself, and an automation has blamed the node
+	Waived bool   // the attempt is not billed
+}
+
+// The causes of a node's fault that are no health checks.
+const (
+	CauseDown    = "down"    // it has stopped responding, has rebooted, or was set down
+	CauseDrained = "drained" // it has drained itself, as by a failed epilog
+	CauseLaunch  = "launch"  // it could not run the job
+)
+
+// TaskFailure is the end of a task that has failed by itself.
+type TaskFailure struct {
+	Step        StepID
+	Task        uint32 // its rank
+	Node        string // empty: there is no such task
+	At          time.Time
+	ExitCode    int32 // 0 if a signal has ended it
+	Signal      int32
+	OutOfMemory bool
+}
+
+// String says which task has failed and how, but not when.
+func (f TaskFailure) String() string {
+	who := fmt.Sprintf("task %d of step %s", f.Task, f.Step)
+	if f.Step == BatchStep {
+		who = "the batch script"
+	}
+	switch {
+	case f.OutOfMemory:
+		return fmt.Sprintf("%s on %s ran out of memory", who, f.Node)
+	case f.Signal != 0:
+		return fmt.Sprintf("%s on %s was killed by signal %d (%v)", who, f.Node, f.Signal, syscall.Signal(f.Signal))
+	}
+	return fmt.Sprintf("%s on %s exited with code %d", who, f.Node, f.ExitCode)
+}
+
+// Failed returns what is recorded about the attempt's failure.
+func (j *Job) Failed() Failure {
+	if j.Pause == nil || j.Pause.Failure == nil {
+		return Failure{}
+	}
+	return *j.Pause.Failure
+}
+
+// SetFailure replaces what is recorded about the attempt's failure.
+func (j *Job) SetFailure(f Failure) {
+	if f == j.Failed() {
+		return
+	}
+	pause := j.Paused()
+	pause.Failure = nil
+	if f != (Failure{}) {
+		pause.Failure = &f
+	}
+	j.SetPause(pause)
+}
+
+// FirstFailure returns the task that failed first. Without one, a batch script that has failed stands for it.
+func (j *Job) FirstFailure() (first TaskFailure, known bool) {
+	failure := j.Failed()
+	if failure.First.Node != "" {
+		return failure.First, true
+	}
+	exited := j.State == JobFailed || j.State == JobOutOfMemory || failure.Blamed
+	ranScript := len(j.Placements) > 0 && !j.Interactive && j.Reason != ReasonJobLaunchFailure && j.Imported() == ""
+	if !exited || !ranScript {
+		return TaskFailure{}, false
+	}
+	return TaskFailure{
+		Step: BatchStep, Node: j.BatchHost(), At: j.EndedAt, ExitCode: j.ExitCode, Signal: j.Signal,
+		OutOfMemory: j.State == JobOutOfMemory,
+	}, true
+}
+
+// BilledTime is Accounted for bills and budgets.
+func (j *Job) BilledTime(now time.Time) time.Duration {
+	if j.Failed().Waived {
+		return 0
+	}
+	return j.Accounted(now)
+}
+
+// NodeFault is evidence against a node.
+type NodeFault struct {
+	Node   string
+	Cause  string // as in Failure
+	Reason string
+}
+
+// MaxNodeFaults bounds NodeFaults.List.
+const MaxNodeFaults = 64
+
+// NodeFaults is the result of a CheckCommand. It is shared and must not be changed.
+type NodeFaults struct {
+	List      []NodeFault
+	Unchecked string // host list of the nodes that did not run their checks in time
+}
+
+// All returns the list, also of a nil result.
+func (f *NodeFaults) All() []NodeFault {
+	if f == nil {
+		return nil
+	}
+	return f.List
+}

@@ -1,0 +1,75 @@
+package history
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// Unless the site stores all environments, a failed job's is kept for its owner's rerun, without what may be a secret.
+// It takes the place of the environment, after a first line with the names of the variables that were left out.
+const omittedPrefix = "#omitted:"
+
+// The bounds of such an environment.
+const (
+	maxRerunVariable    = 16 << 10
+	maxRerunEnvironment = 128 << 10
+)
+
+var (
+	secretName = regexp.MustCompile(`(?i)TOKEN($|[^SI])|SECRET|PASSW|PASSPHRASE|CREDENTIAL|COOKIE|(^|_)(PASS|PW|PAT|JWT|AUTH|DSN)(_|$)|_PWD$|KEY(_|$)`)
+
+	// userInfo matches a URL with a user or a password, and a PEM block.
+	userInfo = regexp.MustCompile(`://[^/\s]+@|-----BEGIN`)
+
+	// A token is a long run of letters and digits that has both.
+	longRun = regexp.MustCompile(`[A-Za-z0-9]{20,}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`)
+)
+
+func maybeSecret(name, value string) bool {
+	if secretName.MatchString(name) || userInfo.MatchString(value) {
+		return true
+	}
+	if strings.HasPrefix(value, "/") || strings.HasSuffix(name, "PATH") { // package managers put hashes in paths
+		return false
+	}
+	for _, run := range longRun.FindAllString(value, -1) {
+		if strings.ContainsAny(run, "0123456789") || run != strings.ToLower(run) {
+			return true
+		}
+	}
+	return false
+}
+
+// RerunEnvironment returns the text that stands for the environment of a failed job.
+func RerunEnvironment(environment []string) []byte {
+	var kept []byte
+	omitted := []byte(omittedPrefix)
+	for _, variable := range environment {
+		name, value, _ := strings.Cut(variable, "=")
+		tooLarge := len(variable) > maxRerunVariable || len(kept)+len(variable) > maxRerunEnvironment
+		switch {
+		case !tooLarge && !maybeSecret(name, value):
+			kept = append(append(kept, variable...), '\n')
+		case len(omitted)+len(name) < maxRerunVariable:
+			omitted = append(append(omitted, ' '), strings.Join(strings.Fields(name), "_")...)
+		}
+	}
+	return append(append(omitted, '\n'), kept...)
+}
+
+// ForReader returns stored texts as a client gets them. Only the job's owner gets a RerunEnvironment.
+func ForReader(stored *wire.JobScript, owner bool) *wire.JobScript {
+	rest, partial := bytes.CutPrefix(stored.GetEnvironment(), []byte(omittedPrefix))
+	if !partial {
+		return stored
+	}
+	shown := &wire.JobScript{Script: stored.GetScript()}
+	if owner {
+		names, kept, _ := bytes.Cut(rest, []byte{'\n'})
+		shown.RerunEnvironment, shown.Omitted = kept, strings.Fields(wire.ValidText(string(names)))
+	}
+	return shown
+}

@@ -1,0 +1,78 @@
+package lifecycle
+
+import (
+	"cmp"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/usage"
+)
+
+// An attempt's core.Failure is filled in as the facts arrive, and settled when the attempt ends.
+
+// noteReportedFailure keeps what a report knows about the tasks and the faulty node, and returns the job's record.
+func (j *Jobs) noteReportedFailure(job *core.Job, report core.JobReport) *core.Job {
+	if !j.Has(feature.Failures) {
+		return job
+	}
+	if report.Failure != nil {
+		job = j.EditJob(job.ID)
+		job.SetFailure(withTasks(job.Failed(), report.Failure))
+	}
+	if report.State == core.JobNodeFail {
+		cause := core.CauseDown
+		if report.Unstarted {
+			cause = core.CauseLaunch
+		}
+		j.noteFaultyNode(job.ID, cmp.Or(report.FaultyNode, job.BatchHost()), cause)
+	}
+	return j.Job(job.ID)
+}
+
+// withTasks adds the facts that an agent may report.
+func withTasks(known core.Failure, reported *core.Failure) core.Failure {
+	if reported != nil {
+		known.First, known.OutputOffset, known.Silence = reported.First, reported.OutputOffset, reported.Silence
+		known.First.Node = db.Shorten(known.First.Node, core.MaxNameBytes)
+	}
+	return known
+}
+
+// noteFaultyNode names the node that is about to end an attempt, unless another has failed earlier.
+func (j *Jobs) noteFaultyNode(id core.JobID, node, cause string) {
+	if failure := j.Job(id).Failed(); failure.Node == "" && j.Has(feature.Failures) {
+		failure.Node, failure.Cause = node, cause
+		j.EditJob(id).SetFailure(failure)
+	}
+}
+
+// Blame makes the held end of a staged record the failure of a node. The exit status stays.
+func (j *Jobs) Blame(job *core.Job, node, cause, reason string) {
+	failure := job.Failed()
+	failure.Node, failure.Cause, failure.Blamed = node, cause, true
+	job.SetFailure(failure)
+	job.Result = core.JobNodeFail
+	j.Explain(job, core.ReasonNodeDown, core.NewMessage("node_blamed", node, reason))
+}
+
+// settleFailure brings a staged record's failure in line with how its attempt ends, and waives its bill if the site has
+// chosen that.
+func (j *Jobs) settleFailure(job *core.Job, end Ending) {
+	if !j.Has(feature.Failures) {
+		return
+	}
+	failure := job.Failed()
+	switch {
+	case end.State == core.JobCompleted:
+		failure = core.Failure{}
+	case end.State != core.JobNodeFail:
+		failure = withTasks(core.Failure{}, &failure)
+	case !job.StartedAt.IsZero() && !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures:
+		failure.Waived = true
+		running := *job
+		running.Pause = nil // it may be suspended now
+		j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
+	}
+	job.SetFailure(failure)
+}

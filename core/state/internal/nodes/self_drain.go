@@ -1,0 +1,24 @@
+package nodes
+
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// drainSelf is Drain for root on the node. The drain of an operator or an automation keeps its reason, so that the node
+// cannot take it over and then end it.
+func (m *Manager) drainSelf(c core.DrainNode) error {
+	node := m.Node(c.Name)
+	if node == nil {
+		return core.Refuse(core.NotFound, "node_not_found", c.Name)
+	}
+	c.By, c.Since = core.SelfDrainer(c.Name), time.Time{}
+	switch protected := node.Drain && !node.DrainedItself() && !m.Rules.Spec().Rights.NodesEndDrains; {
+	case protected && !c.Drain:
+		return core.Refuse(core.Denied, "drain_not_of_node", c.Name, node.DrainedBy)
+	case protected:
+		c.Reason, c.By = node.DrainReason, node.DrainedBy
+	}
+	return m.Drain(c)
+}
