@@ -67,7 +67,18 @@ func (h *healer) streak(node string) (s streak) {
 }
 
 func (h *healer) noteEnd(job *abi.JobInfo) {
+	h.data.Delete(rerunKey(job))
+	for _, node := range job.Nodes {
+		if job.State == "COMPLETED" && len(job.Nodes) > 1 && h.data.Get("first/"+node) != nil {
+			h.data.Delete("first/" + node)
+			h.Wake(h.now) // for the warning
+		}
+		if h.data.Get("fault/"+node) != nil && h.load(node).cause == suspected { // it may be idle now
+			h.Wake(h.now)
+		}
+	}
 	switch {
+	case settings.maxFailures == 0:
 	case job.State == "COMPLETED":
 		h.noteSuccess(job)
 	case job.State == "FAILED" && len(job.Nodes) == 1 && job.HetLeader == 0 && h.data.Free() > jobReserve:
@@ -175,12 +186,12 @@ func (h *healer) judge(node string) {
 	}
 }
 
-// forgetJobs removes old series and streaks, and the counts of version 0.1.0.
+// forgetJobs removes old series, streaks and suspicions, and the counts of version 0.1.0.
 func (h *healer) forgetJobs() {
 	for _, key := range h.data.Keys("failed/") {
 		h.data.Delete(key)
 	}
-	for _, key := range append(h.data.Keys("series/"), h.data.Keys("streak/")...) {
+	for _, key := range slices.Concat(h.data.Keys("series/"), h.data.Keys("streak/"), h.data.Keys("first/")) {
 		var start int64
 		h.read(key, &start)
 		if h.now-start >= jobMemory {

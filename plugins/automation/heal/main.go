@@ -1,6 +1,7 @@
 // Heal is an automation that repairs nodes. It drains one that fails a health check, requeues its jobs ahead of the
 // queue, reboots it, and resumes it once it passes its checks and a test. It keeps out a node that fails again soon, or
-// on which jobs fail that succeed elsewhere. When many nodes fail one check together, it only warns.
+// on which jobs fail that succeed elsewhere. When many nodes fail one check together, it only warns. With the grants
+// action:check and action:blame, it also reruns a failed job if one of its nodes is at fault.
 package main
 
 import (
@@ -26,6 +27,8 @@ var settings struct {
 	outageNodes, maxRepairs int   // negative: from the number of nodes
 	maxReboots              int64
 	maxFailures, minUsers   int
+	maxReruns, checkSeconds int64
+	onlyExpedited           bool
 }
 
 const self = "plugin:heal"
@@ -51,6 +54,8 @@ func configure(v json.Value) error {
 	s.keep, s.settle = 1000*v.Get("keep_seconds").Int(1800), 1000*v.Get("settle_seconds").Int(-1)
 	s.outageNodes, s.maxRepairs = int(v.Get("outage_nodes").Int(-1)), int(v.Get("max_repairs").Int(-1))
 	s.maxFailures, s.minUsers = int(v.Get("max_job_failures").Int(5)), int(v.Get("min_users").Int(2))
+	s.maxReruns, s.checkSeconds = v.Get("max_reruns").Int(5), v.Get("check_seconds").Int(abi.DefaultCheckSeconds)
+	s.onlyExpedited = v.Get("rerun").Text("all") == "expedite"
 	return nil
 }
 
@@ -67,9 +72,13 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 		switch {
 		case e.Tag == "test" && len(e.Nodes) > 0: // its result, or its refusal
 			h.tested(e.Nodes[0], e.Reason)
-		case e.Kind == abi.EventRequeued && e.Job.State == "NODE_FAIL":
+		case e.Kind == abi.EventEnding:
+			h.checkNodesOf(e.Job)
+		case e.Kind == abi.EventChecked && e.Job != nil:
+			h.decide(e.Job, e.Faults)
+		case e.Kind == abi.EventRequeued && e.Job.State == "NODE_FAIL" && !e.Job.Blamed:
 			h.requeue(e.Job.ID, e.Job.Attempt, e.Job.Message)
-		case e.Kind == abi.EventEnded && settings.maxFailures > 0:
+		case e.Kind == abi.EventEnded:
 			h.noteEnd(e.Job)
 		case e.Node != nil:
 			h.noteNode(e.Node)
@@ -82,13 +91,15 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	default:
 		h.review(r.Nodes, r.Behind)
 		h.forgetJobs()
+		h.forgetReruns()
 	}
 }
 
 func (h *healer) requeue(job uint64, attempt uint32, reason string) {
+	reason = "restart after a fault: " + reason
 	h.Do(abi.Action{
 		Kind: abi.ActionRequeue, Job: job, Attempt: attempt, Ahead: true, KeepSeconds: uint32(settings.keep / 1000),
-		Reason: "restart after a fault: " + reason,
+		Reason: strings.ToValidUTF8(reason[:min(len(reason), abi.MaxSentence)], ""),
 	})
 }
 
@@ -100,7 +111,7 @@ func (h *healer) onNode(kind, node, reason string) {
 
 func (h *healer) actedOnNodes() bool {
 	for i := range h.Actions {
-		if len(h.Actions[i].Nodes) > 0 {
+		if len(h.Actions[i].Nodes) > 0 && h.Actions[i].Kind != abi.ActionBlame {
 			return true
 		}
 	}

@@ -23,6 +23,7 @@ const (
 	forTest
 	forJobs
 	notRebooted
+	suspected // not kept out, but tested once it is idle
 )
 
 // Whether a node's failure is its own. A shared one does not count against it.
@@ -111,7 +112,7 @@ func (h *healer) observe(n *node) {
 // changed reports whether this call has acted on a node.
 func (h *healer) changed(node string) bool {
 	for i := range h.Actions {
-		if nodes := h.Actions[i].Nodes; len(nodes) > 0 && nodes[0] == node {
+		if nodes := h.Actions[i].Nodes; len(nodes) > 0 && nodes[0] == node && h.Actions[i].Kind != abi.ActionBlame {
 			return true
 		}
 	}
@@ -185,6 +186,9 @@ func (h *healer) confirmReboot(n *node) {
 func (h *healer) check(n *node) {
 	healthy := len(n.checks) == 0 && !n.Down
 	switch {
+	case healthy && n.cause == suspected && len(n.Jobs) > 0:
+		n.since = h.now
+		h.Wake(h.now + idlePoll)
 	case healthy && settings.test != "":
 		n.enter(underTest, h.now)
 		h.Do(abi.Action{Kind: abi.ActionRun, Command: settings.test, OnNode: true, Nodes: []string{n.Name}, Tag: "test"})

@@ -80,6 +80,7 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 			h.store(n.Name, n.repair)
 		}
 	}
+	h.noteOutages(outages.checks)
 	h.warn(nodes, outages.checks)
 }
 
@@ -140,5 +141,7 @@ func (h *healer) warn(nodes []*node, outages []string) {
 	add("nodes were not rebooted, and stay drained until an operator resumes them: ", unbooted, 1)
 	add("nodes are kept out until an operator resumes them: ", out, 2)
 	add("repairs are overdue: ", slow, 1)
-	h.Do(abi.Action{Kind: abi.ActionWarn, Reason: strings.Join(warnings, ". Also, ")})
+	add("jobs of several users fail first on these nodes; test them, or set test_command: ", h.untested(), 2)
+	text := strings.Join(warnings, ". Also, ")
+	h.Do(abi.Action{Kind: abi.ActionWarn, Reason: strings.ToValidUTF8(text[:min(len(text), abi.MaxSentence)], "")})
 }
