@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,15 +68,38 @@ func queueOptions() []Option {
 			},
 		},
 		{
-			Name: "requeue", Where: OnSubmit | InScript, Variable: "SBATCH_REQUEUE",
-			Usage: "requeue the job if a node fails",
-			set:   func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = true, false; return nil },
+			Name: "requeue", Value: "expedite", Bare: "on", Where: OnSubmit | InScript, Variable: "SBATCH_REQUEUE",
+			Usage: "requeue the job if a node fails; expedite also asks the automation heal to check its nodes if it fails",
+			set:   (*Request).setRequeue,
 		},
 		{
 			Name: "no-requeue", Where: OnSubmit | InScript, Variable: "SBATCH_NO_REQUEUE",
 			Usage: "never requeue the job, even on request",
-			set:   func(r *Request, _ string) error { r.spec.Requeue, r.spec.NoRequeue = false, true; return nil },
+			set: func(r *Request, _ string) error {
+				r.spec.Requeue, r.spec.NoRequeue = false, true
+				r.dropExpedite()
+				return nil
+			},
 		},
+	}
+}
+
+func (r *Request) setRequeue(text string) error {
+	r.spec.Requeue, r.spec.NoRequeue = true, false
+	switch strings.ToLower(text) {
+	case "expedite":
+		key, value, _ := strings.Cut(core.HintExpedite, "=")
+		return r.setHint(key, value)
+	case "", "on":
+		r.dropExpedite()
+		return nil
+	}
+	return fmt.Errorf("invalid value %.80q: use expedite, or no value", text)
+}
+
+func (r *Request) dropExpedite() {
+	if at := slices.Index(r.terms.Hints, core.HintExpedite); at >= 0 {
+		r.terms.Hints = slices.Concat(r.terms.Hints[:at], r.terms.Hints[at+1:])
 	}
 }
 

@@ -1,6 +1,7 @@
 package jobcmd
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -22,10 +23,12 @@ func Explain(now command.Clock) *cli.Command {
 	return &cli.Command{
 		Name:      "explain",
 		Category:  command.CategoryJobs,
-		Usage:     "explain why a job is pending",
+		Usage:     "explain why a job is pending, has failed, or hangs",
 		ArgsUsage: "JOB",
 		Description: command.Manual(`Shows a pending job's request, how many nodes each scheduling rule excludes, the
-jobs ahead of it, the share of the site's rule or policy in its priority, and its expected start.`,
+jobs ahead of it, the share of the site's rule or policy in its priority, and its expected start. For a job
+that has started, shows the task that failed first and the output around it, the use of each node, the age of the last
+output, and a node that differs from the others.`,
 			`rowel explain 7`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -39,22 +42,50 @@ func explain(c *cli.Context, now time.Time) error {
 		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
-		e, err := client.Explain(c.Context, ref)
+		e, err := client.Diagnose(c.Context, ref)
 		if err != nil {
 			return err
 		}
-		return command.Printf(c, view.ToExplanation(&e), "%s", explanationText(&e, now))
+		if e.Job.State != core.JobPending {
+			return command.Printf(c, view.ToExplanation(&e), "%s", startedText(&e, now))
+		}
+		text := explanationText(&e, now)
+		if e.Diagnosis != nil {
+			text += view.DiagnosisText(e.Job, e.Diagnosis)
+		}
+		return command.Printf(c, view.ToExplanation(&e), "%s", text)
 	})
+}
+
+// startedText explains a job that is not pending.
+func startedText(e *core.Explanation, now time.Time) string {
+	j := e.Job
+	summary := fmt.Sprintf("Job %s (%s, partition %s) is %s", j.DisplayID(), nameAndOwner(j), j.Spec.Partition, j.State)
+	if len(j.Placements) > 0 {
+		summary += fmt.Sprintf(" after %s on %s", notation.Duration(j.Accounted(now)), core.FoldHosts(j.NodeNames()))
+	}
+	switch {
+	case j.CancelledBy != "":
+		summary += ": cancelled by " + j.CancelledBy
+	case j.Message != "" && j.Failed().Node == "":
+		summary += ": " + j.Message
+	case j.State == core.JobFailed:
+		summary += fmt.Sprint(": exit code ", j.ExitCode)
+	}
+	return view.Printable(summary) + ".\n" + view.DiagnosisText(j, cmp.Or(e.Diagnosis, &core.Diagnosis{}))
+}
+
+func nameAndOwner(j *core.Job) string {
+	if j.Spec.User == "" { // the controller hides the owner
+		return "another user's"
+	}
+	return j.Spec.Name + ", user " + j.Spec.User
 }
 
 func explanationText(e *core.Explanation, now time.Time) string {
 	var b strings.Builder
 	j := e.Job
-	owner := "another user's" // the controller hides the owner
-	if j.Spec.User != "" {
-		owner = j.Spec.Name + ", user " + j.Spec.User
-	}
-	fmt.Fprintf(&b, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), owner, strings.Join(j.Spec.Partitions(), ","), e.Reason)
+	fmt.Fprintf(&b, "Job %s (%s, partition %s) is pending: %s", j.DisplayID(), nameAndOwner(j), strings.Join(j.Spec.Partitions(), ","), e.Reason)
 	if e.Message != "" {
 		fmt.Fprintf(&b, ", %s", e.Message)
 	}

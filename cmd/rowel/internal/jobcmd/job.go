@@ -40,7 +40,8 @@ func Job(now command.Clock) *cli.Command {
 			Usage:     "show the details of a job",
 			ArgsUsage: "[JOB]",
 			Description: command.Manual(`Prints a job's record like scontrol show job, or all records of an array or heterogeneous job.
-Without a job, prints all unfinished jobs.`,
+Without a job, prints all unfinished jobs. For one job that has failed or runs, it first writes what
+rowel explain says of it to standard error.`,
 				`rowel job show 7
 				rowel job show 12_3 --json`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 			Flags:  remote.Flags(remote.StaleFlag(), command.JSONFlag()),
@@ -58,6 +59,9 @@ func jobShow(c *cli.Context, client *api.Client, now time.Time) error {
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, jobShowOutput{view.ToJobs(jobs, now), toPayloadOutput(payload)})
 	}
+	if c.NArg() > 0 && len(jobs) == 1 && !c.Bool("stale") {
+		showDiagnosis(c, client, jobs[0])
+	}
 	for i, j := range jobs {
 		if i > 0 {
 			fmt.Fprintln(c.App.Writer)
@@ -67,6 +71,21 @@ func jobShow(c *cli.Context, client *api.Client, now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// showDiagnosis writes to standard error, because scripts read the record's keys from standard output.
+func showDiagnosis(c *cli.Context, client *api.Client, job *core.Job) {
+	_, failed := job.FirstFailure()
+	if !failed && job.Failed() == (core.Failure{}) && job.State != core.JobRunning {
+		return
+	}
+	e, err := client.Diagnose(c.Context, core.SelectionOf(job).Refs[0])
+	if err != nil || e.Diagnosis == nil { // the record is still worth showing
+		return
+	}
+	if text := view.DiagnosisText(e.Job, e.Diagnosis); text != "" {
+		fmt.Fprintln(c.App.ErrWriter, text)
+	}
 }
 
 // fetchJobs returns the records and payload of the named job, or all unfinished jobs without an argument.
@@ -113,6 +132,10 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 		lines = append(lines, fmt.Sprintf("PreemptedBy=%d", other))
 	}
 	lines.Optional("RequeuedBy", j.RequeuedBy)
+	if first := j.Failed().First; first.Node != "" {
+		lines = append(lines, fmt.Sprintf("FirstFailure=%s at %s", first, notation.Time(first.At)))
+	}
+	lines.Optional("FailedNode", j.Failed().Node)
 	lines = append(lines,
 		fmt.Sprintf("ExitCode=%d:%d", j.ExitCode, j.Signal),
 		fmt.Sprintf("RunTime=%s TimeLimit=%s", notation.Duration(j.Accounted(now)), notation.TimeLimit(s.TimeLimit)),

@@ -31,6 +31,22 @@ type reportOutput struct {
 	Accounts    []reportSumOutput `json:"accounts"`    // totals by account
 	Partitions  []reportSumOutput `json:"partitions"`  // totals by partition
 	Waits       []view.Job        `json:"waits"`       // jobs that waited longest
+
+	NodeFailures []failureSumOutput `json:"node_failures"` // attempts that ended as NODE_FAIL, by node and cause
+}
+
+type failureSumOutput struct {
+	Node       string  `json:"node"`        // faulty node; empty: not recorded
+	Cause      string  `json:"cause"`       // its health check, or "down", "drained" or "launch"
+	Attempts   uint64  `json:"attempts"`    // number of attempts
+	CPUSeconds float64 `json:"cpu_seconds"` // CPU time that they had held, on all their nodes
+	GPUSeconds float64 `json:"gpu_seconds"` // GPU time, likewise
+}
+
+func toFailureSum(s *wire.FailureSum) failureSumOutput {
+	return failureSumOutput{
+		Node: s.GetNode(), Cause: s.GetCause(), Attempts: s.GetAttempts(), CPUSeconds: s.GetCpuSeconds(), GPUSeconds: s.GetGpuSeconds(),
+	}
 }
 
 type reportSumOutput struct {
@@ -51,7 +67,8 @@ func Report(now command.Clock) *cli.Command {
 		Category: command.CategoryJobs,
 		Usage:    "report usage by user, account and partition",
 		Description: command.Manual(`Summarizes the usage and wait times of a period, and lists the jobs that waited
-longest. Utilisation is relative to the cluster's current CPUs. Users who cannot see others' jobs get only their
+longest, and the failures of nodes with the hours that they have cost.
+Utilisation is relative to the cluster's current CPUs. Users who cannot see others' jobs get only their
 own totals.`,
 			`rowel report -S now-30days
 			rowel report -S 2026-01-01 -E 2026-02-01 -A physics --plot january.svg`,
@@ -110,6 +127,7 @@ func toReportOutput(r *wire.ReportResponse, now time.Time) (reportOutput, error)
 		All:   toReportSum(r.GetAll()),
 		Users: view.List(r.GetUsers(), toReportSum), Accounts: view.List(r.GetAccounts(), toReportSum),
 		Partitions: view.List(r.GetPartitions(), toReportSum), Waits: []view.Job{},
+		NodeFailures: view.List(r.GetNodeFailures(), toFailureSum),
 	}
 	if whole := float64(r.GetCpus()) * r.GetUntil().AsTime().Sub(r.GetSince().AsTime()).Seconds(); whole > 0 {
 		part := r.GetAll().GetCpuSeconds() / whole
@@ -144,7 +162,6 @@ func reportText(r reportOutput) string {
 		part = fmt.Sprintf("%.1f%% of %d CPUs", 100**r.Utilisation, r.CPUs)
 	}
 	fmt.Fprintf(&b, "%s to %s: %s\n\n", notation.Time(*r.Since), notation.Time(*r.Until), part)
-	hours := func(seconds float64) string { return strconv.FormatFloat(seconds/3600, 'f', 1, 64) }
 	for _, group := range []struct {
 		title string
 		sums  []reportSumOutput
@@ -171,8 +188,27 @@ func reportText(r reportOutput) string {
 		t.Add(view.Duration(j.StartedAt.Sub(*j.SubmittedAt)), j.ID, j.Name, j.User, j.Partition,
 			strconv.FormatUint(uint64(j.Tasks*j.CPUsPerTask), 10))
 	}
-	return b.String() + t.Text(true)
+	return b.String() + t.Text(true) + failuresText(r.NodeFailures)
 }
+
+func failuresText(sums []failureSumOutput) string {
+	if len(sums) == 0 {
+		return ""
+	}
+	t := view.NewTable(
+		view.Left("FAILED-NODE"), view.Left("CAUSE"), view.Right("ATTEMPTS"), view.Right("LOST-CPU-HOURS"), view.Right("LOST-GPU-HOURS"),
+	)
+	all := failureSumOutput{Node: "all", Cause: "-"}
+	for _, s := range sums {
+		all.Attempts, all.CPUSeconds, all.GPUSeconds = all.Attempts+s.Attempts, all.CPUSeconds+s.CPUSeconds, all.GPUSeconds+s.GPUSeconds
+	}
+	for _, s := range append(slices.Clone(sums[:min(len(sums), reportRows)]), all) {
+		t.Add(cmp.Or(s.Node, "unknown"), cmp.Or(s.Cause, "unknown"), strconv.FormatUint(s.Attempts, 10), hours(s.CPUSeconds), hours(s.GPUSeconds))
+	}
+	return "\n" + t.Text(true)
+}
+
+func hours(seconds float64) string { return strconv.FormatFloat(seconds/3600, 'f', 1, 64) }
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 

@@ -6,6 +6,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -17,7 +18,8 @@ func Logs() *cli.Command {
 		Category:  command.CategoryJobs,
 		Usage:     "print a job's output",
 		ArgsUsage: "JOB",
-		Description: command.Manual(`Copies a job's standard output and standard error to the same streams here.`,
+		Description: command.Manual(`Copies a job's standard output and standard error to the same streams here. While its first node
+is down, a file on a shared file system is read through another node, or on this machine.`,
 			`rowel logs 7
 			rowel logs -f 12_3`, command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
@@ -47,6 +49,14 @@ func logs(c *cli.Context) error {
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		show := &Attachment{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}
-		return client.Logs(c.Context, ref, stream, c.Bool("follow"), show.writeOutput)
+		shown := false
+		err := client.Logs(c.Context, ref, stream, c.Bool("follow"), func(from wire.OutputStream, data []byte) error {
+			shown = true
+			return show.writeOutput(from, data)
+		})
+		if core.CodeOf(err) == "output_node_disconnected" && !shown {
+			return readHere(c.Context, client, ref, stream, show, err)
+		}
+		return err
 	})
 }

@@ -29,6 +29,8 @@ type Explanation struct {
 	Site         int64   `json:"site"`          // the share of the site's rule or policy in it
 	Score        float64 `json:"score"`         // the score from the site's rule
 	UnknownOrder string  `json:"unknown_order"` // its policy, if that does not report its order; jobs_ahead is then 0
+
+	Diagnosis *Diagnosis `json:"diagnosis"` // of a job that has started; null: it has not
 }
 
 type ruleOutput struct {
@@ -45,6 +47,9 @@ func ToExplanation(e *core.Explanation) Explanation {
 		Rules: []ruleOutput{}, JobsAhead: e.Ahead, ExpectedStartAt: TimeOrNull(e.Expected.At),
 		ExpectedNodes: append([]string{}, e.Expected.Nodes...),
 		Priority:      e.Priority, Site: e.Site, Score: e.Score, UnknownOrder: e.UnknownOrder,
+	}
+	if out.Diagnosis = toDiagnosis(e.Job, e.Diagnosis); e.Diagnosis != nil && e.Job.State != core.JobPending {
+		out.Reason, out.Message, out.Coded = e.Job.Reason.String(), e.Job.Message, CodedOf(e.Job.Coded, e.Job.Message)
 	}
 	for _, r := range e.Rules {
 		out.Rules = append(out.Rules, ruleOutput{r.Rule, r.Nodes, append([]string{}, r.Examples...)})

@@ -65,6 +65,7 @@ type Job struct {
 	MaxRSS     *uint64  `json:"max_rss_bytes"` // peak memory, MaxRSS in docs/accounting.md; null if unfinished or not measured
 
 	termsOutput
+	failureOutput
 }
 
 // placementOutput is a job's share of one node.
@@ -94,6 +95,7 @@ func ToJob(j *core.Job, now time.Time) Job {
 		SubmittedAt: TimeOrNull(j.SubmittedAt), StartedAt: TimeOrNull(j.StartedAt), EndedAt: TimeOrNull(j.EndedAt),
 		ElapsedSeconds: int64(j.Accounted(now) / time.Second), Signal: OrNull(j.Signal),
 		CPUSeconds: OrNull(j.Usage.CPUTime.Seconds()), MaxRSS: OrNull(j.Usage.MaxRSS), termsOutput: toTermsOutput(j),
+		failureOutput: toFailureOutput(j),
 	}
 	for _, p := range j.Placements {
 		out.Nodes = append(out.Nodes, placementOutput{Node: p.Node, CPUs: p.CPUs, MemoryMiB: p.MemoryMiB})

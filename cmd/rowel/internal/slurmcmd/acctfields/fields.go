@@ -117,7 +117,7 @@ func (o *Options) fieldsOf(table []definition) []Field {
 func emptyFields() []definition {
 	var table []definition
 	for _, group := range []struct{ job, step, fields string }{
-		{"", "", `BlockID:16 Container:19 Extra:14 FailedNode:10 McsLabel:12 ReservationId:8
+		{"", "", `BlockID:16 Container:19 Extra:14 McsLabel:12 ReservationId:8
 			SegmentSize:11 SLUID:14 OriginalSLUID:14 SystemComment:15
 			AvePages:10 AveVMSize:10
 			MaxPages:8 MaxPagesNode:12 MaxPagesTask:14 MaxVMSize:10 MaxVMSizeNode:14 MaxVMSizeTask:14

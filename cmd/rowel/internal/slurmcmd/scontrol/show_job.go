@@ -114,6 +114,7 @@ func jobState(j *slurmjob.Job, now time.Time, details bool) record {
 		{"ReqNodeList", fromTable, "ExcNodeList", fromTable},
 		{"NodeList", j.NodeList(), "SchedNodeList", orOmitted},
 		{"BatchHost", orOmitted},
+		{"FailedNode", when(j.Failed().Node != "", j.Failed().Node)},
 	}
 }
 

@@ -71,13 +71,13 @@ type failedElements struct {
 	resubmitted []uint32 // have left the queue, or forbid a requeue
 	stuck       uint32   // likewise, and the caller cannot submit them
 
-	resubmit bool // the caller can submit them
-	login    bool // the array's environment is no longer stored
+	resubmit    bool   // the caller can submit them
+	differences string // of their environment from the array's
 }
 
 // failedOf returns nil if no element can run again. With confirmed, it takes only those indices.
 func (r *request) failedOf(all *records, confirmed func(index uint32) bool, source jobform.Source) *failedElements {
-	f := &failedElements{resubmit: r.submitted(all.jobs[0]) && source.Script != "", login: source.Environment == nil}
+	f := &failedElements{resubmit: r.submitted(all.jobs[0]) && source.Script != "", differences: source.Differences()}
 	for _, job := range all.jobs {
 		if !failed(job.State) {
 			continue
@@ -130,8 +130,8 @@ func (f *failedElements) Effects() (effects []string) {
 			"This page will still list them as failed.",
 			named(f.resubmitted), count(uint32(len(jobform.IndexLists(f.resubmitted))), "new array")))
 	}
-	if len(f.resubmitted) > 0 && f.login {
-		effects = append(effects, "The array’s environment is no longer stored, so they get that of your login on the node.")
+	if len(f.resubmitted) > 0 && f.differences != "" {
+		effects = append(effects, f.differences)
 	}
 	if f.stuck > 0 {
 		effects = append(effects, count(f.stuck, "failed element")+" can no longer be requeued. Only the array’s owner can "+

@@ -24,7 +24,7 @@ func functions() template.FuncMap {
 		"mean":       func(seconds, count any) string { return duration(time.Duration(ratio(seconds, count) * 1e9)) },
 		"word":       func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
 		"list":       func(items ...any) []any { return items },
-		"trimPrefix": strings.TrimPrefix, "count": count, "result": result, "failed": failed, "fileOf": fileOf,
+		"trimPrefix": strings.TrimPrefix, "count": count, "result": result, "failed": failed, "fileOf": fileOf, "firstFailure": firstFailure,
 		"hosts": core.FoldHosts, "join": strings.Join, "nodesOf": (*core.Job).NodeNames, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
 	}
 }

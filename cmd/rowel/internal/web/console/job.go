@@ -13,19 +13,20 @@ import (
 )
 
 type jobPage struct {
-	Pager    // of the elements, or else of the steps
-	ID       string
-	Job      *core.Job
-	Whole    bool        // an array or heterogeneous job
-	Elements []*core.Job // of a whole
-	Counts   *arrayCounts
-	Attempts []*core.Job // all, if there were several
-	Steps    []view.Record
-	Why      core.Explanation
-	Size     slurmfmt.TRES
-	Gauges   []gauge
-	Usage    *usageOverTime
-	Source   *jobSource // nil: the caller may not read it
+	Pager     // of the elements, or else of the steps
+	ID        string
+	Job       *core.Job
+	Whole     bool        // an array or heterogeneous job
+	Elements  []*core.Job // of a whole
+	Counts    *arrayCounts
+	Attempts  []*core.Job // all, if there were several
+	Steps     []view.Record
+	Why       core.Explanation
+	Diagnosis *diagnosis // nil: it has nothing to say
+	Size      slurmfmt.TRES
+	Gauges    []gauge
+	Usage     *usageOverTime
+	Source    *jobSource // nil: the caller may not read it
 
 	Own     bool // the caller may control it and read its output
 	Actions jobActions
@@ -68,6 +69,7 @@ func jobDetail(r *request) (any, error) {
 	steps := r.steps(job)
 	page.Size, page.Usage = slurmfmt.Allocated(job), r.usageOverTime(job)
 	page.Steps, page.Pager = paginate(r, steps)
+	page.Diagnosis = r.diagnose(id, all.ref, job)
 	page.measure(steps, r.Now)
 	return page, nil
 }

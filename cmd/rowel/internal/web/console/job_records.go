@@ -130,8 +130,10 @@ func (r *request) source(all *records) (source jobform.Source, allowed bool, _ e
 		}
 		return stored, err
 	})
-	payload := core.Payload{Script: stored.GetScript(), Environment: jobform.SplitEnvironment(stored.GetEnvironment())}
-	return jobform.NewSource(components, payload), stored != nil, err
+	environment := slices.Concat(stored.GetEnvironment(), stored.GetRerunEnvironment()) // it has one of them
+	source = jobform.NewSource(components, core.Payload{Script: stored.GetScript(), Environment: jobform.SplitEnvironment(environment)})
+	source.Omitted = stored.GetOmitted()
+	return source, stored != nil, err
 }
 
 // submitted reports whether the caller may submit a job again. Nobody else may, as its script would run as them.

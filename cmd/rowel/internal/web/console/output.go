@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"io"
 	"net/http"
 	"time"
 
@@ -15,13 +16,17 @@ const (
 )
 
 // output streams a job's output as plain text: all that exists or, with "follow", its end until the job finishes.
-// The parameter "stream" selects stdout or stderr, which otherwise arrive in no order.
+// The parameter "stream" selects stdout or stderr, which otherwise arrive in no order. With "failure", it has only
+// the lines around the job's first failure.
 func output(r *request) error {
 	ref, err := r.jobRef()
 	if err != nil {
 		return err
 	}
 	r.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if r.http.URL.Query().Has("failure") {
+		return outputAroundFailure(r, ref)
+	}
 	r.w.Header().Set("X-Accel-Buffering", "no") // for nginx
 	stream, started := http.NewResponseController(r.w), false
 	_, _ = stream.SetReadDeadline(time.Time{}), stream.SetWriteDeadline(time.Time{}) // a job may be silent for days
@@ -46,5 +51,17 @@ func output(r *request) error {
 		}
 		return nil
 	}
+	return err
+}
+
+func outputAroundFailure(r *request, ref core.JobRef) error {
+	e, err := r.Caller.Client.Diagnose(r.ctx, ref)
+	switch {
+	case err != nil || e.Diagnosis == nil:
+		return err
+	case e.Diagnosis.OutputNote != "":
+		return core.Errorf(core.NotFound, "%s", e.Diagnosis.OutputNote)
+	}
+	_, err = io.WriteString(r.w, e.Diagnosis.Output)
 	return err
 }

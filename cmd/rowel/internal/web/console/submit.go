@@ -30,6 +30,8 @@ type submitPage struct {
 	Notes []string
 	Error string
 
+	Differences string // of the environment from that of From
+
 	Partitions, Accounts, QOSes map[string]bool // to choose from
 
 	// After a check:
@@ -52,7 +54,7 @@ func showSubmission(r *request) error {
 		return err
 	}
 	page.Form = source.Form(r.Caller.Identity, r.Now)
-	page.Kept = page.Environment != nil
+	page.Kept, page.Differences = page.Environment != nil, source.Differences()
 	if page.Script == "" {
 		path := cmp.Or(source.Components[0].Spec.From().Command, "your own copy")
 		page.Notes = append(page.Notes, "The script is no longer stored. Paste it from "+path+".")
@@ -169,7 +171,7 @@ func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
 			return nil, err
 		}
 		earlier := source.Form(r.Caller.Identity, r.Now)
-		page.Name, page.Kept = earlier.Name, earlier.Environment != nil
+		page.Name, page.Kept, page.Differences = earlier.Name, earlier.Environment != nil, source.Differences()
 		if !page.Login {
 			page.Environment = earlier.Environment
 		}

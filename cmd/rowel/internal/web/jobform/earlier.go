@@ -21,6 +21,7 @@ type Source struct {
 	Script      string      // empty: not stored
 	Arguments   []string
 	Environment []string // nil: not stored
+	Omitted     []string // the names of the variables that Environment lacks
 	Index       *uint32  // the only element of its array to submit; nil: all
 	Site        batch.Site
 
@@ -50,6 +51,19 @@ func NewSource(components []*core.Job, payload core.Payload) Source {
 		s.Script, s.Arguments = "#!/bin/sh\nexec "+shellwords.Join(s.Arguments)+"\n", nil
 	}
 	return s
+}
+
+// Differences says in a sentence how the environment of a rerun differs from the job's, or is empty.
+func (s Source) Differences() string {
+	switch {
+	case s.Environment == nil:
+		return "The environment is no longer stored. A rerun gets that of your login on the node, without the variables " +
+			"that were set at submission, such as those of an activated conda environment or loaded modules."
+	case len(s.Omitted) > 0:
+		return "A rerun lacks these variables, which may be secrets and were not stored: " + strings.Join(s.Omitted, ", ") +
+			". Set those that it needs in the script."
+	}
+	return ""
 }
 
 // Recorded reports whether the job's options are known as they were given. Otherwise Form takes the common ones from

@@ -79,7 +79,7 @@ async function readTail(box) {
   try {
     const response = await fetch(box.dataset.tail ?? "", { signal: AbortSignal.timeout(20_000) });
     const text = response.ok ? plain(await response.text()).trimEnd() : `The output is not available: ${await errorOf(response)}`;
-    box.textContent = text.split("\n").slice(-tailLines).join("\n") || "The output is empty.";
+    box.textContent = text.split("\n").slice(-Number(box.dataset.lines ?? tailLines)).join("\n") || "The output is empty.";
     return response.status >= 429;
   } catch {
     box.textContent = "The output is not available: no answer. This page keeps trying.";
