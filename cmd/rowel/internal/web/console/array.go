@@ -191,6 +191,9 @@ func (r *request) resubmitElements(source jobform.Source, indices []uint32) (str
 		return "", err
 	}
 	job, secret := source.Components[0], cmp.Or(auth.Bearer(r.http), r.cookie(sessionCookie))
+	for i := range arrays {
+		markRerun(&arrays[i].Spec, job)
+	}
 	key := sha256.Sum256(fmt.Append(nil, secret, job.ArrayID, job.SubmittedAt.UnixNano(), indices))
 	submitted, err := r.Caller.Client.Submit(r.ctx, fmt.Sprintf("%x", key), arrays)
 	if err != nil {

@@ -25,6 +25,7 @@ func functions() template.FuncMap {
 		"word":       func(state any) string { return strings.ToLower(strings.ReplaceAll(fmt.Sprint(state), "_", " ")) },
 		"list":       func(items ...any) []any { return items },
 		"trimPrefix": strings.TrimPrefix, "count": count, "result": result, "failed": failed, "fileOf": fileOf, "firstFailure": firstFailure,
+		"rerunOf": rerunOf, "waitingFor": waitingFor,
 		"hosts": core.FoldHosts, "join": strings.Join, "nodesOf": (*core.Job).NodeNames, "cpusOf": view.CPUCount, "gpusOf": gpusOf,
 	}
 }

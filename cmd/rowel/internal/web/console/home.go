@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -15,9 +14,13 @@ type homePage struct {
 	Jobs, Failures       []*core.Job
 	Arrays, FailedArrays map[*core.Job]stateCounts
 	Truncated            bool // there are more failures
+	Reruns               reruns
 	Limits               []limit
 	Reservations         reservations
 }
+
+// ShowsOutput reports whether the failure at a position has its output. The browser reads each from a node.
+func (*homePage) ShowsOutput(position int) bool { return position < 5 }
 
 // front serves the home page. With a period, the address is the overview's in earlier releases.
 func (c *console) front(w http.ResponseWriter, from *http.Request) {
@@ -30,14 +33,14 @@ func (c *console) front(w http.ResponseWriter, from *http.Request) {
 
 // home shows the caller's own jobs and limits.
 func home(r *request) (any, error) {
-	const maxFailures = 5 // the browser reads the output of each
+	const maxFailures = 25
 	users := []string{r.Caller.User}
 	queued, err := read(r, r.replicated(r.personal("queue")), func(c *client.Client) (client.JobList, error) {
 		return c.ListJobs(r.ctx, client.JobFilter{Users: users, Stale: true}, true)
 	})
 	failures, historyErr := read(r, r.replicated(r.personal("failures")), func(c *client.Client) (queue, error) {
 		jobs, truncated, err := c.History(r.ctx, client.HistoryFilter{
-			Users: users, States: statesWhere(failed), Since: r.Now.Add(-7 * notation.Day), Limit: maxFinished, Stale: true,
+			Users: users, States: statesWhere(failed), Since: r.Now.Add(-recentDays), Limit: maxFinished, Stale: true,
 		})
 		slices.SortStableFunc(jobs, func(a, b *core.Job) int { return b.EndedAt.Compare(a.EndedAt) })
 		return newQueue(jobs, truncated), err
@@ -46,9 +49,12 @@ func home(r *request) (any, error) {
 		return nil, err
 	}
 	page := &homePage{}
+	if len(failures.jobs) > 0 {
+		page.Reruns = r.ownReruns()
+	}
 	page.Jobs, page.Arrays = foldArrays(queued.Jobs)
 	page.Jobs, page.Pager = paginate(r, page.Jobs)
-	page.Failures, page.FailedArrays = foldArrays(failures.jobs)
+	page.Failures, page.FailedArrays = foldArrays(slices.DeleteFunc(slices.Clone(failures.jobs), page.Reruns.succeeded))
 	page.Truncated = failures.truncated || len(page.Failures) > maxFailures
 	page.Failures = page.Failures[:min(len(page.Failures), maxFailures)]
 	page.Reservations, _ = r.reservations() // ownLimits fails too without the specification

@@ -23,6 +23,7 @@ type jobPage struct {
 	Steps     []view.Record
 	Why       core.Explanation
 	Diagnosis *diagnosis // nil: it has nothing to say
+	Rerun     *core.Job  // the caller's latest; nil: none
 	Size      slurmfmt.TRES
 	Gauges    []gauge
 	Usage     *usageOverTime
@@ -56,6 +57,9 @@ func jobDetail(r *request) (any, error) {
 	page.Actions = r.offerActions(all, source)
 	if page.Actions.Hold || page.Actions.Release {
 		page.Why = r.explain(id, all.ref)
+	}
+	if at := slices.IndexFunc(all.jobs, func(j *core.Job) bool { return failed(j.State) }); at >= 0 && r.submitted(job) {
+		page.Rerun = r.ownReruns().Latest(all.jobs[at])
 	}
 	if all.whole {
 		return page, page.listElements(r, all)

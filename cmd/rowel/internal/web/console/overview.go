@@ -66,6 +66,9 @@ func overview(r *request) (any, error) {
 		newPlot("Allocated CPUs", "busy", report.GetBusy(), float64(report.GetCpus())),
 		newPlot("Pending jobs", "warn", report.GetWaiting(), 0),
 	}
+	if gpus := report.GetGpus(); gpus > 0 {
+		page.Plots = slices.Insert(page.Plots, 1, newPlot("Allocated GPUs", "busy", report.GetBusyGpus(), float64(gpus)))
+	}
 	return page, nil
 }
 

@@ -162,6 +162,7 @@ func submit(r *request) error {
 }
 
 func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
+	var original *core.Job
 	if page.From != "" {
 		source, err := r.ownSource(page.From)
 		if core.KindOf(err) == core.NotFound { // it was pruned meanwhile
@@ -170,6 +171,7 @@ func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
 		if err != nil {
 			return nil, err
 		}
+		original = source.Components[0]
 		earlier := source.Form(r.Caller.Identity, r.Now)
 		page.Name, page.Kept, page.Differences = earlier.Name, earlier.Environment != nil, source.Differences()
 		if !page.Login {
@@ -177,6 +179,9 @@ func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
 		}
 	}
 	job, err := page.Build(r.Caller.Identity, r.Now)
+	if err == nil && original != nil {
+		markRerun(&job.Components[0].Spec, original)
+	}
 	if err != nil || job.Clusters == "" {
 		return job, err
 	}
