@@ -2,6 +2,7 @@ package slurmimport
 
 import (
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,12 +30,26 @@ func (im *importer) convertHealthCheck() {
 			config["ignore_exit_code"] = []string{healthCommand}
 		}
 		routine := core.Routine{Interval: core.Duration(max(every, time.Second)), FailAfter: 1, RecoverAfter: 1}
+		im.convertHealthCheckStates(&routine)
 		im.use(core.PluginUse{
 			Name: "command", Version: commandVersion, Grants: []string{"command:" + healthCommand}, Routine: routine,
 		}, config)
 		im.note(Changed, program, "a node resumes once the program stops draining it, and is drained if the program is missing or "+
 			"runs for over a minute; see docs/plugins/checks.md")
 	}
+}
+
+// convertHealthCheckStates keeps a program away from jobs if Slurm runs it only on idle nodes.
+func (im *importer) convertHealthCheckStates(routine *core.Routine) {
+	states := strings.Split(lower(im.global["healthchecknodestate"]), ",")
+	states = slices.DeleteFunc(states, func(state string) bool { return state == "cycle" })
+	other := func(state string) bool { return !inList("idle nondrained_idle", state) }
+	if len(states) == 0 || slices.ContainsFunc(states, other) {
+		return
+	}
+	routine.When, routine.MaxUnavailable = core.CheckIdle, uint32(max(len(im.nodes)/10, 1))
+	im.note(Changed, im.take(im.global, "healthchecknodestate"), "the check has an idle node to itself, on at most a tenth of the "+
+		"nodes at once; see routine.max_unavailable")
 }
 
 // healthProgram sets the agents' command, and reports whether its exit code says that the node is unhealthy.

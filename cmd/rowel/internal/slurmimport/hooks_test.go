@@ -54,7 +54,8 @@ func TestScriptsThatWouldReachSlurmAreReported(t *testing.T) {
 		"harmless":   "#!/bin/sh\nPATH=/bin\n",
 		"epilog.sh":  "#!/bin/sh\n# /usr/bin/squeue\nexport PATH=$PATH:/x\nrun-parts /no/slurm/epilog.d\nsqueue >/var/log/squeue.log\n",
 		"epilog.d/1": "#!/bin/sh\nq=\"/usr/local/bin/squeue\"\n${SLURM_BIN}sinfo\nexport PATH=/usr/bin:$PATH\nscontrol update NodeName=x\n" +
-			"scontrol show job 1 | grep -o 'TRES=cpu=[0-9]*'\nLD_LIBRARY_PATH=/lib\nos.environ['PATH'] = '/bin'\n",
+			"scontrol show job 1 | grep -o 'TRES=cpu=[0-9]*'\nLD_LIBRARY_PATH=/lib\nos.environ['PATH'] = '/bin'\n" +
+			"scontrol update NodeName=$SLURMD_NODENAME State=DRAIN Reason=gpu\n",
 	})
 	var got []string
 	for _, n := range result.Notes {

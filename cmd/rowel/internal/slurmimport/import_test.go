@@ -208,6 +208,8 @@ func TestConversions(t *testing.T) {
 		{conf: "MaxNodeCount=5" + partition, want: "start dynamic nodes with agent-dynamic.hcl"},
 		{conf: "HealthCheckInterval=9 HealthCheckProgram=/check" + partition, want: `ignore_exit_code = ["health"]`},
 		{conf: "HealthCheckInterval=9 HealthCheckProgram=/nhc-wrapper" + partition, want: `"--", "PATH=$ROWEL_CHECK_DIR:$PATH"]`},
+		{conf: "HealthCheckInterval=9 HealthCheckProgram=/check HealthCheckNodeState=CYCLE,IDLE" + partition, want: `when = "idle"`},
+		{conf: "HealthCheckInterval=9 HealthCheckProgram=/check HealthCheckNodeState=IDLE,MIXED" + partition, want: "whatever the node's state"},
 		{conf: partition, dump: "QOS - a:GrpJobs=9\nUser - ann:GrpJobs=1", want: "jobs = 9 } } overrides_accounts = true"},
 		{conf: "NodeName=m Gres=gpu:2,shard:8" + partition, want: `gres = "gpu:2,shard:8"`},
 		{conf: "NodeName=m Gres=gpu:2,shard:9" + partition, want: "the node offers gpu:2,shard:8"},

@@ -236,7 +236,7 @@ func (im *importer) convertReboot() bool {
 	if im.daemons.health != nil {
 		im.note(Changed, s, `as in Slurm, a node that fails its health check is only drained. To requeue its jobs and reboot it, `+
 			`run "rowel plugin activate heal --grant action:drain --grant action:resume --grant action:reboot --grant `+
-			`action:requeue", then "rowel export" to keep it in the specification`)
+			`action:requeue --grant action:check --grant action:blame", then "rowel export" to keep it in the specification`)
 	}
 	return true
 }

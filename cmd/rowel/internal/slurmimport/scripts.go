@@ -26,7 +26,7 @@ const slurmCommand = `(squeue|sinfo|scontrol|scancel|sbatch|srun|salloc|sacctmgr
 
 // scriptPatterns find what matters in a line of a script.
 type scriptPatterns struct {
-	command, byPath, setsPath, keepsPath, changes, tres, path *regexp.Regexp
+	command, byPath, setsPath, keepsPath, changes, drains, tres, path *regexp.Regexp
 }
 
 func newScriptPatterns() *scriptPatterns {
@@ -36,6 +36,7 @@ func newScriptPatterns() *scriptPatterns {
 		setsPath:  regexp.MustCompile(`(^|[^\w$])PATH(["']?[\]}]\s*)?=($|[^=])|\benv +(-i?|--ignore-environment) |\b(sudo|su) .*\b` + slurmCommand + `\b`),
 		keepsPath: regexp.MustCompile(`\bPATH="?\$\{?(PATH|ROWEL_COMMANDS_DIR)\b`),
 		changes:   regexp.MustCompile(`(?i)\bscontrol\}?"? +(update|requeue|reboot|hold|notify)|\bscancel\b`),
+		drains:    regexp.MustCompile(`(?i)\bscontrol\}?"? +update\b.*\bstate=["']?(drain|down|resume|undrain|idle)\b`),
 		tres:      regexp.MustCompile(`(^|[^A-Za-z])TRES=`),
 		path:      regexp.MustCompile(`(^|[\s"'=(;])(/[\w.+/-]+)`),
 	}
@@ -86,8 +87,9 @@ func (im *importer) reportProgram(p *scriptPatterns, s *setting) {
 			if p.setsPath.MatchString(line) && !p.keepsPath.MatchString(line) {
 				note(Restriction, "replaces PATH, so Slurm's own commands may be found before Rowel's: keep $PATH first")
 			}
-			if inList("prolog epilog", s.Name()) && p.changes.MatchString(line) {
-				note(Restriction, "root on a compute node can only read: exit non-zero to drain the node, or list it in rights.admin_nodes")
+			if inList("prolog epilog", s.Name()) && p.changes.MatchString(line) && !p.drains.MatchString(line) {
+				note(Restriction, "root on a compute node can only read, and drain or resume that node: leave this to an automation, "+
+					"or list the node in rights.admin_nodes")
 			}
 			if p.tres.MatchString(line) && strings.Contains(line, "scontrol") && strings.Contains(line, "job") {
 				im.spec.Slurm.SingleTRESLine = true
