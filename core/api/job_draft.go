@@ -49,7 +49,18 @@ func (s jobService) draft(
 	if !s.server.config.SendsMail && slices.ContainsFunc(q.GetJobs(), wantsMail) {
 		notes = append(notes, "no mail will be sent: mail.program is not set on the controllers")
 	}
+	expedited := func(job core.Submission) bool { return slices.Contains(job.Spec.On().Hints, core.HintExpedite) }
+	if slices.ContainsFunc(command.Jobs, expedited) && !blamesNodes(d.view) {
+		notes = append(notes, "--requeue=expedite acts like --requeue: no automation has the grant action:blame; see docs/failures.md")
+	}
 	return command, &wire.SubmitResponse{Notes: notes}, nil
+}
+
+// blamesNodes reports whether an active automation may end a failed job as its node's failure.
+func blamesNodes(view *state.View) bool {
+	return slices.ContainsFunc(view.ActiveSlots(core.PluginAutomation), func(slot *core.PluginSlot) bool {
+		return slot.Name != core.ShadowSlot && slices.Contains(slot.Active.Grants, "action:"+core.ActionBlame)
+	})
 }
 
 // admit runs the admission rules and the checks that follow them. It returns the notes for the caller.

@@ -37,6 +37,7 @@ func (o *Options) identity() []definition {
 		{"Partition", 10, word, func(j job) string { return slurmjob.Of(j).Partitions() }, nil},
 		{"Priority", 10, number, func(j job) string { return view.Decimal(j.Priority) }, nil},
 		{"SubmitLine", 20, text, func(j job) string { return j.Spec.From().Line }, nil},
+		{"FailedNode", 10, word, func(j job) string { return j.Failed().Node }, nil},
 		{"StdIn", 20, text, func(j job) string { return input(j) }, nil},
 		{"StdOut", 20, text, func(j job) string { return j.Spec.Output }, nil},
 		{"StdErr", 20, text, func(j job) string { return j.Spec.Error }, nil},

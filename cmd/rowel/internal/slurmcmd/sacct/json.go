@@ -67,8 +67,8 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, code, signal),
 		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
-		"submit_line": slurmjob.Of(j).SubmitLine(),
-		"het":         hetJSON(j), "working_directory": s.WorkDir, "segment_size": slurmjob.Of(j).Hint(core.HintSegment),
+		"submit_line": slurmjob.Of(j).SubmitLine(), "failed_node": j.Failed().Node,
+		"het": hetJSON(j), "working_directory": s.WorkDir, "segment_size": slurmjob.Of(j).Hint(core.HintSegment),
 		"exclusive": slurmfmt.Exclusive(s.Exclusive, on.ExclusiveUser), "oversubscribe": slurmfmt.YesNo(on.Oversubscribe),
 	}
 	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {

@@ -147,7 +147,7 @@ func (j *Job) appendIdentity(r row) row {
 		"het_job_id", number(j.HetLeader()), "het_job_offset", number(on.HetOffset),
 		"user_id", s.UID, "user_name", s.User, "group_id", s.GID, "group_name", slurmfmt.GroupName(s.GID),
 		"partition", j.Partitions(),
-		"batch_flag", j.Batch(), "allocating_node", s.From().Host, "submit_line", j.SubmitLine(),
+		"batch_flag", j.Batch(), "allocating_node", s.From().Host, "submit_line", j.SubmitLine(), "failed_node", j.Failed().Node,
 		"signed_user_id", signed(s.UID), "signed_group_id", signed(s.GID),
 		"standard_input", input, "standard_output", output, "standard_error", errors,
 		"stdin_expanded", inputPath, "stdout_expanded", outputPath, "stderr_expanded", errorsPath,
