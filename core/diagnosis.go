@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -47,7 +48,7 @@ func (d *Diagnosis) Findings(job *Job, formatTime func(time.Time) string) (sente
 	if d.First.Node != "" {
 		add(true, "First failure: %s at %s.", d.First, formatTime(d.First.At))
 	}
-	add(failure.Node != "", "The fault was that of node %s, not of the job: %s.", failure.Node, strings.TrimSuffix(job.Message, "."))
+	add(failure.Node != "", "The fault was that of node %s, not of the job: %s.", failure.Node, cmp.Or(strings.TrimSuffix(job.Message, "."), failure.Cause))
 	add(failure.Waived, "This attempt is not billed.")
 	add(job.EndHeld(), "It has exited, and an automation decides about its end.")
 	add(d.Outlier != "", "Node %s differs from the others: %s.", d.Outlier, d.Difference)

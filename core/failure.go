@@ -16,7 +16,7 @@ type Failure struct {
 	// Silence is for how long the job had written no output when it reached its time limit; 0: unknown.
 	Silence time.Duration
 
-	// These are set for NODE_FAIL.
+	// These are set for NODE_FAIL, and for the components of a heterogeneous job that end with such an attempt.
 	Node   string // the faulty one; empty: unknown
 	Cause  string // a health check's name, or a word such as CauseDown
 	Blamed bool   // the job has exited by itself, and an automation has blamed the node

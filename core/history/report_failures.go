@@ -18,16 +18,19 @@ type FailureSum struct {
 }
 
 func (r *Report) addFailure(job *core.Job) {
-	if job.State != core.JobNodeFail || job.StartedAt.IsZero() || !r.has(job.EndedAt) {
+	failure := job.Failed()
+	lost := job.State == core.JobNodeFail || (job.State.Terminal() && failure.Node != "") // the latter for a component
+	if !lost || job.StartedAt.IsZero() || !r.has(job.EndedAt) {
 		return
 	}
-	failure := job.Failed()
 	sum := lazymap.Get(&r.failures, [2]string{failure.Node, failure.Cause}, func() *FailureSum {
 		return &FailureSum{Node: failure.Node, Cause: failure.Cause}
 	})
 	cpus, milliGPUs := sizeOf(job)
 	seconds := job.Ran(job.EndedAt).Seconds()
-	sum.Attempts++
+	if job.Spec.On().HetOffset == 0 {
+		sum.Attempts++
+	}
 	sum.CPUSeconds += seconds * float64(cpus)
 	sum.GPUSeconds += seconds * float64(milliGPUs) / 1000
 }

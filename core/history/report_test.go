@@ -51,3 +51,28 @@ func TestReportCountsWhatIsInItsSpan(t *testing.T) {
 		t.Errorf("after a quarter %g CPUs were in use, after an eighth %g jobs waited; want 8 and 1", busy, waiting)
 	}
 }
+
+func TestReportSumsNodeFailuresByNodeAndCause(t *testing.T) {
+	r := history.NewReport(epoch, epoch.Add(time.Hour))
+	for i, lost := range []struct {
+		node, cause    string
+		started, ended int
+	}{{"n1", "down", 0, 10}, {"n2", "gpu", -30, 10}, {"n2", "gpu", 20, 30}, {"n2", "gpu", -30, -5}} {
+		job := ran(core.JobID(i+1), "ada", -60, lost.started, lost.ended)
+		job.State = core.JobNodeFail
+		job.SetFailure(core.Failure{Node: lost.node, Cause: lost.cause})
+		r.Add(job)
+	}
+	r.Add(ran(9, "ada", 0, 0, 10))
+	r.Finish()
+	want := []history.FailureSum{
+		{Node: "n2", Cause: "gpu", Attempts: 2, CPUSeconds: 4 * 3000, GPUSeconds: 2 * 3000},
+		{Node: "n1", Cause: "down", Attempts: 1, CPUSeconds: 4 * 600, GPUSeconds: 2 * 600},
+	}
+	if diff := cmp.Diff(want, r.NodeFailures); diff != "" {
+		t.Errorf("failures (-want +got):\n%s", diff)
+	}
+	if gpus := r.BusyGPUs[1]; gpus != 6 {
+		t.Errorf("%g GPUs were allocated at first, want 6", gpus)
+	}
+}

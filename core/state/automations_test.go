@@ -22,6 +22,7 @@ var (
 		core.ActionUpdate, core.ActionSignal, core.ActionSuspend, core.ActionResumeJob, core.ActionSubmit, core.ActionRequeueFinished,
 		core.ActionHoldEnd, core.ActionHoldEnd, core.ActionWarn,
 	}
+	verdictKinds = []string{core.ActionCheck, core.ActionBlame}
 )
 
 // activation returns the command that activates an automation with every grant.
@@ -145,7 +146,9 @@ func (r *random) operatorCommand(v *View) core.Command {
 	name := pick(r, automationNames)
 	switch n := r.IntN(10); {
 	case v.EventCursor(name) == nil || !slices.Contains(v.PluginSlot(core.PluginAutomation, name).Active.Grants, "action:hold_end"):
-		return activationAsOperator(name)
+		c := activationAsOperator(name)
+		c.Grants = append(c.Grants, "action:"+core.ActionCheck, "action:"+core.ActionBlame)
+		return c
 	case n < 1:
 		orders := []core.PowerRequest{core.PowerUp, core.PowerDown, core.PowerDownASAP, core.PowerDownForce}
 		return core.PowerNodes{Names: []string{pick(r, nodeNames)}, Request: pick(r, orders), Reason: "because", By: "ann"}
@@ -159,7 +162,10 @@ func (r *random) operatorCommand(v *View) core.Command {
 		return c
 	}
 	a := r.action(v)
-	a.Kind, a.Command, a.OnNode, a.Seconds = pick(r, operatorKinds), "", false, r.Int64N(3)
+	a.Kind, a.Command, a.OnNode, a.Seconds = pick(r, slices.Concat(operatorKinds, verdictKinds)), "", false, r.Int64N(3)
+	if job := v.Job(a.Job); a.Kind == core.ActionBlame && job != nil {
+		a.Nodes, a.Cause = job.NodeNames(), "gpu"
+	}
 	if a.Kind == core.ActionSubmit {
 		a.Submit = &core.Submission{Spec: job(), Payload: core.Payload{Argv: []string{"true"}}}
 	}

@@ -183,7 +183,7 @@ func (s *site) drain() {
 // recorded returns the CPU seconds in the history.
 func (s *site) recorded() (seconds uint64) {
 	for _, job := range s.history {
-		seconds += uint64(job.Elapsed(s.now)/time.Second) * cluster.Held(job.Spec, job.Placements).CPUs
+		seconds += uint64(job.BilledTime(s.now)/time.Second) * cluster.Held(job.Spec, job.Placements).CPUs
 	}
 	return seconds
 }

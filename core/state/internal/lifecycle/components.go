@@ -86,6 +86,7 @@ func (j *Jobs) followLeader(job, leader *core.Job) {
 		j.endUnstarted(job, leader)
 	case leader.State.Terminal() && leader.StartedAt.IsZero():
 		j.Cancel(job, cmp.Or(leader.CancelledBy, db.RequeuedByController))
+	case j.awaitsVerdict(leader): // they keep their nodes for a rerun, and then share its end
 	case (leader.State.Terminal() || leader.Result != 0) && job.State.Allocated() && job.Result == 0:
 		job = j.stopComponent(job)
 		job.Result, job.ExitCode, job.Signal = cmp.Or(leader.Result, leader.State), leader.ExitCode, leader.Signal

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -63,10 +64,11 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 		return
 	}
 	failure := job.Failed()
+	followsFault := job.Spec.On().HetOffset > 0 && failure.Node != ""
 	switch {
 	case end.State == core.JobCompleted:
 		failure = core.Failure{}
-	case end.State != core.JobNodeFail:
+	case end.State != core.JobNodeFail && !followsFault:
 		failure = withTasks(core.Failure{}, &failure)
 	case !job.StartedAt.IsZero() && !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures:
 		failure.Waived = true
@@ -75,4 +77,17 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 		j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
 	}
 	job.SetFailure(failure)
+	for _, other := range j.Components(job) { // they end with it
+		if failure.Node != "" && other.ID != job.ID && other.State.Allocated() {
+			j.noteFaultyNode(other.ID, failure.Node, failure.Cause)
+		}
+	}
+}
+
+// awaitsVerdict reports whether a job has failed, and an automation may yet blame one of its nodes.
+func (j *Jobs) awaitsVerdict(job *core.Job) bool {
+	if job.State != core.JobCompleting || job.Result == 0 || job.Result == core.JobCompleted || job.Interactive {
+		return false
+	}
+	return slices.ContainsFunc(j.endHolders(), func(h endHolder) bool { return h.blames && h.name != core.ShadowSlot })
 }

@@ -33,8 +33,9 @@ func (j *Jobs) endHolds(job core.JobID) []*core.CommandCall {
 
 // endHolder is an automation that gets the event core.EventEnding.
 type endHolder struct {
-	name string
-	all  bool // otherwise only for jobs that have not succeeded
+	name   string
+	all    bool // otherwise only for jobs that have not succeeded
+	blames bool
 }
 
 // endHolders includes an automation in shadow mode.
@@ -43,12 +44,15 @@ func (j *Jobs) endHolders() (holders []endHolder) {
 		return nil
 	}
 	for _, slot := range db.Slots.List(j.Txn, db.SlotKey(core.PluginAutomation, "")) {
-		switch {
-		case slot.Active == nil:
-		case slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd):
-			holders = append(holders, endHolder{name: slot.Name, all: true})
-		case slices.Contains(slot.Active.Grants, "action:"+core.ActionBlame) && j.Has(feature.Failures):
-			holders = append(holders, endHolder{name: slot.Name})
+		if slot.Active == nil {
+			continue
+		}
+		holder := endHolder{
+			name: slot.Name, all: slices.Contains(slot.Active.Grants, "action:"+core.ActionHoldEnd),
+			blames: slices.Contains(slot.Active.Grants, "action:"+core.ActionBlame) && j.Has(feature.Failures),
+		}
+		if holder.all || holder.blames {
+			holders = append(holders, holder)
 		}
 	}
 	return holders
