@@ -29,6 +29,8 @@ type room struct {
 
 	confirmsEnds bool
 
+	readsForOthers bool
+
 	gres core.Gres // of the agents that dial
 
 	*dispatch.Dispatch
@@ -297,6 +299,7 @@ func (r *room) dial(node, incarnation string, running ...*wire.RunningJob) *agen
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{
 		Node: wire.FromRegisterNode(hello), Running: running, TimeLimits: r.timeLimits,
 		StepQueries: r.stepQueries, HooksAtAllocation: r.hooks, SlurmSettings: r.hooks, ConfirmsEnds: r.confirmsEnds,
+		ReadsForOthers: r.readsForOthers,
 	}}})
 	return a
 }
