@@ -176,6 +176,7 @@ func mirrorsEveryField(t *testing.T, module []byte) {
 		"Split":   {Kind: abi.ActionRun, Command: "c", Retry: true},
 
 		"Reservation": {Kind: abi.ActionEndReservation, Reason: "r"},
+		"Cause":       {Kind: abi.ActionBlame, Job: 1, Nodes: []string{"n"}, Reason: "r"},
 	}
 	var want []abi.Action
 	for i := range reflect.TypeFor[abi.Action]().NumField() {

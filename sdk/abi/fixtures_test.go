@@ -13,6 +13,7 @@ import (
 func TestMessagesOfABI17KeepEveryField(t *testing.T) {
 	for name, message := range map[string]any{
 		"rule-request": &GateRequest{}, "rule-answer": &GateAnswer{}, "reservation": &ReservationInfo{}, "action": &Action{},
+		"blame": &Action{}, "checked": &Event{}, "task-failure": &TaskFailure{},
 	} {
 		stored, err := os.ReadFile("testdata/1.7/" + name + ".json")
 		if err != nil {

@@ -129,6 +129,8 @@ func TestEveryOptionReachesTheJob(t *testing.T) {
 		"--deadline=18:00":                      `"end":"2026-12-17T18:00:00Z"`,
 		"-d afterok:7 --kill-on-inv=yes":        `"dependencies":[{"kind":"afterok","on":{"ID":7,"Index":null}}] "end_if_invalid":true`,
 		"--nice --hold --requeue":               `"nice":100 "hold":true "requeue":true`,
+		"--requeue=expedite":                    `"requeue":true "hints":["requeue=expedite"]`,
+		"--requeue=expedite --no-requeue":       `"no_requeue":true`,
 		"--no-requeue --nice=7":                 `"nice":7 "no_requeue":true`,
 		"--open-mode=append":                    `"append":true`,
 		"--signal=B:USR1@120":                   `"signal":10 "notice":120000000000 "to_script":true`,
