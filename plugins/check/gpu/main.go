@@ -69,6 +69,7 @@ type device struct {
 	uncorrectable uint64   // ECC errors since the driver was loaded
 	throttling    []string // active causes, as in the configuration
 	faults        []string
+	mig           bool // it is divided into instances, which turns its NVLinks off
 
 	index, uuid string  // the names by which a job may have it
 	utilization float64 // percent

@@ -29,7 +29,12 @@ func parseNVIDIA(output string) (devices []device) {
 				d.throttling = append(d.throttling, cause)
 			}
 		}
+		d.mig = element(text, "current_mig") == "Enabled"
 		d.faults = nvidiaFaults(text)
+		needsFabric := settings.Get("fabric").Bool(true) && !d.mig
+		if fault := fabricFault(text); fault != "" && needsFabric {
+			d.faults = append(d.faults, fault)
+		}
 		devices = append(devices, d)
 	}
 	return devices
@@ -45,7 +50,9 @@ func nvidiaFaults(text string) (faults []string) {
 		{"sram_threshold_exceeded", "SRAM error threshold exceeded"},
 		{"channel_repair_pending", "channel repair pending"},
 		{"tpc_repair_pending", "TPC repair pending"},
+		{"unrepairable_memory", "unrepairable memory"},
 		{"reset_required", "reset required"},
+		{"drain_and_reset_recommended", "reset required"},
 	} {
 		if element(text, flag[0]) == "Yes" {
 			faults = append(faults, flag[1])
