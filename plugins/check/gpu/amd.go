@@ -30,7 +30,7 @@ func parseAMD(output string) (devices []device, ok bool) {
 }
 
 func amdDevice(gpu json.Value) device {
-	d := device{id: strconv.FormatUint(gpu.Get("gpu").Uint(0), 10)}
+	d := device{driver: driverAMD, id: strconv.FormatUint(gpu.Get("gpu").Uint(0), 10)}
 	activity := gpu.Get("usage").Get("gfx_activity") // a number, or one with its unit
 	d.index, d.utilization = d.id, activity.Get("value").Float(activity.Float(-1))
 	d.measured = d.utilization >= 0

@@ -21,9 +21,9 @@ var settings json.Value
 var check = sdk.Check{
 	Info: sdk.Info{
 		Name: "gpu", Version: "0.2.3", ConfigSchema: schema,
-		Description: "Drains nodes whose GPUs have ECC, Xid, link or throttling faults.",
+		Description: "Drains nodes whose GPUs are missing, or have ECC, Xid, link, fabric or throttling faults.",
 	},
-	Inputs:    []string{abi.InputCommands},
+	Inputs:    []string{abi.InputCommands, abi.InputState},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge, Measure: measure,
 }
 
@@ -37,27 +37,37 @@ func configure(v json.Value) error {
 }
 
 func judge(node *abi.CheckRequest) string {
-	var problems []string
+	var devices []device
 	for _, c := range node.Commands {
-		problems = append(problems, inspect(&c)...)
+		devices = append(devices, devicesOf(&c)...)
+	}
+	problems := vanishedGPUs(node, devices)
+	for _, c := range node.Commands {
+		problems = append(problems, inspect(&c, &node.Facts, devices)...)
 	}
 	return strings.Join(problems, "; ")
 }
 
-// inspect recognises a command's output and returns the faults in it.
-func inspect(c *abi.CommandResult) []string {
+// inspect recognises a command's output and returns the faults in it. all are the GPUs that any command has listed.
+func inspect(c *abi.CommandResult, facts *abi.Facts, all []device) []string {
+	listsLinks := strings.HasPrefix(c.Stdout, "GPU ") && strings.Contains(c.Stdout, "(UUID: ")
+	// For NVIDIA GPUs without NVLink, the command prints nothing.
+	hasNVIDIA := slices.ContainsFunc(all, func(d device) bool { return d.driver == driverNVIDIA })
+	lacksLinks := hasNVIDIA && strings.TrimSpace(c.Stdout) == ""
 	switch {
 	case c.Failure() != "":
 		return []string{c.Failure()}
 	case c.Name == settings.Get("kernel_log").Text("dmesg"):
 		return xidFaults(c.Stdout)
 	case strings.Contains(c.Stdout, "</nvidia_smi_log>"):
-		return deviceFaults(c.Name, parseNVIDIA(c.Stdout))
-	case strings.HasPrefix(c.Stdout, "GPU ") && strings.Contains(c.Stdout, "(UUID: "):
-		return nvlinkFaults(c.Stdout + c.Stderr)
+		heading, _, _ := strings.Cut(c.Stdout, "<gpu ")
+		attached := int(count(element(heading, "attached_gpus")))
+		return deviceFaults(c.Name, parseNVIDIA(c.Stdout), expectedGPUs(facts, driverNVIDIA, attached))
+	case listsLinks || lacksLinks:
+		return nvlinkFaults(c.Name, c.Stdout+c.Stderr, all)
 	}
 	if devices, ok := parseAMD(c.Stdout); ok {
-		return deviceFaults(c.Name, devices)
+		return deviceFaults(c.Name, devices, expectedGPUs(facts, driverAMD, 0))
 	}
 	return []string{c.Name + `: unrecognised output: run "nvidia-smi -q -x", "nvidia-smi nvlink -s" or ` +
 		`"amd-smi metric --json", or name the command in kernel_log`}
@@ -65,7 +75,7 @@ func inspect(c *abi.CommandResult) []string {
 
 // device is the health of one GPU.
 type device struct {
-	id            string
+	driver, id    string
 	uncorrectable uint64   // ECC errors since the driver was loaded
 	throttling    []string // active causes, as in the configuration
 	faults        []string
@@ -76,8 +86,8 @@ type device struct {
 	measured    bool
 }
 
-func deviceFaults(command string, devices []device) (problems []string) {
-	if expected := int(settings.Get("expect").Int(1)); len(devices) < expected {
+func deviceFaults(command string, devices []device, expected int) (problems []string) {
+	if len(devices) < expected {
 		problems = append(problems, command+" lists "+strconv.Itoa(len(devices))+" GPUs, expected "+strconv.Itoa(expected))
 	}
 	causes := []string{"hardware", "thermal"}

@@ -10,7 +10,7 @@ import (
 // users choose, and a malformed one must not drain the node.
 func parseNVIDIA(output string) (devices []device) {
 	for _, text := range strings.Split(output, `<gpu id="`)[1:] {
-		var d device
+		d := device{driver: driverNVIDIA}
 		d.id, text, _ = strings.Cut(text, `"`)
 		text, _, _ = strings.Cut(text, "<processes>")
 		d.index, d.uuid = strconv.Itoa(len(devices)), element(text, "uuid")
@@ -80,16 +80,4 @@ func element(xml, name string) string {
 func count(text string) uint64 {
 	n, _ := strconv.ParseUint(text, 10, 64)
 	return n
-}
-
-// nvlinkFaults reads the output of "nvidia-smi nvlink -s".
-func nvlinkFaults(output string) (problems []string) {
-	for _, text := range strings.Split("\n"+output, "\nGPU ")[1:] {
-		id, _, _ := strings.Cut(text, ":")
-		active, inactive := strings.Count(text, " GB/s"), strings.Count(text, "<inactive>")
-		if expected := int(settings.Get("min_nvlinks").Int(int64(max(active+inactive, 1)))); active < expected {
-			problems = append(problems, "GPU "+id+": "+strconv.Itoa(active)+" active NVLinks, expected "+strconv.Itoa(expected))
-		}
-	}
-	return problems
 }

@@ -1,0 +1,58 @@
+package main
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// The kernel drivers of the GPUs that the tools list.
+const (
+	driverNVIDIA = "nvidia"
+	driverAMD    = "amdgpu"
+)
+
+// expectedGPUs returns how many GPUs a tool must list. attached is the tool's own count, or 0.
+func expectedGPUs(facts *abi.Facts, driver string, attached int) int {
+	if configured := settings.Get("expect"); configured.Exists() {
+		return int(configured.Int(1))
+	}
+	bound := 0
+	for _, d := range facts.PCI {
+		if d.Driver == driver {
+			bound++
+		}
+	}
+	usable := attached
+	if facts.GPUs != nil {
+		usable = max(usable, int(*facts.GPUs))
+	}
+	// Each count can be too high: the bus has the GPUs of other containers too, and the usable ones are of all vendors.
+	return max(min(bound, usable), 1)
+}
+
+// vanishedGPUs compares the usable GPUs with the most since the node booted, which it keeps in the state. A GPU that
+// leaves the bus disappears from the facts and from the tool's output at once.
+func vanishedGPUs(node *abi.CheckRequest, devices []device) (problems []string) {
+	const key = "most_gpus" // "BOOT_ID COUNT"
+	if node.Facts.GPUs == nil || settings.Get("expect").Exists() {
+		return nil
+	}
+	// The facts are older than the output, and leave out an NVIDIA GPU that no program has initialised yet.
+	var listed uint64
+	for _, d := range devices {
+		if d.driver == driverNVIDIA {
+			listed++
+		}
+	}
+	usable, most := uint64(*node.Facts.GPUs), uint64(0)
+	if boot, number, _ := strings.Cut(string(node.Data.Get(key)), " "); boot == node.Facts.BootID {
+		most = count(number)
+	}
+	node.Data.Set(key, strconv.AppendUint([]byte(node.Facts.BootID+" "), max(most, usable), 10))
+	if max(usable, listed) >= most {
+		return nil
+	}
+	return []string{strconv.FormatUint(usable, 10) + " GPUs are usable, " + strconv.FormatUint(most, 10) + " were earlier in this boot"}
+}
