@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,6 +40,12 @@ func amdDevice(gpu json.Value) device {
 		if strings.Contains(key, "uncorrectable") { // the total, whatever this version calls it, is the largest
 			d.uncorrectable = max(d.uncorrectable, ecc.Get(key).Uint(0))
 		}
+	}
+	// Older versions print the status as a number.
+	xgmi := gpu.Get("xgmi_err")
+	xgmiErrors := []string{"AMDSMI_XGMI_STATUS_ERROR", "AMDSMI_XGMI_STATUS_MULTIPLE_ERRORS"}
+	if xgmi.Uint(0) > 0 || slices.Contains(xgmiErrors, xgmi.Text("")) {
+		d.faults = append(d.faults, "XGMI link errors")
 	}
 	for name, cause := range map[string]string{
 		"prochot": "hardware", "socket_thermal": "thermal", "vr_thermal": "thermal", "hbm_thermal": "thermal", "ppt": "power",

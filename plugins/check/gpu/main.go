@@ -58,7 +58,7 @@ func inspect(c *abi.CommandResult, facts *abi.Facts, all []device) []string {
 	case c.Failure() != "":
 		return []string{c.Failure()}
 	case c.Name == settings.Get("kernel_log").Text("dmesg"):
-		return xidFaults(c.Stdout)
+		return logFaults(c.Stdout)
 	case strings.Contains(c.Stdout, "</nvidia_smi_log>"):
 		heading, _, _ := strings.Cut(c.Stdout, "<gpu ")
 		attached := int(count(element(heading, "attached_gpus")))

@@ -71,6 +71,9 @@ var samples = []struct{ config, output, want string }{
 	{"", `[{"gpu":0,"ecc":"N/A","power":{"throttle_status":"THROTTLED"}}]`, ""},
 	{`{"throttling":["unspecified"]}`, `{"gpu":0,"power":{"throttle_status":"THROTTLED"}}`, "GPU 0: unspecified throttling"},
 	{"", `[{"gpu":1,"ecc":{"total_correctable_count":9,"total_uncorrectable_count":2,"cache_uncorrectable_count":1}}]`, "GPU 1: 2 uncorrectable ECC errors"},
+	{"", `[{"gpu":0,"ecc":{},"xgmi_err":"AMDSMI_XGMI_STATUS_NO_ERRORS"},{"gpu":1,"ecc":{},"xgmi_err":"N/A"}]`, ""},
+	{"", `[{"gpu":0,"ecc":{},"xgmi_err":"AMDSMI_XGMI_STATUS_MULTIPLE_ERRORS"}]`, "GPU 0: XGMI link errors"},
+	{"", `[{"gpu":0,"ecc":{},"xgmi_err":0},{"gpu":1,"ecc":{},"xgmi_err":1}]`, "GPU 1: XGMI link errors"},
 	{"", `{"gpu_data":[{"gpu":3,"throttle":{"prochot_violation_status":"NOT ACTIVE","hbm_thermal_violation_status":"ACTIVE"}}]}`, "GPU 3: thermal throttling"},
 }
 
@@ -104,9 +107,6 @@ func FuzzOutput(f *testing.F) {
 	f.Fuzz(func(t *testing.T, output string) {
 		if got := reason(t, "", abi.CommandResult{Stdout: output}); got == "" && !strings.Contains(strings.ToLower(output), "gpu") && !strings.Contains(output, "{") {
 			t.Error("healthy without a GPU")
-		}
-		if got := reason(t, "", abi.CommandResult{Name: "dmesg", Stdout: output}); got != "" && !strings.Contains(output, "Xid") && !strings.Contains(output, "fallen") {
-			t.Errorf("got %q without an Xid", got)
 		}
 	})
 }

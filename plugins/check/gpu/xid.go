@@ -1,28 +1,47 @@
 package main
 
 import (
+	"iter"
 	"slices"
 	"strings"
 )
 
-// xidLost is the code of a GPU that has fallen off the bus. Newer drivers report that without a code.
-const xidLost = 79
+const (
+	xidLost     = 79  // the GPU has fallen off the bus; newer drivers report that without a code
+	xidRecovery = 154 // the recovery action has changed
+	noRecovery  = "to 0x0 "
+)
 
 // xidFaults finds lines such as "NVRM: Xid (PCI:0000:3b:00): 79, ..." in a kernel log.
-func xidFaults(log string) (problems []string) {
-	seen, gpu := map[string]bool{}, "GPU"
-	for line := range strings.Lines(log) {
+func xidFaults(lines iter.Seq[string]) (problems []string) {
+	gpu := "GPU"
+	for line := range lines {
+		if !strings.Contains(line, "NVRM: ") && !strings.Contains(line, "SXid") {
+			continue
+		}
 		for _, prefix := range []string{"NVRM: GPU ", "NVRM: GPU at ", "NVRM: The NVIDIA GPU "} { // the last spans lines
 			_, rest, _ := strings.Cut(line, prefix)
 			if address := leading(rest, "0123456789abcdefABCDEF:"); strings.Contains(address, ":") {
 				gpu = "GPU " + address
 			}
 		}
-		if problem := lineFault(line, gpu); problem != "" && !seen[problem] {
-			seen[problem], problems = true, append(problems, problem)
+		if ended := endedFault(line); ended != "" {
+			problems = slices.DeleteFunc(problems, func(problem string) bool { return problem == ended })
+		}
+		if problem := lineFault(line, gpu); problem != "" && !slices.Contains(problems, problem) {
+			problems = append(problems, problem)
 		}
 	}
 	return problems
+}
+
+// endedFault returns the earlier fault that a line withdraws, or "".
+func endedFault(line string) string {
+	address, code, text := parseXid(line, "NVRM: Xid (")
+	if count(code) == xidRecovery && strings.Contains(text, noRecovery) {
+		return "GPU " + address + ": Xid " + code
+	}
+	return ""
 }
 
 // lineFault returns the fault in one line, or "". gpu is the one that the driver has last named.
@@ -54,7 +73,7 @@ func leading(text, characters string) string {
 }
 
 // drains reports whether an Xid makes a node unhealthy. The defaults are those after which NVIDIA's catalogue asks for
-// a reset. They leave out those that a faulty application causes, such as 13, 31 and 43.
+// a reset or a repair. They leave out those that a faulty application causes, such as 13, 31, 43 and 45.
 func drains(code uint64, text string) bool {
 	if configured := settings.Get("xids"); configured.Exists() {
 		for _, item := range configured.Items() {
@@ -67,8 +86,8 @@ func drains(code uint64, text string) bool {
 	switch {
 	case code >= 144 && code <= 150: // NVLink 5
 		return strings.Contains(text, " Fatal ") && !strings.Contains(text, " Nonfatal ")
-	case code == 154: // the recovery action has changed
-		return !strings.Contains(text, "to 0x0 ")
+	case code == xidRecovery:
+		return !strings.Contains(text, noRecovery)
 	}
-	return slices.Contains([]uint64{48, 62, 64, 74, xidLost, 95, 109, 110, 119, 120, 136, 140, 143, 155, 156, 158}, code)
+	return slices.Contains([]uint64{46, 48, 54, 62, 64, 74, xidLost, 95, 109, 110, 119, 120, 136, 140, 143, 151, 155, 156, 158}, code)
 }

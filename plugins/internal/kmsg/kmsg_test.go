@@ -1,0 +1,75 @@
+package kmsg
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+var rules = []Rule{{
+	Fault:    "broken",
+	Source:   "drv ",
+	Patterns: []string{"error * found"},
+	Except:   []string{"error 0 "},
+	Recovery: []string{"repaired"},
+}}
+
+const (
+	first  = "drv 0000:0a:00.0: "
+	second = "drv 10000:0b:00.1: "
+)
+
+func devices(log string, ignored ...string) (found []string) {
+	for _, f := range Find(Lines(log, ignored), rules) {
+		found = append(found, f.Device)
+	}
+	return found
+}
+
+func TestAnyPrefixIsAccepted(t *testing.T) {
+	for _, prefix := range []string{
+		"",
+		"[   12.000345] ",
+		"[Mon Mar  2 10:11:12 2026] ",
+		"Mar 02 10:11:12.345678 n1 kernel: ",
+		"kern  :err   : 2026-03-02T10:11:12,345678+00:00 ",
+		"3,901,12000345,-;",
+	} {
+		if got := devices(prefix + first + "error 1 found\n"); !slices.Equal(got, []string{"0000:0a:00.0"}) {
+			t.Errorf("%q: got %q", prefix, got)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	for name, test := range map[string]struct{ log, want []string }{
+		"repeated":        {[]string{first + "error 1 found", first + "error 2 found"}, []string{"0000:0a:00.0"}},
+		"no device":       {[]string{"drv error 1 found"}, []string{""}},
+		"one recovers":    {[]string{first + "error 1 found", second + "error 1 found", first + "repaired"}, []string{"10000:0b:00.1"}},
+		"fails again":     {[]string{first + "error 1 found", first + "repaired", first + "error 1 found"}, []string{"0000:0a:00.0"}},
+		"exception":       {[]string{first + "error 0 found"}, nil},
+		"other order":     {[]string{first + "found error 1"}, nil},
+		"other source":    {[]string{"error 1 found"}, nil},
+		"ignored":         {[]string{first + "error 77 found"}, nil},
+		"a user's file":   {[]string{"a[1]: segfault at 0 in drv error 1 found", "traps: a[1] in drv error 1 found"}, nil},
+		"a user's path":   {[]string{`audit: type=1400 name="drv error 1 found"`}, nil},
+		"a user's cgroup": {[]string{"oom-kill:task_memcg=/drv error 1 found", "Memory cgroup stats for /drv error 1 found"}, nil},
+	} {
+		if got := devices(strings.Join(test.log, "\n"), "0a:*77"); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func FuzzFind(f *testing.F) {
+	f.Add(first + "error 1 found\n" + second + "error 2 found\n" + first + "repaired")
+	f.Fuzz(func(t *testing.T, log string) {
+		once := devices(log)
+		twice := devices(log + "\n" + log)
+		slices.Sort(once)
+		slices.Sort(twice)
+		if !slices.Equal(once, twice) {
+			t.Errorf("got %q, but %q from the repeated log", once, twice)
+		}
+	})
+}
