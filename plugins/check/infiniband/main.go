@@ -23,8 +23,9 @@ var settings json.Value
 var check = sdk.Check{
 	Info: sdk.Info{
 		Name: "infiniband", Version: "0.2.3", ConfigSchema: schema,
-		Description: "Drains nodes whose InfiniBand ports are down, slow or counting errors.",
+		Description: "Drains nodes whose InfiniBand ports are missing, down, slow, flapping or counting errors.",
 	},
+	Inputs:    []string{abi.InputState},
 	Grants:    []string{abi.GrantReadPrefix + classDir},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
 }
@@ -38,24 +39,38 @@ func configure(v json.Value) error {
 	return nil
 }
 
-const classDir = "/sys/class/infiniband"
+const (
+	classDir = "/sys/class/infiniband"
+	active   = "4: ACTIVE" // a port's state
+)
 
-func judge(*abi.CheckRequest) string {
+func judge(node *abi.CheckRequest) string {
 	root := settings.Get("path").Text(classDir)
+	past := openHistory(node)
 	ports := settings.Get("ports").Texts()
-	if len(ports) == 0 {
-		var err error
-		if ports, err = findPorts(root); err != nil {
+	all := len(ports)
+	if all == 0 {
+		physical, virtual, err := findPorts(root)
+		if err != nil {
 			return "cannot list the ports: " + err.Error()
+		}
+		ports = append(physical, virtual...)
+		all = len(ports)
+		if past != nil {
+			all = past.mostPorts(len(physical)) + len(virtual)
 		}
 	}
 	var problems []string
 	for _, port := range ports {
-		if err := checkPort(portDir(root, port)); err != nil {
+		err := checkPort(portDir(root, port))
+		if err == nil && past != nil {
+			err = past.checkLink(port, portDir(root, port))
+		}
+		if err != nil {
 			problems = append(problems, port+": "+err.Error())
 		}
 	}
-	healthy, expected := len(ports)-len(problems), int(settings.Get("min_ports").Int(int64(max(len(ports), 1))))
+	healthy, expected := len(ports)-len(problems), int(settings.Get("min_ports").Int(int64(max(all, 1))))
 	if healthy >= expected {
 		return ""
 	}
@@ -63,25 +78,33 @@ func judge(*abi.CheckRequest) string {
 	return strings.Join(append(problems, summary), "; ")
 }
 
-// findPorts returns every port as DEVICE:NUMBER, except Ethernet ports, which are often not cabled.
-func findPorts(root string) (ports []string, _ error) {
+// findPorts returns the ports as DEVICE:NUMBER. It leaves out Ethernet ports, which are often not cabled, and the
+// SR-IOV virtual functions that are not active, as they are until one is assigned.
+func findPorts(root string) (physical, virtual []string, _ error) {
 	devices, err := os.ReadDir(root)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, device := range devices {
 		numbers, err := os.ReadDir(path.Join(root, device.Name(), "ports"))
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
+		parent, _ := read(path.Join(root, device.Name()), "device/physfn/vendor")
 		for _, number := range numbers {
 			port := device.Name() + ":" + number.Name()
-			if layer, _ := read(portDir(root, port), "link_layer"); layer != "Ethernet" {
-				ports = append(ports, port)
+			layer, _ := read(portDir(root, port), "link_layer")
+			state, _ := read(portDir(root, port), "state")
+			switch {
+			case layer == "Ethernet":
+			case parent == "":
+				physical = append(physical, port)
+			case state == active:
+				virtual = append(virtual, port)
 			}
 		}
 	}
-	return ports, nil
+	return physical, virtual, nil
 }
 
 func portDir(root, port string) string {
@@ -89,7 +112,7 @@ func portDir(root, port string) string {
 }
 
 func checkPort(dir string) error {
-	for _, want := range [][2]string{{"state", "4: ACTIVE"}, {"phys_state", "5: LinkUp"}} {
+	for _, want := range [][2]string{{"state", active}, {"phys_state", "5: LinkUp"}} {
 		got, err := read(dir, want[0])
 		if err != nil {
 			return err
@@ -118,11 +141,21 @@ func checkNumber(dir, name string, healthy func(float64) bool) error {
 	if err != nil {
 		return err
 	}
-	first, _, _ := strings.Cut(text, " ")
-	if n, err := strconv.ParseFloat(first, 64); err != nil || !healthy(n) {
+	if n, valid := parseNumber(text); !valid || !healthy(n) {
 		return errors.New(name + " is " + strconv.Quote(text))
 	}
 	return nil
+}
+
+func readNumber(dir, name string) (n float64, valid bool) {
+	text, _ := read(dir, name) // not every driver has every file
+	return parseNumber(text)
+}
+
+func parseNumber(text string) (n float64, valid bool) {
+	first, _, _ := strings.Cut(text, " ")
+	n, err := strconv.ParseFloat(first, 64)
+	return n, err == nil
 }
 
 func read(dir, name string) (string, error) {
