@@ -25,6 +25,7 @@ func (s *Sample) addAMD(output string) error {
 		return s.addCards(cards)
 	}
 	gpus, _ := root.([]any)
+	var dies []die
 	err := errFormat
 	for _, gpu := range gpus {
 		if at(gpu, "usage") == nil && at(gpu, "mem_usage") == nil && at(gpu, "process_list") == nil {
@@ -34,7 +35,7 @@ func (s *Sample) addAMD(output string) error {
 		d := s.device("amd", text(at(gpu, "gpu")))
 		d.percent.setPercent(text(at(gpu, "usage", "gfx_activity")))
 		d.mib.setMemory(text(at(gpu, "mem_usage", "used_vram")))
-		d.watts.setPower(text(at(gpu, "power", "socket_power")))
+		dies = append(dies, amdDie(d, gpu))
 		processes, listed := at(gpu, "process_list").([]any)
 		if listed {
 			d.listProcesses()
@@ -47,7 +48,18 @@ func (s *Sample) addAMD(output string) error {
 			d.addProcess(text(at(p, "process_info", "pid")), "", memory)
 		}
 	}
+	setDiePower(dies)
 	return err
+}
+
+// amdDie reads a GPU's power from amd-smi. That does not mark a secondary die, so one is recognized by its lack of
+// power together with the 64 GiB of an MI250's die.
+func amdDie(d *device, gpu any) die {
+	var watts, mib amount
+	watts.setPower(text(at(gpu, "power", "socket_power")))
+	mib.setMemory(text(at(gpu, "mem_usage", "total_vram")))
+	isMI200 := mib.value > 63<<10 && mib.value <= 64<<10
+	return die{device: d, watts: watts, secondary: isMI200 && watts.value == 0}
 }
 
 // addCards reads "rocm-smi --showuse --showmeminfo vram --showbus --json". It numbers the cards in bus order, as amd-smi
@@ -58,16 +70,21 @@ func (s *Sample) addCards(cards map[string]any) error {
 	slices.SortFunc(names, func(a, b string) int {
 		return cmp.Or(cmp.Compare(bus(a), bus(b)), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 	})
+	var dies []die
 	err := errFormat
 	for i, name := range names {
 		d := s.device("amd", strconv.Itoa(i))
 		d.percent.setPercent(text(at(cards[name], "GPU use (%)")))
 		d.mib.setMemory(text(at(cards[name], "VRAM Total Used Memory (B)")) + " B")
-		d.watts.setPower(text(at(cards[name], "Current Socket Graphics Package Power (W)")), text(at(cards[name], "Average Graphics Package Power (W)")))
+		var watts amount
+		average := text(at(cards[name], "Average Graphics Package Power (W)"))
+		watts.setPower(text(at(cards[name], "Current Socket Graphics Package Power (W)")), average)
+		dies = append(dies, die{device: d, watts: watts, secondary: strings.Contains(average, "Secondary die")})
 		if d.percent.known || d.mib.known {
 			err = nil
 		}
 	}
+	setDiePower(dies)
 	return err
 }
 

@@ -25,7 +25,7 @@ type Usage struct {
 	Total     core.GPUUsage         // a figure is known only if it is for all of the job's GPUs
 	Processes map[int]core.GPUUsage // by PID
 	Unlisted  map[int]core.GPUUsage // by position among the job's GPUs: those whose processes are not listed
-	Watts     float64               // the jobs on a GPU share its power equally
+	Watts     float64               // the jobs on a GPU or MIG instance share its power equally
 }
 
 // Attribute returns the usage of each of the node's jobs.
@@ -39,6 +39,7 @@ func (s *Sample) Attribute(jobs []Job) []Usage {
 	usage := make([]Usage, len(jobs))
 	for i, job := range jobs {
 		usage[i] = s.ofJob(job, users)
+		usage[i].Watts = s.wattsOf(job, jobs)
 	}
 	return usage
 }
@@ -51,7 +52,6 @@ func (s *Sample) ofJob(job Job, users map[GPU][]Job) Usage {
 		if d == nil {
 			return s.byProcess(job)
 		}
-		u.Watts += d.watts.value / float64(len(users[gpu]))
 		part := d.attribute(job, users[gpu], u.Processes)
 		if d.processes == nil {
 			u.Unlisted[position] = part

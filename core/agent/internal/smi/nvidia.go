@@ -8,23 +8,38 @@ import (
 	"strings"
 )
 
+// instanceID names a MIG instance within its card.
+type instanceID struct {
+	GPU     string `xml:"gpu_instance_id"`
+	Compute string `xml:"compute_instance_id"`
+}
+
+type migDevice struct {
+	instanceID
+	Multiprocessors string `xml:"device_attributes>shared>multiprocessor_count"`
+}
+
+type processInfo struct {
+	instanceID
+	PID    string `xml:"pid"`
+	Memory string `xml:"used_memory"`
+}
+
 // addXML reads "nvidia-smi -q -x", which lists the GPUs by number.
 func (s *Sample) addXML(output string) error {
 	var log struct {
 		GPUs []struct {
-			UUID      string `xml:"uuid"`
-			Percent   string `xml:"utilization>gpu_util"`
-			Memory    string `xml:"fb_memory_usage>used"`
-			OldPower  string `xml:"power_readings>power_draw"`
-			Power     string `xml:"gpu_power_readings>power_draw"`
-			Instant   string `xml:"gpu_power_readings>instant_power_draw"`
-			Average   string `xml:"gpu_power_readings>average_power_draw"`
+			UUID      string      `xml:"uuid"`
+			Percent   string      `xml:"utilization>gpu_util"`
+			Memory    string      `xml:"fb_memory_usage>used"`
+			OldPower  string      `xml:"power_readings>power_draw"`
+			Power     string      `xml:"gpu_power_readings>power_draw"`
+			Instant   string      `xml:"gpu_power_readings>instant_power_draw"`
+			Average   string      `xml:"gpu_power_readings>average_power_draw"`
+			Instances []migDevice `xml:"mig_devices>mig_device"`
 			Processes *struct {
-				Text string `xml:",chardata"` // "N/A" if the driver cannot list them
-				List []struct {
-					PID    string `xml:"pid"`
-					Memory string `xml:"used_memory"`
-				} `xml:"process_info"`
+				Text string        `xml:",chardata"` // "N/A" if the driver cannot list them
+				List []processInfo `xml:"process_info"`
 			} `xml:"processes"`
 		} `xml:"gpu"`
 	}
@@ -51,8 +66,27 @@ func (s *Sample) addXML(output string) error {
 		for _, p := range gpu.Processes.List {
 			d.addProcess(p.PID, "", p.Memory)
 		}
+		d.instances = instancesOf(gpu.Instances, gpu.Processes.List)
 	}
 	return nil
+}
+
+// instancesOf returns the MIG instances whose size is known, with their processes.
+func instancesOf(devices []migDevice, processes []processInfo) (instances []instance) {
+	for _, mig := range devices {
+		size, err := strconv.ParseUint(mig.Multiprocessors, 10, 16)
+		if err != nil || size == 0 {
+			continue
+		}
+		in := instance{multiprocessors: float64(size)}
+		for _, p := range processes {
+			if pid, err := strconv.Atoi(p.PID); err == nil && p.instanceID == mig.instanceID {
+				in.pids = append(in.pids, pid)
+			}
+		}
+		instances = append(instances, in)
+	}
+	return instances
 }
 
 // addPmon reads "nvidia-smi pmon -c 1 -s um". Its columns vary between drivers.

@@ -15,6 +15,13 @@ type device struct {
 	vendor, number, uuid string
 	percent, mib, watts  amount
 	processes            map[int]*process // by PID; nil: they are not listed
+	instances            []instance       // in MIG mode
+}
+
+// instance is a MIG instance.
+type instance struct {
+	multiprocessors float64 // positive
+	pids            []int
 }
 
 type process struct{ percent, mib amount }
