@@ -35,6 +35,7 @@ var faults = map[string][]string{
 	},
 	"file system failure": {
 		"EXT4-fs (sda2): Remounting filesystem read-only",
+		"EXT4-fs (dm-1): I/O error while writing superblock",
 		"XFS (dm-0): Log I/O Error Detected.  Shutting down filesystem",
 		"XFS (md0): Filesystem has been shut down due to log error (0x2).",
 		"BTRFS info (device sdb): forced readonly",

@@ -54,7 +54,7 @@ var fatalMessages = []kmsg.Rule{
 	{
 		Fault:    "file system failure",
 		Source:   "EXT4-fs (",
-		Patterns: []string{"Remounting filesystem read-only"},
+		Patterns: []string{"Remounting filesystem read-only", "I/O error while writing superblock"},
 		Except:   []string{loopDevice},
 	},
 	{
