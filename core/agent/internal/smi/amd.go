@@ -53,14 +53,26 @@ func (s *Sample) addAMD(output string) error {
 }
 
 // amdDie reads a GPU's power from amd-smi. That does not mark a secondary die, so one is recognized by its lack of
-// power together with the 64 GiB of an MI250's die.
+// power together with its memory.
 func amdDie(d *device, gpu any) die {
 	var watts, mib amount
 	watts.setPower(text(at(gpu, "power", "socket_power")))
 	mib.setMemory(text(at(gpu, "mem_usage", "total_vram")))
-	isMI200 := mib.value > 63<<10 && mib.value <= 64<<10
-	return die{device: d, watts: watts, secondary: isMI200 && watts.value == 0}
+	return die{device: d, watts: watts, secondary: fitsMI250(mib) && watts.value == 0}
 }
+
+// rocmDie reads a GPU's power from rocm-smi. That calls some Radeon cards a secondary die too.
+func rocmDie(d *device, card any) die {
+	var watts, mib amount
+	average := text(at(card, "Average Graphics Package Power (W)"))
+	watts.setPower(text(at(card, "Current Socket Graphics Package Power (W)")), average)
+	mib.setMemory(text(at(card, "VRAM Total Memory (B)")) + " B")
+	secondary := strings.Contains(average, "Secondary die") && (!mib.known || fitsMI250(mib))
+	return die{device: d, watts: watts, secondary: secondary}
+}
+
+// fitsMI250 reports whether a GPU has the 64 GiB of one die of an MI250, less what the driver reserves.
+func fitsMI250(mib amount) bool { return mib.value > 63<<10 && mib.value <= 64<<10 }
 
 // addCards reads "rocm-smi --showuse --showmeminfo vram --showbus --json". It numbers the cards in bus order, as amd-smi
 // does.
@@ -76,10 +88,7 @@ func (s *Sample) addCards(cards map[string]any) error {
 		d := s.device("amd", strconv.Itoa(i))
 		d.percent.setPercent(text(at(cards[name], "GPU use (%)")))
 		d.mib.setMemory(text(at(cards[name], "VRAM Total Used Memory (B)")) + " B")
-		var watts amount
-		average := text(at(cards[name], "Average Graphics Package Power (W)"))
-		watts.setPower(text(at(cards[name], "Current Socket Graphics Package Power (W)")), average)
-		dies = append(dies, die{device: d, watts: watts, secondary: strings.Contains(average, "Secondary die")})
+		dies = append(dies, rocmDie(d, cards[name]))
 		if d.percent.known || d.mib.known {
 			err = nil
 		}

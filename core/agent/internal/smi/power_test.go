@@ -60,6 +60,14 @@ func TestDiesShareTheirModulesPower(t *testing.T) {
 	}
 }
 
+func TestRadeonIsNoSecondaryDie(t *testing.T) {
+	const output = `{"card0": {"GPU use (%)": "9", "Average Graphics Package Power (W)": "80"},
+"card1": {"Average Graphics Package Power (W)": "N/A (Secondary die)", "VRAM Total Memory (B)": "8589934592"}}`
+	if got := watts(t, output, job(1, "0"), job(2, "1")); !slices.Equal(got, []float64{80, 0}) {
+		t.Errorf("got %v W", got)
+	}
+}
+
 func migInstance(id, multiprocessors int) string {
 	return fmt.Sprintf(`<mig_device><gpu_instance_id>%d</gpu_instance_id><compute_instance_id>0</compute_instance_id>
 <device_attributes><shared><multiprocessor_count>%d</multiprocessor_count></shared></device_attributes></mig_device>`,
