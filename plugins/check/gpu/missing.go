@@ -54,5 +54,6 @@ func vanishedGPUs(node *abi.CheckRequest, devices []device) (problems []string) 
 	if max(usable, listed) >= most {
 		return nil
 	}
-	return []string{strconv.FormatUint(usable, 10) + " GPUs are usable, " + strconv.FormatUint(most, 10) + " were earlier in this boot"}
+	now, earlier := strconv.FormatUint(usable, 10), strconv.FormatUint(most, 10)
+	return []string{now + " GPUs are usable, " + earlier + " were earlier in this boot"}
 }
