@@ -46,7 +46,7 @@ type Provider struct {
 	now       func() time.Time
 
 	asking singleflight.Group
-	issuer atomic.Pointer[oidc.Provider] // nil until the provider has answered once
+	issuer atomic.Pointer[discovered] // nil until the provider has answered once
 }
 
 // New returns a Provider, which asks the issuer for its keys when they are first needed: a
@@ -75,9 +75,9 @@ func (p *Provider) User(ctx context.Context, token string) (string, error) {
 		return "", p.failure("fetch its signing keys", err)
 	}
 	idToken, accessToken, _ := strings.Cut(token, TokenSeparator)
-	fetches := p.requests.count.Load()
-	verified, err := issuer.Verifier(&oidc.Config{ClientID: p.config.Audience}).Verify(ctx, idToken)
-	if err != nil && p.requests.failing.Load() && p.requests.count.Load() != fetches { // the token's key may be a new one
+	lookup, accepted := &keyLookup{keys: issuer.keys}, &oidc.Config{ClientID: p.config.Audience, SupportedSigningAlgs: issuer.algorithms}
+	verified, err := oidc.NewVerifier(p.config.Issuer, lookup, accepted).Verify(ctx, idToken)
+	if lookup.unavailable && p.requests.failing.Load() { // the token's key may be a new one
 		return "", p.failure("fetch its signing keys", err)
 	} else if err != nil {
 		return "", core.Errorf(core.Denied, "invalid ID token: %w", err)
@@ -116,13 +116,13 @@ func (p *Provider) emailVerified(claims map[string]any) bool {
 	return p.config.AssumeEmailVerified
 }
 
-func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
+func (p *Provider) discover(ctx context.Context) (*discovered, error) {
 	if known := p.issuer.Load(); known != nil {
 		return known, nil
 	}
 	_, err, _ := p.asking.Do("", func() (any, error) {
 		// It is for everybody who waits, so that nobody's leaving ends it: the client has a timeout.
-		provider, err := oidc.NewProvider(oidc.ClientContext(context.WithoutCancel(ctx), p.client), p.config.Issuer)
+		provider, err := fetchIssuer(oidc.ClientContext(context.WithoutCancel(ctx), p.client), p.config.Issuer)
 		if err == nil {
 			p.issuer.Store(provider)
 		}
@@ -134,13 +134,11 @@ func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
 // limited refuses requests beyond a rate.
 type limited struct {
 	pace    *rate.Limiter
-	count   atomic.Uint64 // of the requests that have ended, the refused ones too
-	failing atomic.Bool   // the last one that was sent got no proper answer
+	failing atomic.Bool // the last one that was sent got no proper answer
 }
 
 // RoundTrip implements http.RoundTripper.
 func (l *limited) RoundTrip(r *http.Request) (*http.Response, error) {
-	defer l.count.Add(1)
 	if !l.pace.Allow() {
 		return nil, core.Errorf(core.Exhausted, "rate limit exceeded for requests to the provider: try again in a few seconds")
 	}
