@@ -36,11 +36,21 @@ func Variables(environment []string) ([]Setting, error) {
 		case o.Variable == "" || !ok, value == "" && o.AcceptsEmpty():
 		case o.Lacks != "":
 			return nil, fmt.Errorf("%s: %w", o.Variable, o.Refusal())
-		case o.Value != "" || value == "" || value == "yes" || strings.Trim(value, "0123456789") == "" && strings.Trim(value, "0") != "":
+		case o.Name == "requeue" && !strings.EqualFold(value, "expedite"): // a flag, except for that value
+			if setsFlag(value) {
+				settings = append(settings, Setting{o, o.Bare})
+			}
+		case o.Value != "" || setsFlag(value):
 			settings = append(settings, Setting{o, value})
 		}
 	}
 	return settings, nil
+}
+
+// setsFlag reports whether the value of a variable turns on an option that takes none.
+func setsFlag(value string) bool {
+	positive := strings.Trim(value, "0123456789") == "" && strings.Trim(value, "0") != ""
+	return value == "" || value == "yes" || positive
 }
 
 // environment chooses the variables to pass on to the job. Notes name those that cannot

@@ -90,6 +90,15 @@ func TestAJobSubmittedByAJobDoesNotInheritItsDescription(t *testing.T) {
 	}
 }
 
+func TestRequeueIsAFlagInTheEnvironmentExceptForExpedite(t *testing.T) {
+	for value, want := range map[string]string{"1": "on", "yes": "on", "": "on", "Expedite": "Expedite", "0": "", "false": ""} {
+		settings, err := Variables([]string{"SBATCH_REQUEUE=" + value})
+		if got := append(settings, Setting{})[0].Value; err != nil || got != want {
+			t.Errorf("%q gives %q, %v", value, got, err)
+		}
+	}
+}
+
 func TestVariablesGiveOptions(t *testing.T) {
 	settings, err := Variables([]string{
 		"SBATCH_PARTITION=main", "SBATCH_TIMELIMIT=5", "SBATCH_WAIT=", "SBATCH_REQUEUE=no", "SBATCH_NO_REQUEUE=0", "SBATCH_USE_MIN_NODES=yes", "SBATCH_BOGUS=1",
