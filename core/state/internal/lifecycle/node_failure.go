@@ -24,10 +24,10 @@ func (j *Jobs) FailJobsAsOf(node string, why core.Message, lost time.Time, spool
 	j.failJobs(node, why, lost, func(job *core.Job) bool { return reported[core.JobAttempt{Job: job.ID, Attempt: job.Attempt}] })
 }
 
-// FailJobsOfSilentNode is FailJobsAsOf for a node that has stopped responding. An end that is held open stays so, since
-// the node may be to blame for it.
+// FailJobsOfSilentNode is FailJobsAsOf for a node that has stopped responding. An end that is held open for a verdict
+// stays so, since the node may be to blame for it.
 func (j *Jobs) FailJobsOfSilentNode(node string, why core.Message, lost time.Time) {
-	j.failJobs(node, why, lost, func(job *core.Job) bool { return job.EndHeld() && j.Has(feature.Failures) })
+	j.failJobs(node, why, lost, func(job *core.Job) bool { return job.EndHeld() && j.awaitsVerdict(job) })
 }
 
 // failJobs spares those of the jobs whose first node it is for which spared returns true.
