@@ -46,7 +46,7 @@ func (d *Diagnosis) Findings(job *Job, formatTime func(time.Time) string) (sente
 	}
 	failure := job.Failed()
 	if d.First.Node != "" {
-		add(true, "First failure: %s at %s.", d.First, formatTime(d.First.At))
+		add(true, "First failure: %s at %s.", d.First.Describe(), formatTime(d.First.At))
 	}
 	add(failure.Node != "", "The fault was that of node %s, not of the job: %s.", failure.Node, cmp.Or(strings.TrimSuffix(job.Message, "."), failure.Cause))
 	add(failure.Waived, "This attempt is not billed.")

@@ -41,8 +41,8 @@ type TaskFailure struct {
 	OutOfMemory bool
 }
 
-// String says which task has failed and how, but not when.
-func (f TaskFailure) String() string {
+// Describe says which task has failed and how, but not when.
+func (f TaskFailure) Describe() string {
 	who := fmt.Sprintf("task %d of step %s", f.Task, f.Step)
 	if f.Step == BatchStep {
 		who = "the batch script"

@@ -24,10 +24,13 @@ func TestAutomationReadsEveryFieldThatTheHostWrites(t *testing.T) {
 		}
 		return text
 	}
-	for _, job := range []*abi.JobInfo{want.Events[0].Job, want.Events[1].Job, &want.Running[0], &want.Running[1], &want.Pending[0], &want.Pending[1]} {
-		job.JSON = string(encode(job))
+	withLater := func(text []byte) []byte {
+		return bytes.ReplaceAll(text, []byte(`"at":`), []byte(`"later":[{"at":1}],"at":`))
 	}
-	request := bytes.ReplaceAll(encode(want), []byte(`"at":`), []byte(`"later":[{"at":1}],"at":`))
+	for _, job := range []*abi.JobInfo{want.Events[0].Job, want.Events[1].Job, &want.Running[0], &want.Running[1], &want.Pending[0], &want.Pending[1]} {
+		job.JSON = string(withLater(encode(job)))
+	}
+	request := withLater(encode(want))
 	var got *abi.AutomationRequest
 	Work(Automation{React: func(r *abi.AutomationRequest, _ *abi.AutomationAnswer) { got = r }}, request)
 	if diff := cmp.Diff(&want, got); diff != "" {

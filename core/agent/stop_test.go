@@ -29,7 +29,12 @@ func TestTimeLimitKillsWhatIgnoresSIGTERM(t *testing.T) {
 		Job: 1, Attempt: 1, State: core.JobTimeout, Reason: core.ReasonTimeLimit,
 		Message: "it reached its time limit of 1s", Signal: 9,
 	}
-	if diff := cmp.Diff(want, s.report(), anyUsage); diff != "" {
+	got := s.report()
+	if got.Failure == nil || got.Failure.Silence <= 0 {
+		t.Errorf("it does not say for how long the job was silent: %+v", got.Failure)
+	}
+	want.Failure = got.Failure
+	if diff := cmp.Diff(want, got, anyUsage); diff != "" {
 		t.Errorf("report (-want +got):\n%s", diff)
 	}
 	if processAlive(child) {

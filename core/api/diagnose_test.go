@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -15,10 +15,10 @@ import (
 type talkativeAgents struct{ Agents }
 
 func (talkativeAgents) LiveFailure(context.Context, *core.Job) *core.Failure      { return nil }
-func (talkativeAgents) Activity(context.Context, *core.Job) []dispatch.NodeReport { return nil }
+func (talkativeAgents) Activity(context.Context, *core.Job) []diagnose.NodeReport { return nil }
 
-func (talkativeAgents) ReadExcerpt(context.Context, *core.Job, wire.OutputStream, uint64) (dispatch.Excerpt, error) {
-	return dispatch.Excerpt{Before: []byte("private\n")}, nil
+func (talkativeAgents) ReadExcerpt(context.Context, *core.Job, wire.OutputStream, uint64) (diagnose.Excerpt, error) {
+	return diagnose.Excerpt{Before: []byte("private\n")}, nil
 }
 
 func TestADiagnosisHasOutputOnlyForThoseWhoMayReadIt(t *testing.T) {

@@ -100,6 +100,9 @@ func TestRightsThroughEveryKindOfNode(t *testing.T) {
 			if call == wireconnect.AccessServiceCreateTokenProcedure {
 				may = who.node == "mgmt"
 			}
+			if call == wireconnect.NodeServiceDrainProcedure || call == wireconnect.NodeServiceResumeProcedure {
+				may = may || who.uid == 0 // for its own node
+			}
 			if replica == nil || replica.store.View().Index() != fresh {
 				replica, job = withNodes(t, credentials, "")
 				fresh = replica.store.View().Index()

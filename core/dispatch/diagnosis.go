@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -19,21 +20,6 @@ const (
 	// maxScanned is how much is read to find the end of a file, from an agent that is too old to start there.
 	maxScanned = 4 << 20
 )
-
-// NodeReport is what one node answers about a job.
-type NodeReport struct {
-	Node     string
-	Answered bool
-	Series   *wire.UsageSeries   // nil: it has no samples
-	Waits    []*wire.ProcessWait // of a running job
-}
-
-// Excerpt is the part of a stream around a point.
-type Excerpt struct {
-	Before, After []byte
-	Cut           bool          // the stream starts earlier
-	Age           time.Duration // since it was last written; 0: unknown
-}
 
 // LiveFailure returns the first failure among the steps of a running job, or nil if there is none or no answer.
 func (d *Dispatch) LiveFailure(ctx context.Context, job *core.Job) *core.Failure {
@@ -47,19 +33,19 @@ func (d *Dispatch) LiveFailure(ctx context.Context, job *core.Job) *core.Failure
 }
 
 // Activity asks all nodes of a job what it does there. The reports are in the order of its placements.
-func (d *Dispatch) Activity(ctx context.Context, job *core.Job) []NodeReport {
+func (d *Dispatch) Activity(ctx context.Context, job *core.Job) []diagnose.NodeReport {
 	t := d.current()
 	if t == nil {
 		return nil
 	}
-	reports := make([]NodeReport, len(job.Placements))
+	reports := make([]diagnose.NodeReport, len(job.Placements))
 	var asking errgroup.Group
 	asking.SetLimit(4 * maxNodesQueried)
 	for i, p := range job.Placements {
 		asking.Go(func() error {
 			query := &wire.StepQuery{UsageSeries: true, Waits: job.State == core.JobRunning && len(job.Placements) > 2}
 			answer, err := t.queryNode(ctx, p.Node, job, query)
-			reports[i] = NodeReport{Node: p.Node, Answered: core.KindOf(err) != core.Unavailable, Series: answer.usage, Waits: answer.waits}
+			reports[i] = diagnose.NodeReport{Node: p.Node, Answered: core.KindOf(err) != core.Unavailable, Series: answer.usage, Waits: answer.waits}
 			return nil
 		})
 	}
@@ -70,8 +56,8 @@ func (d *Dispatch) Activity(ctx context.Context, job *core.Job) []NodeReport {
 var errEnough = errors.New("enough was read")
 
 // ReadExcerpt returns a job's output around an offset, or with 0 its end. Its errors are those of ReadOutput.
-func (d *Dispatch) ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (Excerpt, error) {
-	var e Excerpt
+func (d *Dispatch) ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (diagnose.Excerpt, error) {
+	var e diagnose.Excerpt
 	ask := &wire.ReadOutput{Stream: stream, Offset: around - min(around, excerptBefore)}
 	if around == 0 {
 		ask.Tail = excerptBefore
@@ -97,7 +83,7 @@ func (d *Dispatch) ReadExcerpt(ctx context.Context, job *core.Job, stream wire.O
 	})
 	switch {
 	case scanned > maxScanned:
-		return Excerpt{}, core.Refuse(core.NotFound, "output_too_long", job.DisplayID())
+		return diagnose.Excerpt{}, core.Refuse(core.NotFound, "output_too_long", job.DisplayID())
 	case errors.Is(err, errEnough):
 		e.After, err = e.After[:excerptAfter], nil
 	}

@@ -190,7 +190,7 @@ func TestOutputOfADisconnectedNodeIsNamed(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
 		r.node("n1")
 		id := r.start("n1")
-		want := "node n1 is not connected; the output of job 1 is in /home/ada/slurm-%j.out on it"
+		want := "node n1 is not connected; the output of job 1 is in /home/ada/slurm-1.out on it"
 		for follow, kind := range map[bool]core.Kind{true: core.Unavailable, false: core.NotFound} {
 			err := r.ReadOutput(context.Background(), r.job(id), stdout, 0, follow, func(*wire.OutputChunk) error { return nil })
 			if core.KindOf(err) != kind || err.Error() != want {

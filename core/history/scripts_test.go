@@ -107,7 +107,7 @@ func TestScriptsOutlastAMassCancellation(t *testing.T) {
 }
 
 func TestScriptsOfFailedJobsAreStoredByDefault(t *testing.T) {
-	const small = "#!/bin/sh\n"
+	const small, forRerun = "#!/bin/sh\n", "#omitted:\nA=b\n"
 	largest := small + strings.Repeat("#", 64<<10-len(small))
 	for _, test := range []struct {
 		name         string
@@ -115,9 +115,10 @@ func TestScriptsOfFailedJobsAreStoredByDefault(t *testing.T) {
 		state        core.JobState
 		script, want string
 	}{
-		{"failed", core.JobRules{}, core.JobFailed, small, small},
-		{"out of time", core.JobRules{}, core.JobTimeout, largest, largest},
-		{"too large", core.JobRules{}, core.JobFailed, largest + "#", ""},
+		{"failed", core.JobRules{}, core.JobFailed, small, small + forRerun},
+		{"out of time", core.JobRules{}, core.JobTimeout, largest, largest + forRerun},
+		{"too large", core.JobRules{}, core.JobFailed, largest + "#", forRerun},
+		{"without environments", core.JobRules{StoreFailedEnvironments: new(false)}, core.JobFailed, small, small},
 		{"completed", core.JobRules{}, core.JobCompleted, small, ""},
 		{"turned off", core.JobRules{StoreFailedScripts: new(false)}, core.JobFailed, small, ""},
 		{"with environments", core.JobRules{StoreEnvironments: true}, core.JobFailed, small, small + "A=b\n"},

@@ -35,9 +35,12 @@ func TestEqualExportsBehaveEqually(t *testing.T) {
 	want(t, "deny_on_limit", export.Jobs.DenyOnLimit, new(true))
 	want(t, "the old file", one[core.SpecReplaced](upgraded, core.ReplaceSpec{Spec: oldFile, Seen: index}).Unchanged, true)
 
+	stores := func(s *core.ClusterSpec) { s.Jobs.StoreFailedEnvironments = new(true) }
 	upgraded.specify(func(s *core.ClusterSpec) { s.Jobs.DenyOnLimit, s.Priority.SlurmSprio = new(false), new(true) })
+	upgraded.specify(stores)
 	fresh = newReplica(t)
 	fresh.specify(strict)
+	fresh.specify(stores)
 	want(t, "rules with the keys set", fresh.View().Rules().JobRules("main"), upgraded.View().Rules().JobRules("main"))
 	want(t, "sprio with the key set", []bool{fresh.View().Rules().SlurmSprio(), upgraded.View().Rules().SlurmSprio()}, []bool{true, true})
 }

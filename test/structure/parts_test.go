@@ -27,15 +27,15 @@ var parts = []part{
 		"core/activation": 4, "core/recording": 4, "core/shadow": 4,
 	}},
 	{"Node", map[string]int{
-		"core/agent": 4,
+		"core/agent/pattern": 1, "core/agent": 4,
 	}},
 	{"Controller services", map[string]int{
 		"core/config": 1, "core/oidc": 1, "core/pki": 1,
-		"core/api/internal/rpc": 2,
-		"core/api/client":       3,
-		"core/internal/admit":   4,
-		"core/dispatch":         4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,
-		"core/api": 5, "core/internal/automation": 5, "core/internal/diagnose": 5,
+		"core/api/internal/rpc": 2, "core/internal/diagnose": 2,
+		"core/api/client":     3,
+		"core/internal/admit": 4,
+		"core/dispatch":       4, "core/health": 4, "core/history": 4, "core/mail": 4, "core/scheduler": 4,
+		"core/api": 5, "core/internal/automation": 5,
 		"core/controller": 6,
 	}},
 	{"Tools", map[string]int{

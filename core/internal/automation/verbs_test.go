@@ -140,7 +140,7 @@ func TestAutomationActsLikeAnOperator(t *testing.T) {
 	indices, _ := core.ParseArray("5")
 	job := s.submit(1, func(spec *core.JobSpec) { spec.Array, spec.UID, spec.WorkDir = indices, 1000, "/home/ann" })
 	var signals []string
-	queue, m := s.once(slices.DeleteFunc(allGrants(), func(g string) bool { return g == "action:hold_end" })), s.machine()
+	queue, m := s.once(slices.DeleteFunc(allGrants(), func(g string) bool { return g == "action:hold_end" || g == "action:blame" })), s.machine()
 	m.Signal = func(job *core.Job, signal int32, scope wire.SignalScope) error {
 		signals = append(signals, fmt.Sprint(job.ID, signal, scope))
 		return nil

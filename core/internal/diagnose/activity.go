@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -18,7 +17,7 @@ import (
 const recent = 30 * time.Second
 
 // addActivity sets only the fields about nodes.
-func addActivity(d *core.Diagnosis, job *core.Job, reports []dispatch.NodeReport, private bool) {
+func addActivity(d *core.Diagnosis, job *core.Job, reports []NodeReport, private bool) {
 	var unreachable []string
 	for i, report := range reports {
 		if !report.Answered {
@@ -115,7 +114,7 @@ func extreme(nodes []core.NodeActivity, value func(core.NodeActivity) float64) (
 
 // waitOutlier returns the only node on which a program that runs on all of them is stuck in some state. Ranks that wait
 // for one that hangs often use as little as it does, but wait for something else.
-func waitOutlier(reports []dispatch.NodeReport) (node, difference string) {
+func waitOutlier(reports []NodeReport) (node, difference string) {
 	type wait struct{ name, state string }
 	programs, waits, count := map[string]map[string]bool{}, map[wait][]string{}, 0
 	for _, report := range reports {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -19,8 +18,23 @@ const timeout = 5 * time.Second
 // Nodes is the part of dispatch.Dispatch that asks agents.
 type Nodes interface {
 	LiveFailure(ctx context.Context, job *core.Job) *core.Failure
-	Activity(ctx context.Context, job *core.Job) []dispatch.NodeReport
-	ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (dispatch.Excerpt, error)
+	Activity(ctx context.Context, job *core.Job) []NodeReport
+	ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (Excerpt, error)
+}
+
+// NodeReport is what one node answers about a job.
+type NodeReport struct {
+	Node     string
+	Answered bool
+	Series   *wire.UsageSeries   // nil: it has no samples
+	Waits    []*wire.ProcessWait // of a running job
+}
+
+// Excerpt is the part of a stream around a point.
+type Excerpt struct {
+	Before, After []byte
+	Cut           bool          // the stream starts earlier
+	Age           time.Duration // since it was last written; 0: unknown
 }
 
 // Attempt returns the diagnosis of a record that has started, and that record with what its nodes know of its failure.
@@ -64,7 +78,7 @@ func Ended(attempt *core.Job) string {
 		text += ": " + attempt.Message
 	}
 	if first, known := attempt.FirstFailure(); known {
-		text += "; first, " + first.String()
+		text += "; first, " + first.Describe()
 	}
 	if attempt.Failed().Waived {
 		text += "; it is not billed"

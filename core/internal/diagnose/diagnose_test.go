@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -18,7 +17,7 @@ type agents struct {
 	failure  *core.Failure
 	busy     []float64 // CPUs; below 0: no answer
 	states   []string  // of the program python
-	excerpts map[wire.OutputStream]dispatch.Excerpt
+	excerpts map[wire.OutputStream]Excerpt
 }
 
 const (
@@ -28,13 +27,13 @@ const (
 
 func (a agents) LiveFailure(context.Context, *core.Job) *core.Failure { return a.failure }
 
-func (a agents) Activity(context.Context, *core.Job) (reports []dispatch.NodeReport) {
+func (a agents) Activity(context.Context, *core.Job) (reports []NodeReport) {
 	for i, busy := range a.busy {
 		points := []*wire.UsagePoint{
 			{Milliseconds: 600_000, CpuMilliseconds: uint64(600_000 * i)}, // long ago
 			{Milliseconds: 30_000, CpuMilliseconds: uint64(30_000 * max(busy, 0))},
 		}
-		report := dispatch.NodeReport{Node: fmt.Sprint("n", i), Answered: busy >= 0, Series: &wire.UsageSeries{Points: points}}
+		report := NodeReport{Node: fmt.Sprint("n", i), Answered: busy >= 0, Series: &wire.UsageSeries{Points: points}}
 		if i < len(a.states) {
 			report.Waits = []*wire.ProcessWait{{Name: "python", State: a.states[i]}, {Name: "rowel", State: report.Node}}
 		}
@@ -43,7 +42,7 @@ func (a agents) Activity(context.Context, *core.Job) (reports []dispatch.NodeRep
 	return reports
 }
 
-func (a agents) ReadExcerpt(_ context.Context, _ *core.Job, stream wire.OutputStream, _ uint64) (dispatch.Excerpt, error) {
+func (a agents) ReadExcerpt(_ context.Context, _ *core.Job, stream wire.OutputStream, _ uint64) (Excerpt, error) {
 	return a.excerpts[stream], nil
 }
 
@@ -85,7 +84,7 @@ func TestTheNodeThatDiffersIsNamed(t *testing.T) {
 func TestOthersSeeNeitherOutputNorPrograms(t *testing.T) {
 	a := agents{
 		busy: []float64{0, 0, 0}, states: []string{"a", "stopped", "a"},
-		excerpts: map[wire.OutputStream]dispatch.Excerpt{stderr: {Before: []byte("private\n"), Age: time.Minute}},
+		excerpts: map[wire.OutputStream]Excerpt{stderr: {Before: []byte("private\n"), Age: time.Minute}},
 	}
 	if got := a.diagnose(core.JobRunning, false); got != "" {
 		t.Error(got)
@@ -93,7 +92,7 @@ func TestOthersSeeNeitherOutputNorPrograms(t *testing.T) {
 }
 
 func TestARunningJobShowsItsNewerStream(t *testing.T) {
-	a := agents{excerpts: map[wire.OutputStream]dispatch.Excerpt{
+	a := agents{excerpts: map[wire.OutputStream]Excerpt{
 		stderr: {Before: []byte("a warning\n"), Age: 50 * time.Minute},
 		stdout: {Before: []byte("step 7\n"), Age: 18 * time.Minute},
 	}}
@@ -109,7 +108,7 @@ func TestARunningJobShowsItsNewerStream(t *testing.T) {
 func TestAFailedStepOfARunningJobComesFirst(t *testing.T) {
 	a := agents{
 		failure:  &core.Failure{First: core.TaskFailure{Task: 3, Node: "n0", Signal: 11}, OutputOffset: 9},
-		excerpts: map[wire.OutputStream]dispatch.Excerpt{stderr: {Before: []byte("the cause\n"), After: []byte("peer\n")}},
+		excerpts: map[wire.OutputStream]Excerpt{stderr: {Before: []byte("the cause\n"), After: []byte("peer\n")}},
 	}
 	want := "First failure: task 3 of step 0 on n0 was killed by signal 11 (segmentation fault) at noon.\n\n" +
 		"Output around the first failure:\n  | the cause\n  | peer\n"
@@ -119,7 +118,7 @@ func TestAFailedStepOfARunningJobComesFirst(t *testing.T) {
 }
 
 func TestAnExcerptHasWholeReadableLines(t *testing.T) {
-	for want, excerpt := range map[string]dispatch.Excerpt{
+	for want, excerpt := range map[string]Excerpt{
 		"whole\nsplit line\n1\n2\n3\n4\n":         {Before: []byte("ut\nwhole\nspl"), After: []byte("it line\n1\n2\n3\n4\n5\n"), Cut: true},
 		"100%\nred\n":                             {Before: []byte("10%\r100%\r\n\x1b[31mred\x1b[0m\n")},
 		strings.Repeat("x\n", linesBefore):        {Before: []byte(strings.Repeat("x\n", 50))},
@@ -134,7 +133,7 @@ func TestAnExcerptHasWholeReadableLines(t *testing.T) {
 func FuzzExcerpt(f *testing.F) {
 	f.Add([]byte("a\x1b]0;title\x07\n\xff"), []byte("\u009b2J\r\n"))
 	f.Fuzz(func(t *testing.T, before, after []byte) {
-		text := linesOf(dispatch.Excerpt{Before: before, After: after})
+		text := linesOf(Excerpt{Before: before, After: after})
 		controls := func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }
 		if strings.ContainsFunc(text, controls) || strings.Count(text, "\n") > linesBefore+linesAfter {
 			t.Errorf("%q", text)

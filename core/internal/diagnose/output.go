@@ -11,7 +11,6 @@ import (
 	"unicode"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,7 +46,7 @@ func addOutput(ctx context.Context, d *core.Diagnosis, nodes Nodes, job *core.Jo
 }
 
 // linesOf returns whole, printable lines around the point of an excerpt.
-func linesOf(e dispatch.Excerpt) string {
+func linesOf(e Excerpt) string {
 	before, after := e.Before, e.After
 	if !bytes.HasSuffix(before, []byte{'\n'}) { // the point is within a line
 		rest, more, _ := bytes.Cut(after, []byte{'\n'})

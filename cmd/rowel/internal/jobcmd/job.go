@@ -133,7 +133,7 @@ func writeJob(w io.Writer, j *core.Job, payload *core.Payload, now time.Time) er
 	}
 	lines.Optional("RequeuedBy", j.RequeuedBy)
 	if first := j.Failed().First; first.Node != "" {
-		lines = append(lines, fmt.Sprintf("FirstFailure=%s at %s", first, notation.Time(first.At)))
+		lines = append(lines, fmt.Sprintf("FirstFailure=%s at %s", first.Describe(), notation.Time(first.At)))
 	}
 	lines.Optional("FailedNode", j.Failed().Node)
 	lines = append(lines,

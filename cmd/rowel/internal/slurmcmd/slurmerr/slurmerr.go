@@ -70,7 +70,8 @@ var refusals = map[Code][]core.Code{
 	InvalidPartition:                         {"partition_not_found", "partition_not_specified", "partition_unknown"},
 	AccessDenied: {
 		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
-		"call_not_for_agents", "edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
+		"call_not_for_agents", "drain_not_of_node", "drain_of_other_node",
+		"edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
 		"job_history_private", "job_of_other_user", "job_table_denied", "join_token_needs_admin", "join_token_scope", "login_token_too_long",
 		"node_not_for_admins", "output_denied", "owner_unverifiable", "permission_denied", "hint_reserved", "priority_needs_operator",
 		"partition_needs_reservation", "priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",

@@ -57,7 +57,7 @@ func plainTime(t time.Time) string { return t.UTC().Format("Jan 2, 15:04:05 UTC"
 // firstFailure names the task of a step that failed first, or is empty.
 func firstFailure(job *core.Job) string {
 	if first := job.Failed().First; first.Node != "" {
-		return "First failure: " + first.String() + "."
+		return "First failure: " + first.Describe() + "."
 	}
 	return ""
 }
