@@ -11,14 +11,15 @@ import (
 
 // summaryKey holds what the pending jobs that share a template have in common.
 type summaryKey struct {
-	spec        core.JobSpec // without the name and all that a summary omits
-	partitions  string
-	reason      core.Reason
-	code        core.Code // of the message, where squeue words the reason by it
-	message     string    // of a rule or policy
-	attempt     uint32
-	held        core.Hold
-	interactive bool
+	spec                    core.JobSpec // without the name and all that a summary omits
+	partitions              string
+	gresPerJob, gresPerTask core.Gres
+	reason                  core.Reason
+	code                    core.Code // of the message, where squeue words the reason by it
+	message                 string    // of a rule or policy
+	attempt                 uint32
+	held                    core.Hold
+	interactive             bool
 }
 
 // set returns false for a job that is sent whole.
@@ -29,6 +30,7 @@ func (k *summaryKey) set(job *core.Job) bool {
 		return false
 	}
 	k.spec, k.partitions, k.reason = *job.Spec, job.Spec.On().Partitions, job.Reason
+	k.gresPerJob, k.gresPerTask = job.Spec.On().GresPerJob, job.Spec.On().GresPerTask
 	k.attempt, k.held, k.interactive = job.Attempt, job.Held, job.Interactive
 	if job.Reason == core.ReasonNodesNotAvailable {
 		k.code = job.Coded.Code()
@@ -42,8 +44,8 @@ func (k *summaryKey) set(job *core.Job) bool {
 }
 
 func (k summaryKey) job() *core.Job {
-	if k.partitions != "" {
-		k.spec.Terms = &core.Terms{Partitions: k.partitions}
+	if terms := (&core.Terms{Partitions: k.partitions, GresPerJob: k.gresPerJob, GresPerTask: k.gresPerTask}); !terms.Empty() {
+		k.spec.Terms = terms
 	}
 	job := &core.Job{
 		Spec: &k.spec, State: core.JobPending, Reason: k.reason, Attempt: k.attempt, Held: k.held, Interactive: k.interactive,

@@ -103,5 +103,8 @@ func redacted(job *core.Job) *wire.Job {
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
 	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost, spec.CommandLine = noID, noID, "", "", ""
 	spec.WorkDir, spec.Output, spec.Error, spec.GpuBinding, spec.Terms = "", "", "", "", nil
+	if on := job.Spec.On(); on.GresPerJob != "" || on.GresPerTask != "" {
+		spec.Terms = &wire.Terms{GresPerJob: string(on.GresPerJob), GresPerTask: string(on.GresPerTask)}
+	}
 	return m
 }

@@ -532,7 +532,7 @@ func (x *ListJobsResponse) GetUnknownOrder() string {
 }
 
 // JobRows has one entry for each job in each list. A job is its template with the other values filled in. Templates of
-// pending jobs may omit paths, the comment, the message except for its code, dependencies, log indexes and terms other than partitions.
+// pending jobs may omit paths, the comment, the message except for its code, dependencies, log indexes and terms other than partitions and GRES.
 type JobRows struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Templates       []uint32               `protobuf:"varint,1,rep,packed,name=templates,proto3" json:"templates,omitempty"`                                      // position in ListJobsResponse.jobs

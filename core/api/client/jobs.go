@@ -80,8 +80,8 @@ func (c *Client) Jobs(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 }
 
 // JobSummaries is [Client.Jobs], but much faster for a long queue. Pending jobs may lack Message, Coded, Awaits, ModifyIndex,
-// RequeuedBy and, in their Spec, Comment, WorkDir, Output, Error, Origin and all Terms but Partitions. Jobs may share a
-// Spec, so do not modify it.
+// RequeuedBy and, in their Spec, Comment, WorkDir, Output, Error, Origin and all Terms but Partitions, GresPerJob and
+// GresPerTask. Jobs may share a Spec, so do not modify it.
 func (c *Client) JobSummaries(ctx context.Context, f JobFilter) ([]*core.Job, error) {
 	list, err := c.ListJobs(ctx, f, true)
 	return list.Jobs, err
