@@ -16,6 +16,9 @@ const (
 // HintExpedite is the hint that --requeue=expedite sets.
 const HintExpedite = "requeue=expedite"
 
+// HintRerunOf is the key of the hint that names the job from which the console has made a new one.
+const HintRerunOf = "rerun-of"
+
 const (
 	maxHints          = 16
 	maxHintKeyBytes   = 63

@@ -120,11 +120,13 @@ func TestConsoleRunsFailedJobsAgain(t *testing.T) {
 		}
 	}
 
+	await(next[0], `This is a rerun of <a[^>]*href="/jobs/1">`)
+
 	// Once all of the array is in the history, the script comes from there.
 	c.admin("cancel", "1")
 	awaitForgotten("1_4")
 	await("/jobs/1", `(?s)cancelled</span><b>1<.*secret-script`)
-	await("/jobs/new?from=1", `(?s)secret-script.*--array=1-4.*secret-argument.*no longer stored`)
+	await("/jobs/new?from=1", `(?s)secret-script.*--array=1-4.*secret-argument.*that of job 1`)
 	w.want(200, "!secret-", "GET /jobs/1", other)
 	c.admin("run", "-n2", "-J", "attached", "true")
 	jobs, _, _ := c.client.History(t.Context(), client.HistoryFilter{Names: []string{"attached"}})

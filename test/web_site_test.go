@@ -111,7 +111,14 @@ func (w *webServer) want(status int, text, line string, headers ...string) *http
 // admin runs a command on the leader's socket.
 func (c *cluster) admin(args ...string) string {
 	c.t.Helper()
-	out, problem, code := cli(c.t, c, "", append([]string{"--address", "unix:" + filepath.Join(c.leader().data, "rowel.sock")}, args...)...)
+	leader := c.leader()
+	sockets := "unix:" + filepath.Join(leader.data, "rowel.sock")
+	for _, other := range c.replicas { // a busy machine can cause an election
+		if other != leader {
+			sockets += ",unix:" + filepath.Join(other.data, "rowel.sock")
+		}
+	}
+	out, problem, code := cli(c.t, c, "", append([]string{"--address", sockets}, args...)...)
 	if code != 0 {
 		c.t.Fatalf("rowel %s: %s", args, problem)
 	}

@@ -5,6 +5,7 @@ import (
 	osuser "os/user"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -157,10 +158,13 @@ func TestConsoleShowsTheLastLinesOfFailedJobs(t *testing.T) {
 	w.want(200, "!secret", "GET /", other, "Rowel-Refresh: true")
 	w.want(200, "!data-tail", "GET /jobs/1", other, "Rowel-Refresh: true")
 	w.want(403, "!50000", "GET /jobs/1/output?follow", other)
-	for range 3 {
+	for range 23 {
 		c.admin("submit", "--wrap", "false")
 	}
 	w.awaitPage("/", "More failed jobs", owner)
+	if _, page, _ := w.do("GET /", owner); strings.Count(page, `class="failure"`) != 25 || strings.Count(page, `class="columns tails"`) != 5 {
+		t.Errorf("want 25 failures, 5 of them with their output:\n%s", page)
+	}
 }
 
 func TestConsoleOffersOwnPartitionsAccountsAndHome(t *testing.T) {

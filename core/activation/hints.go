@@ -19,6 +19,9 @@ func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	if len(hints) == 0 {
 		return nil
 	}
+	hints = slices.DeleteFunc(slices.Clone(hints), func(hint string) bool { // these are not meant for a policy
+		return hint == core.HintExpedite || strings.HasPrefix(hint, core.HintRerunOf+"=")
+	})
 	for _, option := range r.config.View().Rules().Spec().Options { // the site reads those that it has declared
 		hints = slices.DeleteFunc(slices.Clone(hints), func(hint string) bool { return strings.HasPrefix(hint, option.Hint()+"=") })
 	}

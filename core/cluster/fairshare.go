@@ -151,7 +151,7 @@ func (l *fairLayout) newTree() *fairTree {
 
 func (s *sharer) adopt(child *sharer) { s.below, child.above = append(s.below, child), s }
 
-// newFairTree ranks all members of accounts, and whoever else has a bill.
+// newFairTree ranks all members of accounts, and every other user with usage.
 func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	t := r.fairLayout().newTree()
 	for payer, cost := range bills { // one without a user is imported usage of the account itself

@@ -60,7 +60,8 @@ func (d *Dispatch) read(ctx context.Context, job *core.Job, ask *wire.ReadOutput
 		}
 	}
 	kind := core.NotFound
-	if follow && (!job.State.Terminal() || known != nil && !known.Down && !known.Power.Asleep()) {
+	isUp := known != nil && !known.Down && !known.Power.Asleep()
+	if follow && (!job.State.Terminal() || isUp) {
 		kind = core.Unavailable // its agent is on its way, as after a change of leader
 	}
 	return core.Refuse(kind, "output_node_disconnected", node, job.DisplayID(), cmp.Or(file, "its agent's spool"))

@@ -32,7 +32,8 @@ func (t *tenure) standIns(job *core.Job) (found []*session) {
 	view := t.view()
 	add := func(name string) (more bool) {
 		s := t.session(name)
-		if s != nil && s.welcomed.Load() && s.readsForOthers && !view.Node(name).Down && !slices.Contains(found, s) {
+		canRead := s != nil && s.welcomed.Load() && s.readsForOthers
+		if canRead && !view.Node(name).Down && !slices.Contains(found, s) {
 			found = append(found, s)
 		}
 		return len(found) < maxStandIns

@@ -145,9 +145,10 @@ func (x *Executor) awaitVerdicts(ctx context.Context, faults []core.NodeFault) {
 		inService := func(f core.NodeFault) bool {
 			return view.Node(f.Node) != nil && view.Node(f.Node).Objection(f.Cause) == nil
 		}
-		if !slices.ContainsFunc(faults, inService) || !chans.Await(ctx, view.Changed()) && ctx.Err() != nil {
+		if !slices.ContainsFunc(faults, inService) || ctx.Err() != nil {
 			return
 		}
+		chans.Await(ctx, view.Changed())
 	}
 }
 

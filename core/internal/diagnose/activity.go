@@ -131,7 +131,8 @@ func waitOutlier(reports []NodeReport) (node, difference string) {
 	inOrder := func(a, b wait) int { return cmp.Or(strings.Compare(a.name, b.name), strings.Compare(a.state, b.state)) }
 	for _, w := range slices.SortedFunc(maps.Keys(waits), inOrder) {
 		everywhere := count >= 3 && len(programs[w.name]) == count
-		if !everywhere || len(waits[w]) > 1 || w.state == "" || w.state == "do_wait" || isOwnProgram(w.name) {
+		stuck := w.state != "" && w.state != "do_wait" // a shell waits for its child
+		if !everywhere || !stuck || len(waits[w]) > 1 || isOwnProgram(w.name) {
 			continue
 		}
 		if node != "" && node != waits[w][0] {

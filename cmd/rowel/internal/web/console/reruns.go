@@ -10,8 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// rerunHint names the job, array or heterogeneous job from which the console has made a new one.
-const rerunHint = "rerun-of"
+// recentDays is how far back "My jobs" looks.
+const recentDays = 7 * 24 * time.Hour
 
 // familyOf returns the ID that all records of a submission share.
 func familyOf(job *core.Job) string { return cmp.Or(job.ArrayID, job.HetLeader(), job.ID).String() }
@@ -19,7 +19,7 @@ func familyOf(job *core.Job) string { return cmp.Or(job.ArrayID, job.HetLeader()
 // markRerun links a submission to an earlier job, unless it has no room for another hint.
 func markRerun(spec *core.JobSpec, earlier *core.Job) {
 	terms := *spec.On()
-	terms.Hints = terms.Hints.With(rerunHint, familyOf(earlier))
+	terms.Hints = terms.Hints.With(core.HintRerunOf, familyOf(earlier))
 	if earlier.Imported() == "" && terms.Hints.Validate() == nil { // Slurm's IDs may name other jobs here
 		spec.Terms = &terms
 	}
@@ -28,7 +28,7 @@ func markRerun(spec *core.JobSpec, earlier *core.Job) {
 // rerunOf returns the ID of the job that this one repeats, or "".
 func rerunOf(job *core.Job) string {
 	for _, hint := range job.Spec.On().Hints {
-		if id, found := strings.CutPrefix(hint, rerunHint+"="); found && strings.Trim(id, "0123456789") == "" {
+		if id, found := strings.CutPrefix(hint, core.HintRerunOf+"="); found && strings.Trim(id, "0123456789") == "" {
 			return id
 		}
 	}
@@ -58,9 +58,6 @@ func (r *request) ownReruns() reruns {
 	})
 	return all
 }
-
-// recentDays is how far back "My jobs" looks.
-const recentDays = 7 * 24 * time.Hour
 
 // of returns the records that repeat a job. Those of an array's element have its index.
 func (all reruns) of(job *core.Job) []*core.Job {
