@@ -15,9 +15,12 @@ import (
 )
 
 const (
-	// roundInterval is the least time between two starts of a node's checks. Jobs that keep failing by themselves must not
-	// keep its checks running.
+	// roundInterval is the least time between two starts of a busy node's checks. Jobs that keep failing by themselves must
+	// not keep its checks running.
 	roundInterval = time.Second
+
+	// idleTime is how long a node must have been without jobs for its checks to start sooner.
+	idleTime = 100 * time.Millisecond
 
 	// verdictWait is how long a failed check may take to drain its node, through the node's next heartbeat.
 	verdictWait = 2 * time.Second
@@ -75,7 +78,16 @@ func (x *Executor) serveRounds(ctx context.Context, node string) {
 		began := time.Now()
 		round.faults, round.checked = x.runChecks(ctx, node)
 		close(round.done)
-		retry.Sleep(ctx, roundInterval-time.Since(began))
+		x.restUntil(ctx, node, began.Add(roundInterval))
+	}
+}
+
+// restUntil returns at a time, or once the node is idle: the last jobs of a series need not wait for their verdict.
+func (x *Executor) restUntil(ctx context.Context, name string, until time.Time) {
+	for left := time.Until(until); left > 0 && retry.Sleep(ctx, min(left, idleTime/2)); left = time.Until(until) {
+		if node := x.View().Node(name); node != nil && node.Jobs == 0 && x.Clock().Sub(node.LastBusyAt) >= idleTime {
+			return
+		}
 	}
 }
 

@@ -49,7 +49,9 @@ func healthy(context.Context, string) ([]core.NodeFault, error) {
 }
 
 func TestRequestsDuringARunOfChecksShareTheNext(t *testing.T) {
-	withChecker(t, healthy, func(_ *site, c *checker) {
+	withChecker(t, healthy, func(s *site, c *checker) {
+		s.submit(3)
+		s.pass(0)
 		var asking sync.WaitGroup
 		asking.Go(func() { c.ask("n0") })
 		synctest.Wait()
@@ -60,6 +62,17 @@ func TestRequestsDuringARunOfChecksShareTheNext(t *testing.T) {
 		asking.Wait()
 		if runs, took := c.runs.Load(), time.Since(began); runs != 2 || took != roundInterval+100*time.Millisecond {
 			t.Errorf("%d runs in %v", runs, took)
+		}
+	})
+}
+
+func TestAnIdleNodeIsCheckedAgainSoon(t *testing.T) {
+	withChecker(t, healthy, func(s *site, c *checker) {
+		s.now = s.now.Add(idleTime)
+		c.ask("n0")
+		began := time.Now()
+		if c.ask("n0"); time.Since(began) != idleTime/2+100*time.Millisecond {
+			t.Errorf("it took %v", time.Since(began))
 		}
 	})
 }
