@@ -180,8 +180,10 @@ func (c *cluster) awaitUpgradedSpec(release testenv.Version, released string) {
 	c.await("private_tmpdir", "export")
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") + " " }
 	export := c.rowel("export")
-	before, after, found := strings.Cut(words(export), keys)
-	if others := strings.Replace(before+after, "slurm { } ", "", 1); !found || others != words(released) {
+	before, after, hasSlurmKeys := strings.Cut(words(export), keys)
+	before, after, hasJobsKey := strings.Cut(before+after, "store_failed_environments = false ")
+	others := strings.NewReplacer("slurm { } ", "", "jobs { } ", "").Replace(before + after)
+	if !hasSlurmKeys || !hasJobsKey || others != words(released) {
 		c.t.Fatalf("the specification was:\n%s\nand is:\n%s", released, export)
 	}
 }
