@@ -128,7 +128,8 @@ func (c *cluster) addresses() []string {
 // addAgent starts an agent that says it has so many CPUs, with more settings of its block.
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
-	if !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
+	hasSocket := strings.Contains(strings.Join(settings, "\n"), "socket =")
+	if !hasSocket && !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
 		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
 	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {
