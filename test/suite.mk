@@ -66,12 +66,13 @@ reference: plugins ## generate the pages of docs/reference from the source
 
 LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
+	test/ecosystem/testdata/pytorch/*.sh \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
 
 lint-scripts: ## run shellcheck, ruff and eslint
 	shellcheck $(wildcard $(LINTED_SCRIPTS))
-	ruff check -q --no-cache test/ecosystem/testdata/parallelcluster
+	ruff check -q --no-cache test/ecosystem/testdata/parallelcluster test/ecosystem/testdata/pytorch
 	npm run --silent --prefix test/testdata/browser lint
 
 RUST_TARGET_DIR ?= $(CURDIR)/bin/rust

@@ -110,6 +110,7 @@ if [[ ${BASH_SOURCE[0]} == "$0" ]]; then
 	install_python ROWEL_TEST_PYTHON_AIIDA aiida-core=2.7.2
 	install_python ROWEL_TEST_PYTHON_JAX jax=0.10.2 'jaxlib=0.10.2=cpu*'
 	install_python ROWEL_TEST_PYTHON_RAY ray-core=2.52.1
+	install_python ROWEL_TEST_PYTHON_TORCH 'pytorch=2.10.0=cpu_generic*'
 	install_apptainer
 	exec "$@"
 fi
