@@ -66,7 +66,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 
 LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
-	test/ecosystem/testdata/pytorch/*.sh \
+	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
 

@@ -25,7 +25,7 @@ type recording struct {
 }
 
 // slurmRoot returns the variable that tells testdata/slurm.sh where Slurm is unpacked.
-func slurmRoot(t *testing.T) string {
+func slurmRoot(t testing.TB) string {
 	t.Helper()
 	root := os.Getenv("ROWEL_TEST_SLURM")
 	if root == "" {
@@ -66,7 +66,7 @@ func onRowel(t *testing.T, r *recording) transcript {
 }
 
 // prepare writes a site into a new directory that every user can read.
-func prepare(t *testing.T, s *scenario) string {
+func prepare(t testing.TB, s *scenario) string {
 	t.Helper()
 	testenv.Root(t, "create namespaces")
 	testenv.Program(t, "ip", "iproute2")
@@ -89,7 +89,7 @@ func runCluster(t *testing.T, dir, system string, s *scenario, variables ...stri
 	return result
 }
 
-func runScript(t *testing.T, dir, system string, s *scenario, variables ...string) {
+func runScript(t testing.TB, dir, system string, s *scenario, variables ...string) {
 	t.Helper()
 	self, err := os.Executable()
 	must(t, err)
@@ -111,26 +111,26 @@ func runScript(t *testing.T, dir, system string, s *scenario, variables ...strin
 	}
 }
 
-func readFile(t *testing.T, path string) string {
+func readFile(t testing.TB, path string) string {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	must(t, err)
 	return string(data)
 }
 
-func writeFile(t *testing.T, path, text string) {
+func writeFile(t testing.TB, path, text string) {
 	t.Helper()
 	must(t, os.WriteFile(path, []byte(text), 0o644))
 }
 
-func writeJSON(t *testing.T, path string, value any) {
+func writeJSON(t testing.TB, path string, value any) {
 	t.Helper()
 	data, err := json.Marshal(value)
 	must(t, err)
 	writeFile(t, path, string(data)+"\n")
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
