@@ -85,6 +85,7 @@ rank_dies_on_a_faulty_node() {
 power_off() {
 	local namespace process processes=()
 	namespace=$(readlink "/proc/$(<"$HOME/$1.pid")/ns/uts")
+	[[ -n $namespace && $namespace != "$(readlink /proc/self/ns/uts)" ]] || return
 	for process in /proc/[0-9]*; do
 		[[ $(readlink "$process/ns/uts") != "$namespace" ]] || processes+=("${process#/proc/}")
 	done
