@@ -67,8 +67,8 @@ func (s *Scheduler) rest(ctx context.Context, view *state.View, least, most time
 	}
 	over := time.NewTimer(most - least)
 	defer over.Stop()
-	for held := allocated(view); ; {
-		if view = s.view(); allocated(view) < held {
+	for before := view; ; {
+		if view = s.view(); mayHaveFreed(before, view) {
 			return true
 		}
 		select {
@@ -79,6 +79,12 @@ func (s *Scheduler) rest(ctx context.Context, view *state.View, least, most time
 		case <-view.Changed():
 		}
 	}
+}
+
+// mayHaveFreed reports whether a job has ended or exited between two views. One that is still COMPLETING can have
+// released its nodes, as while it awaits a verdict.
+func mayHaveFreed(before, now *state.View) bool {
+	return allocated(now) < allocated(before) || now.Counts().Of(core.JobRunning) < before.Counts().Of(core.JobRunning)
 }
 
 // allocated returns how many jobs hold nodes.
