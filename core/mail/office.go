@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"strings"
 	"sync"
 	"time"
 
@@ -108,9 +107,7 @@ func (o *Office) carry(ctx context.Context, letters <-chan letter) {
 // send runs the program, and ends it with all that it started when its time is up.
 func (o *Office) send(ctx context.Context, l letter) error {
 	if l.failed != nil && len(l.failed.Placements) > 0 && o.Diagnose != nil {
-		if text := o.Diagnose(ctx, l.failed).Text(l.failed, stamp); text != "" {
-			l.body = strings.TrimPrefix(text, "\n") + "\n" + l.body
-		}
+		l.body = introduction(o.Diagnose(ctx, l.failed), l.failed) + l.body
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, o.config.Timeout, fmt.Errorf("timed out after %v", o.config.Timeout))
 	defer cancel()
