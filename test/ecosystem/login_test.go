@@ -21,7 +21,7 @@ func testLoginNode(t *testing.T, spec string) {
 [ "$SLURM_JOB_NAME" = prolog ] || exit 0
 cd "$SLURM_JOB_WORK_DIR" || exit
 ../bin/scontrol show job "$SLURM_JOB_ID" >prolog.out 2>&1
-../bin/rowel node drain n0 --reason test >>prolog.out 2>&1 || true
+../bin/rowel node remove n9 >>prolog.out 2>&1 || true
 `), 0o755))
 	c := startCluster(t, spec+`rights {
 		  login_nodes = "login1"

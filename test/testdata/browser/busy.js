@@ -40,7 +40,7 @@ await page.keyboard.type("/injected\n");
 await page.waitForURL("/jobs?q=injected");
 await page.keyboard.type("/typed");
 await page.request.post("/jobs/2/hold");
-await see("JobHeld");
+await see("held by");
 assert.match(await page.locator(":focus").inputValue(), /typed/);
 
 await press("2", "link");
