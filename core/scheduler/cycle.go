@@ -43,6 +43,9 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 	}
 	s.assigned.Store(&assignments)
 	force = s.absent.refresh(view, s.clock()) || force
+	if force {
+		s.throttle.Deferred = false
+	}
 	due := s.throttle.Due(s.clock(), force)
 	for i, a := range assignments {
 		out, err := s.scheduleFully(ctx, view, a, force)

@@ -1,6 +1,7 @@
 package scheduler_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -72,6 +73,43 @@ func TestRunStartsJobsWhileReasonsAreHeldBack(t *testing.T) {
 		synctest.Wait()
 		if job := c.job(id); job.State != core.JobRunning {
 			t.Fatalf("job is %v", job.State)
+		}
+	})
+}
+
+// slowToPrepare is a policy for which each cycle waits before it builds the input.
+type slowToPrepare struct {
+	scheduler.Policy
+	delay *atomic.Int64
+}
+
+func (p slowToPrepare) Inputs() []string {
+	time.Sleep(time.Duration(p.delay.Swap(0)))
+	return nil
+}
+
+func TestRunKeepsAHeldBackReasonThroughACycleThatCallsNoPolicy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, size(1, 0))
+		honest := newPolicy("honest@1.0.0", firstFit)
+		slow := slowToPrepare{Policy: honest, delay: &atomic.Int64{}}
+		_, stop := run(t, c, scheduler.Config{ReasonInterval: time.Second, SafetyInterval: time.Hour}, slow, honest)
+		defer stop()
+		submit := func(cpus uint32) core.JobID {
+			id := c.submit(cpus)
+			time.Sleep(100 * time.Millisecond)
+			return id
+		}
+		submit(1)
+		submit(2) // its reason is written at once, so the next one is held back
+		waiting := submit(1)
+
+		// The interval ends within the next cycle, whose new job does not reach the policy.
+		slow.delay.Store(int64(time.Second))
+		submit(2)
+		time.Sleep(5 * time.Second)
+		if job := c.job(waiting); job.Reason != core.ReasonResources {
+			t.Errorf("the job waits for %v, want Resources", job.Reason)
 		}
 	})
 }

@@ -14,7 +14,7 @@ type Throttle struct {
 	Disabled bool // nothing is ever due
 
 	Written  time.Time // the last write
-	Deferred bool      // a write was held back since
+	Deferred bool      // a write was held back since the last forced cycle, which alone calls every policy for its reasons
 }
 
 // Due reports whether a cycle may write.
@@ -29,7 +29,7 @@ func (t *Throttle) Filter(reasons []core.Wait, now time.Time, force bool) []core
 		t.Deferred = t.Deferred || len(reasons) > 0
 		return nil
 	}
-	if t.Deferred = false; len(reasons) > 0 {
+	if len(reasons) > 0 {
 		t.Written = now
 	}
 	return reasons
