@@ -25,11 +25,13 @@ type disaster struct {
 	db     *postgrestest.Server // nil: the nodes alone have the results
 	names  []string             // of all jobs and elements
 	saved  []string             // of those that were submitted before the backup
+	doomed []int                // the scripts that were pending in the backup and are running at the loss
 }
 
 // disasterJob waits for the file of its gate. A test that has ended takes the directory with it.
 const disasterJob = `name=$SLURM_JOB_NAME${SLURM_ARRAY_TASK_ID:+_$SLURM_ARRAY_TASK_ID}
-echo "$name" >>started; until [ -e $1 -o ! -e started ]; do sleep 0.1; done; sleep $2; echo "$name" >>ended`
+echo $$ >"$name.pid"; echo "$name" >>started
+until [ -e $1 -o ! -e started ]; do sleep 0.1; done; sleep $2; echo "$name" >>ended`
 
 // TestChaosDisaster loses all controllers and half of the nodes after a backup and further work, and rebuilds the cluster.
 // Odd seeds have PostgreSQL, and their lost nodes keep nothing. Without it, those nodes return with their spools.
@@ -59,8 +61,13 @@ func TestChaosDisaster(t *testing.T) {
 				default:
 				}
 			}
-			d.open("rebuilt")
+			// The backup does not have this node, so the saved jobs do not wait for its results.
+			eventually(t, hangTimeout, "n2 is back", func() bool { return strings.Contains(d.rowel("sinfo", "-hN", "--format=%N"), "n2") })
 			cli(t, d.cluster, "", "release", "--me") // the backup has the holds
+			eventually(t, hangTimeout, "the attempts that the backup lacks are killed", func() bool {
+				return !slices.ContainsFunc(d.doomed, func(pid int) bool { return syscall.Kill(pid, 0) == nil })
+			})
+			d.open("rebuilt")
 			eventually(t, hangTimeout, "all nodes are back", func() bool {
 				return d.rowel("sinfo", "--noheader", "--format=%D %t") == "4 idle\n" && !strings.Contains(d.rowel("status"), "mismatch")
 			})
@@ -118,7 +125,7 @@ func (d *disaster) workAndSave() {
 	d.awaitNoted("started", slices.Concat(evening, d.queue("outage", 2, "-wn1"), d.queue("rebuilt", 1, "-wn1"), d.queue("rebuilt", 2, "-wn3")))
 	evening = append(evening, d.queue("evening", 3, "--hold")...)
 	outage := d.queue("outage", 2, "--hold", "-wn1")
-	d.queue("rebuilt", 1, "--hold")
+	doomed := d.queue("rebuilt", 1, "--hold")
 	d.rowel("backup", "save", filepath.Join(d.dir, "nightly.backup"))
 	d.saved = slices.Clone(d.names)
 
@@ -126,7 +133,11 @@ func (d *disaster) workAndSave() {
 	d.rowel("release", "--me")
 	d.open("evening")
 	d.awaitEnded(append(evening, d.queue("evening", 3)...)...)
-	d.awaitNoted("started", append(outage, d.queue("outage", 1, "-wn2")...))
+	d.awaitNoted("started", slices.Concat(outage, doomed, d.queue("outage", 1, "-wn2")))
+	for _, name := range doomed {
+		pid, _ := strconv.Atoi(d.noted(name + ".pid")[0])
+		d.doomed = append(d.doomed, pid)
+	}
 	eventually(d.t, hangTimeout, "the evening's jobs are recorded", func() bool {
 		ended := strings.Count(d.rowel("sacct", "-Xn", "--format=State"), "COMPLETED")
 		return ended == len(d.noted("ended")) && (d.db == nil || len(rows(d.t.(*testing.T), d.db)) == ended)
