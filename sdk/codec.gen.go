@@ -205,6 +205,9 @@ func Changes(before, after *abi.Submission) (set abi.Amendment) {
 	if before.AdminComment != after.AdminComment {
 		set.AdminComment = new(after.AdminComment)
 	}
+	if before.ExclusiveTopology != after.ExclusiveTopology {
+		set.ExclusiveTopology = new(after.ExclusiveTopology)
+	}
 	return set
 }
 
@@ -611,6 +614,10 @@ func appendAmendment(out []byte, v *abi.Amendment) []byte {
 	if v.Environment != nil {
 		out = json.AppendField(out, "environment")
 		out = appendTexts(out, *v.Environment)
+	}
+	if v.ExclusiveTopology != nil {
+		out = json.AppendField(out, "exclusive_topology")
+		out = strconv.AppendBool(out, *v.ExclusiveTopology)
 	}
 	return append(out, '}')
 }
@@ -1799,6 +1806,8 @@ func readSubmission(d *json.Decoder, v *abi.Submission) {
 			v.HetOffset = uint32(d.Uint())
 		case "het_size":
 			v.HetSize = uint32(d.Uint())
+		case "exclusive_topology":
+			v.ExclusiveTopology = d.Bool()
 		}
 	})
 }

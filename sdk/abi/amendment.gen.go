@@ -73,5 +73,6 @@ type Amendment struct {
 	AdminComment     *string   `json:"admin_comment,omitempty"`
 
 	// Environment sets each NAME=value and removes each bare NAME. Other variables stay.
-	Environment *[]string `json:"environment,omitempty"`
+	Environment       *[]string `json:"environment,omitempty"`
+	ExclusiveTopology *bool     `json:"exclusive_topology,omitempty"`
 }

@@ -87,6 +87,8 @@ type Submission struct {
 	// A rule is called once for each component of a heterogeneous job. Since ABI 1.5.
 	HetOffset uint32 `json:"het_offset,omitempty"` // the component's position, from 0
 	HetSize   uint32 `json:"het_size,omitempty"`   // the number of components
+
+	ExclusiveTopology bool `json:"exclusive_topology,omitempty"` // --exclusive=topo, since ABI 1.7
 }
 
 // TimeLimitSeconds returns the time limit that the job will get: its own, or else the default of its partition and

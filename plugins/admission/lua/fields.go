@@ -151,14 +151,18 @@ func flag(name string, unset, ifTrue lua.LNumber) field {
 	}
 }
 
-// sharing converts Slurm's job_desc.shared: 0 for --exclusive, 1 for --oversubscribe, 2 for --exclusive=user.
+// sharing converts Slurm's job_desc.shared: 0 for --exclusive, 1 for --oversubscribe, 2 for --exclusive=user,
+// 4 for --exclusive=topo.
 func sharing() field {
-	const oversubscribe, byUser = 1, 2
+	const oversubscribe, byUser, byTopology = 1, 2, 4
 	whole := flag("exclusive", noVal16, 0)
 	return field{
 		get: func(d *descriptor) lua.LValue {
 			if d.ExclusiveUser && !d.Exclusive {
 				return lua.LNumber(byUser)
+			}
+			if d.ExclusiveTopology && !d.Exclusive {
+				return lua.LNumber(byTopology)
 			}
 			if d.Oversubscribe && !d.Exclusive {
 				return lua.LNumber(oversubscribe)
@@ -166,8 +170,8 @@ func sharing() field {
 			return whole.get(d)
 		},
 		setNumber: func(d *descriptor, n lua.LNumber) bool {
-			d.Oversubscribe, d.ExclusiveUser = n == oversubscribe, n == byUser
-			return whole.setNumber(d, n) || n == byUser
+			d.Oversubscribe, d.ExclusiveUser, d.ExclusiveTopology = n == oversubscribe, n == byUser, n == byTopology
+			return whole.setNumber(d, n) || n == byUser || n == byTopology
 		},
 	}
 }

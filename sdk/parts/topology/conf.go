@@ -20,16 +20,17 @@ type definition struct {
 // confParser reads Slurm's topology.conf.
 type confParser struct {
 	network
-	hosts    expander
-	all      []*definition
-	byName   map[string]*definition
-	switches bool
-	sizes    []int
-	links    int // the leaves of all resolved switches together
+	described *Description
+	hosts     expander
+	all       []*definition
+	byName    map[string]*definition
+	switches  bool
+	sizes     []int
+	links     int // the leaves of all resolved switches together
 }
 
-func parseConf(text string) (*network, error) {
-	p := &confParser{network: network{leafOf: map[string]int{}}, byName: map[string]*definition{}}
+func parseConf(d *Description, text string) (*network, error) {
+	p := &confParser{network: network{leafOf: map[string]int{}}, byName: map[string]*definition{}, described: d}
 	var joined []byte
 	number, first := 0, 1
 	for line := range strings.SplitSeq(strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")+"\n", "\n") {
@@ -48,6 +49,7 @@ func parseConf(text string) (*network, error) {
 	case len(p.all) == 0:
 		return nil, errors.New("no SwitchName or BlockName line")
 	case p.blocks:
+		d.Blocks, d.BlockSizes = true, p.sizes
 		p.pairBlocks()
 		return &p.network, nil
 	}
@@ -102,32 +104,36 @@ func (p *confParser) parseLine(line string, number int) error {
 		return errors.New("missing SwitchName or BlockName")
 	case p.byName[d.name] != nil:
 		return errors.New(quote(d.name) + " is already defined on line " + strconv.Itoa(p.byName[d.name].line))
-	case p.switches && (v["nodes"] == "") == (v["switches"] == ""):
-		return errors.New("switch " + quote(d.name) + " needs either Nodes or Switches")
+	case v["nodes"] != "" && v["switches"] != "":
+		return errors.New("switch " + quote(d.name) + " needs either Nodes or Switches, not both")
 	case len(p.all) == maxNames:
 		return errors.New("too many switches or blocks")
 	}
 	p.all, p.byName[d.name] = append(p.all, d), d
+	unit := Unit{Name: d.name, LinkSpeed: v["linkspeed"]}
 	if v["switches"] != "" {
 		d.children, err = p.hosts.expand(v["switches"])
-		return err
+		unit.Switches = d.children
+	} else {
+		unit.Nodes, err = p.addLeaf(d, v["nodes"])
 	}
-	return p.addLeaf(d, v["nodes"])
+	p.described.Units = append(p.described.Units, unit)
+	return err
 }
 
-// addLeaf adds a leaf switch or a base block. A node on several switches counts toward the first.
-func (p *confParser) addLeaf(d *definition, list string) error {
+// addLeaf adds a leaf switch or a base block, and returns its nodes. A node on several switches counts toward the first.
+func (p *confParser) addLeaf(d *definition, list string) ([]string, error) {
 	nodes, err := p.hosts.expand(list)
 	for _, node := range nodes {
 		if leaf, listed := p.leafOf[node]; !listed {
 			p.leafOf[node] = p.leaves
 		} else if p.blocks && leaf != p.leaves {
-			return errors.New("node " + quote(node) + " is already in block " + quote(p.all[leaf].name))
+			return nil, errors.New("node " + quote(node) + " is already in block " + quote(p.all[leaf].name))
 		}
 	}
 	d.leaves = []int{p.leaves}
 	p.leaves++
-	return err
+	return nodes, err
 }
 
 func (p *confParser) parseSizes(list string) error {

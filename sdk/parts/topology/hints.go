@@ -8,9 +8,10 @@ import (
 
 // hints are a job's --switches and --segment; 0 means not given.
 type hints struct {
-	switches, segment int
-	wait              int64  // for switches, in seconds
-	invalid           string // the pending reason if a hint cannot be read
+	switches, segment   int
+	spread, consolidate bool   // of the segments
+	wait                int64  // for switches, in seconds
+	invalid             string // the pending reason if a hint cannot be read
 }
 
 // readHints parses each list of hints once, and defers the jobs whose hints are invalid.
@@ -44,6 +45,8 @@ func (cfg *config) parseHints(c *sdk.Cycle, list uint32) *hints {
 		return int64(n)
 	}
 	h.switches, h.segment = int(number("switches", 0)), int(number("segment", 0))
+	h.spread = h.segment > 0 && number("spread-segments", 0) > 0
+	h.consolidate = h.segment > 0 && number("consolidate-segments", 0) > 0
 	h.wait = min(number("switches-wait", cfg.wait), cfg.maxWait)
 	return h
 }

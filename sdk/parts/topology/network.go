@@ -36,19 +36,22 @@ func sequence(n int) []int {
 }
 
 // parse reads a topology.conf or a JSON node map.
-func parse(text string) (*network, error) {
+func parse(text string) (*network, error) { return parseInto(&Description{}, text) }
+
+// parseInto is parse, and also describes what it reads.
+func parseInto(d *Description, text string) (*network, error) {
 	text = strings.TrimPrefix(text, "\ufeff")
 	switch {
 	case strings.Contains(text, "\x00"):
 		return nil, errors.New("the file is binary or UTF-16: save it as UTF-8")
 	case strings.HasPrefix(strings.TrimSpace(text), "{"):
-		return parseMap(text)
+		return parseMap(d, text)
 	}
-	return parseConf(text)
+	return parseConf(d, text)
 }
 
 // parseMap reads an object from host lists to paths, such as {"n[1-32]": "row1/rack1"}.
-func parseMap(text string) (*network, error) {
+func parseMap(d *Description, text string) (*network, error) {
 	v, err := json.Parse([]byte(text))
 	if err != nil {
 		return nil, err
@@ -67,6 +70,7 @@ func parseMap(text string) (*network, error) {
 		if err != nil {
 			return nil, err
 		}
+		d.Paths = append(d.Paths, Path{Nodes: nodes, Names: path})
 		leaf := b.leaf(path)
 		for _, node := range nodes {
 			if other, listed := b.leafOf[node]; listed && other != leaf {

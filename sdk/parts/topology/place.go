@@ -33,6 +33,7 @@ type span struct {
 type constraint struct {
 	nodes    int
 	segment  int  // each leaf contributes a multiple of this
+	spread   bool // each leaf contributes one segment
 	leaves   int  // at most this many
 	height   int  // within one domain of this level or a lower one
 	switches bool // --switches is in force
@@ -52,12 +53,15 @@ func (p *placer) bind(w *network, leafOf []int) {
 }
 
 // count fills counts, and returns the highest within the network.
-func (p *placer) count(set []uint64, segment int) (highest int) {
-	counts := p.counts
+func (p *placer) count(set []uint64, want constraint) (highest int) {
+	counts, segment := p.counts, want.segment
 	for leaf, spans := range p.spans {
 		n := 0
 		for i := range spans {
 			n += bits.OnesCount64(set[spans[i].word] & spans[i].mask)
+		}
+		if want.spread && leaf < len(counts)-1 {
+			n = min(n, segment)
 		}
 		if segment > 1 {
 			n -= int(uint32(n) % uint32(segment))
@@ -80,7 +84,7 @@ func (p *placer) sum(domain []int) (nodes int) {
 func (p *placer) largestDomains(c *sdk.Cycle, set uint32) []int {
 	sizes := p.largest[set]
 	if sizes == nil {
-		p.count(c.Set(set), 1)
+		p.count(c.Set(set), constraint{segment: 1})
 		sizes = make([]int, max(len(p.levels), 1))
 		for height, l := range p.levels {
 			for _, domain := range l.domains {
@@ -98,15 +102,18 @@ func (p *placer) choose(c *sdk.Cycle, job uint32, from *backfill.Candidates) (ch
 	if h.segment > 0 && nodes%h.segment != 0 {
 		return chosen
 	}
-	want := constraint{nodes: nodes, segment: max(h.segment, 1), leaves: nodes, height: len(p.levels) - 1}
+	want := constraint{nodes: nodes, segment: max(h.segment, 1), spread: h.spread, leaves: nodes, height: len(p.levels) - 1}
 	confined := p.enforce && h.segment == 0 && p.confine(&want, sizes)
+	if h.consolidate {
+		confined = p.consolidate(&want, c.Set(c.Jobs.Set[job]))
+	}
 	if deadline := c.Jobs.Submitted[job] + 1000*h.wait; h.switches > 0 && h.switches < want.leaves && from.At < deadline {
 		want.leaves, want.switches, chosen.Retry = h.switches, true, deadline
 	}
 	if sizes[0] == 0 && p.problem == "" { // none of the job's nodes is in the network
 		return backfill.Selection{Nodes: from.Best(from.Nodes(), nodes)}
 	}
-	leaves := p.search(want, p.count(from.Set, want.segment))
+	leaves := p.search(want, p.count(from.Set, want))
 	if leaves == nil && !want.switches && want.segment == 1 { // the last resort: nodes outside the network
 		if leaves = p.fewestLeaves([]int{p.leaves}, want); leaves == nil && p.connected && !confined {
 			leaves = p.fewestLeaves(sequence(p.leaves+1), want)
@@ -128,6 +135,19 @@ func (p *placer) confine(want *constraint, sizes []int) bool {
 			if base := p.levels[0].size; height == 1 && base > 0 {
 				want.leaves = (want.nodes + base - 1) / base
 			}
+			return true
+		}
+	}
+	return false
+}
+
+// consolidate restricts a job with segments to the lowest level at which its nodes could hold it, and reports whether
+// there is one.
+func (p *placer) consolidate(want *constraint, set []uint64) bool {
+	p.count(set, *want)
+	for height, l := range p.levels {
+		if slices.ContainsFunc(l.domains, func(domain []int) bool { return p.sum(domain) >= want.nodes }) {
+			want.height = height
 			return true
 		}
 	}

@@ -1,5 +1,5 @@
 // Package topology is the policy part that places multi-node jobs close together in a switch tree or in blocks. It
-// reads the network from node labels, a data feed or Slurm's topology.conf, and honours --switches and --segment.
+// reads the cluster's topologies, or else node labels or a topology.conf in its settings, and honours --switches and --segment.
 package topology
 
 import (
@@ -29,7 +29,8 @@ func Part() parts.Part {
 type config struct {
 	fixed         *network // from the key "conf"
 	feed          string
-	cache         sdk.FeedCache[*network]
+	caches        map[string]*sdk.FeedCache[*network] // by feed
+	partitions    sdk.FeedCache[map[string]string]
 	labels        []string
 	mode          string // empty: as the source says
 	wait, maxWait int64  // seconds
@@ -37,10 +38,10 @@ type config struct {
 
 func configure(v json.Value) (apply parts.Apply, err error) {
 	cfg := &config{
-		feed: v.Get("feed").Text("topology"), labels: v.Get("labels").Texts(), mode: v.Get("mode").Text(""),
+		feed: v.Get("feed").Text(Feed), labels: v.Get("labels").Texts(), mode: v.Get("mode").Text(""),
 		wait: v.Get("switch_wait_seconds").Int(300), maxWait: v.Get("max_switch_wait_seconds").Int(1e9),
 	}
-	cfg.cache.Parse = cfg.parseFeed
+	cfg.caches, cfg.partitions.Parse = map[string]*sdk.FeedCache[*network]{}, parsePartitions
 	if len(cfg.labels) == 0 {
 		cfg.labels = []string{"rack"}
 	}
@@ -55,21 +56,55 @@ func configure(v json.Value) (apply parts.Apply, err error) {
 	return cfg.apply, nil
 }
 
-func (cfg *config) parseFeed(content []byte) (*network, error) {
+func parseFeed(name string, content []byte) (*network, error) {
 	w, err := parse(string(content))
 	if err != nil {
-		err = errors.New("invalid feed " + cfg.feed + ": " + err.Error())
+		err = errors.New("invalid feed " + name + ": " + err.Error())
 		sdk.Log(abi.LogError, err.Error()+"; using node labels until the feed is corrected")
 	}
 	return w, err
 }
 
-func (cfg *config) apply(c *sdk.Cycle, o *backfill.Options) {
-	p := &placer{hints: cfg.readHints(c), largest: map[uint32][]int{}, reasons: map[constraint]string{}}
-	w, err := cfg.fixed, error(nil)
-	if w == nil {
-		w, err = cfg.cache.Get(c.Data, cfg.feed)
+// parsePartitions reads PartitionsFeed.
+func parsePartitions(content []byte) (map[string]string, error) {
+	v, err := json.Parse(content)
+	feeds := map[string]string{}
+	for partition, feed := range v.Fields() {
+		feeds[partition] = feed.Text("")
 	}
+	return feeds, err
+}
+
+func (cfg *config) apply(c *sdk.Cycle, o *backfill.Options) {
+	hints := cfg.readHints(c)
+	usual := cfg.newPlacer(c, hints, cfg.feed)
+	var others map[string]string
+	if cfg.fixed == nil && cfg.feed == Feed {
+		others, _ = cfg.partitions.Get(c.Data, PartitionsFeed) // none without that feed
+	}
+	if len(others) == 0 {
+		if usual.leaves > 0 || usual.problem != "" {
+			o.Select = usual.choose
+		}
+		return
+	}
+	placers := map[string]*placer{} // by feed
+	o.Select = func(c *sdk.Cycle, job uint32, from *backfill.Candidates) backfill.Selection {
+		feed, isOther := others[c.String(c.Jobs.Partition[job])]
+		if !isOther {
+			return usual.choose(c, job, from)
+		}
+		if placers[feed] == nil {
+			placers[feed] = cfg.newPlacer(c, hints, feed)
+		}
+		return placers[feed].choose(c, job, from)
+	}
+}
+
+// newPlacer returns the placer for the topology in a feed. The empty name stands for a flat one.
+func (cfg *config) newPlacer(c *sdk.Cycle, hints []*hints, feed string) *placer {
+	p := &placer{hints: hints, largest: map[uint32][]int{}, reasons: map[constraint]string{}}
+	w, err := cfg.network(c, feed)
 	if err == nil {
 		p.bind(w, w.locate(c))
 	} else {
@@ -78,8 +113,19 @@ func (cfg *config) apply(c *sdk.Cycle, o *backfill.Options) {
 			p.problem = err.Error()
 		}
 	}
-	p.enforce = cfg.mode == "block" || cfg.mode == "" && p.blocks
-	if p.leaves > 0 || p.problem != "" {
-		o.Select = p.choose
+	p.enforce = cfg.mode == "block" || (cfg.mode == "" && p.blocks)
+	return p
+}
+
+func (cfg *config) network(c *sdk.Cycle, feed string) (*network, error) {
+	switch {
+	case cfg.fixed != nil:
+		return cfg.fixed, nil
+	case feed == "":
+		return &network{}, nil
+	case cfg.caches[feed] == nil:
+		parse := func(content []byte) (*network, error) { return parseFeed(feed, content) }
+		cfg.caches[feed] = &sdk.FeedCache[*network]{Parse: parse}
 	}
+	return cfg.caches[feed].Get(c.Data, feed)
 }

@@ -118,7 +118,7 @@ func TestConfSpellings(t *testing.T) {
 var malformed = map[string]string{
 	"# nothing":                       "no SwitchName",
 	"SwitchName=a Node=n1":            `line 1: unknown parameter "Node"`,
-	"SwitchName=a":                    "needs either Nodes or Switches",
+	"SwitchName=a Nodes=n Switches=b": "needs either Nodes or Switches",
 	"SwitchName=a Switches=b":         `undefined switch "b"`,
 	"SwitchName=a Switches=a":         "its own descendant",
 	"SwitchName=a Nodes=n[2-1]":       "ascending range",
