@@ -36,6 +36,8 @@ type ClusterSpec struct {
 	FirstJobID uint32 `json:"first_job_id,omitempty"`
 
 	Options []SiteOption `json:"options,omitempty" hcl:"option"` // feature level 7
+
+	Topologies []Topology `json:"topologies,omitempty" hcl:"topology"` // feature level 8
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -77,6 +79,9 @@ type Partition struct {
 
 	// Alternate is the partition that gets its new jobs while it accepts none. It requires feature level 7.
 	Alternate string `json:"alternate,omitempty"`
+
+	// Topology names the topology by which its jobs are placed; empty: the default. It requires feature level 8.
+	Topology string `json:"topology,omitempty"`
 
 	Plugins []PluginUse `json:"plugins,omitempty" hcl:"plugin"` // its own policy, or none
 }
@@ -322,6 +327,9 @@ func (s *ClusterSpec) Normalize() {
 	if len(s.Partitions) == 1 {
 		s.Partitions[0].Default = true
 	}
+	if len(s.Topologies) == 1 {
+		s.Topologies[0].Default = true
+	}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if p.State == PartitionUp {
@@ -346,6 +354,7 @@ func (s *ClusterSpec) Normalize() {
 	slices.SortStableFunc(s.Partitions, func(a, b Partition) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Rights.FeedWriters, func(a, b FeedWriter) int { return cmp.Compare(a.User, b.User) })
 	slices.SortStableFunc(s.Options, func(a, b SiteOption) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(s.Topologies, func(a, b Topology) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.QOS, func(a, b QOS) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Accounts, func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortStableFunc(s.Users, func(a, b User) int { return cmp.Compare(a.Name, b.Name) })

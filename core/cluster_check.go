@@ -74,6 +74,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 	c.between("first_job_id", &s.FirstJobID, 0, MaxFirstJobID)
 	c.checkSlurm(s.Slurm)
 	c.checkOptions()
+	c.checkTopologies()
 	c.checkJobRules("jobs", &s.Jobs)
 	if s.FallbackQOS != "" {
 		c.known("fallback_qos", "qos", c.qos, s.FallbackQOS)

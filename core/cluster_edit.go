@@ -23,6 +23,7 @@ const (
 	BlockPartition   = "partition"
 	BlockQOS         = "qos"
 	BlockReservation = "reservation"
+	BlockTopology    = "topology" // feature level 8
 	BlockUser        = "user"
 
 	BlockFallbackQOS      = "fallback_qos"
@@ -71,6 +72,7 @@ var sections = [...]section{
 	listSection(BlockQOS, func(s *ClusterSpec) *[]QOS { return &s.QOS }, func(q *QOS) string { return q.Name }),
 	listSection(BlockReservation,
 		func(s *ClusterSpec) *[]Reservation { return &s.Reservations }, func(r *Reservation) string { return r.Name }),
+	listSection(BlockTopology, func(s *ClusterSpec) *[]Topology { return &s.Topologies }, func(t *Topology) string { return t.Name }),
 	listSection(BlockUser, func(s *ClusterSpec) *[]User { return &s.Users }, func(u *User) string { return u.Name }),
 	wholeSection(BlockFallbackQOS, func(s *ClusterSpec) *string { return &s.FallbackQOS }),
 	wholeSection(BlockFirstJobID, func(s *ClusterSpec) *uint32 { return &s.FirstJobID }),

@@ -59,6 +59,9 @@ type JobRules struct {
 	OverTimeLimit   *Duration `json:"over_time_limit,omitempty"`   // a job runs on after its time limit
 	ExclusiveUser   *bool     `json:"exclusive_user,omitempty"`    // every job shares its nodes only with its user's
 
+	// ExclusiveTopology gives every job Terms.ExclusiveTopology. It requires feature level 8.
+	ExclusiveTopology *bool `json:"exclusive_topology,omitempty"`
+
 	// These require feature level 6. Only the cluster's block has them.
 	StoreScripts      bool `json:"store_scripts,omitempty"`      // the history keeps the scripts of finished jobs
 	StoreEnvironments bool `json:"store_environments,omitempty"` // the history keeps their environments
@@ -151,6 +154,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		GraceTime:               cmp.Or(own.GraceTime, all.GraceTime, new(Duration)),
 		OverTimeLimit:           cmp.Or(own.OverTimeLimit, all.OverTimeLimit, new(Duration)),
 		ExclusiveUser:           cmp.Or(own.ExclusiveUser, all.ExclusiveUser, new(false)),
+		ExclusiveTopology:       cmp.Or(own.ExclusiveTopology, all.ExclusiveTopology, new(false)),
 		BillNodeFailures:        cmp.Or(own.BillNodeFailures, all.BillNodeFailures, new(true)),
 		StoreScripts:            all.StoreScripts,
 		StoreEnvironments:       all.StoreEnvironments,

@@ -174,6 +174,11 @@ type DrainNode struct {
 
 	// Self means that root on the node asks. It then changes no drain of another; see Rights.NodesEndDrains. Feature level 8.
 	Self bool
+
+	// With Drain, these set Node.Future and Node.ResumeAt. Without ResumeAfter that time stays, and a negative one clears
+	// it. Feature level 8.
+	Future      bool
+	ResumeAfter time.Duration
 }
 
 // MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as
@@ -186,6 +191,9 @@ type NodeMark struct {
 	Down    bool
 	Reason  string
 	HeardAt time.Time // the last heartbeat, at which its jobs end; zero: they end now
+
+	// Resume, in place of the other fields, ends the node's drain if Node.ResumeAt has come. Feature level 8.
+	Resume bool
 }
 
 // Forget purges finished jobs that ended before EndedBefore and were last changed at or below HistoryIndex,

@@ -13,6 +13,12 @@ const (
 	HintSegment      = "segment"       // nodes in each segment
 )
 
+// The hints that --spread-segments and --consolidate-segments set, to 1.
+const (
+	HintSpreadSegments      = "spread-segments"      // each segment has a base block of its own
+	HintConsolidateSegments = "consolidate-segments" // all segments lie in the smallest block that can hold the job
+)
+
 // HintExpedite is the hint that --requeue=expedite sets.
 const HintExpedite = "requeue=expedite"
 
@@ -34,6 +40,16 @@ func (h Hints) With(key, value string) Hints {
 	next = append(next, key+"="+value)
 	slices.Sort(next)
 	return next
+}
+
+// Value returns the value of a key, or "".
+func (h Hints) Value(key string) string {
+	for _, hint := range h {
+		if name, value, _ := strings.Cut(hint, "="); name == key {
+			return value
+		}
+	}
+	return ""
 }
 
 // Validate returns an Invalid error for the first malformed hint, or if there are too many.

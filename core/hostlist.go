@@ -15,11 +15,14 @@ const MaxHosts = 1 << 16
 // ExpandHosts expands a host list into node names, in order and without duplicates: "n[001-003,7],login" is
 // n001, n002, n003, n7, login. A name may have several bracket ranges, at any position. Numbers with a
 // leading zero keep their width.
-func ExpandHosts(text string) ([]string, error) {
+func ExpandHosts(text string) ([]string, error) { return expandList(text, ValidateNodeName) }
+
+// expandList is ExpandHosts for names that validate accepts.
+func expandList(text string, validate func(string) error) ([]string, error) {
 	var names []string
 	seen := map[string]struct{}{}
 	for _, pattern := range splitHosts(text) {
-		expanded, err := expandHost(pattern)
+		expanded, err := expandHost(pattern, validate)
 		if err != nil {
 			return nil, Refuse(Invalid, "node_list_invalid", text, err)
 		}
@@ -57,10 +60,10 @@ func splitHosts(text string) []string {
 }
 
 // expandHost writes out the first brackets of a pattern, and the rest by itself.
-func expandHost(pattern string) ([]string, error) {
+func expandHost(pattern string, validate func(string) error) ([]string, error) {
 	prefix, rest, bracketed := strings.Cut(pattern, "[")
 	if !bracketed {
-		return []string{pattern}, ValidateNodeName(pattern)
+		return []string{pattern}, validate(pattern)
 	}
 	ranges, rest, closed := strings.Cut(rest, "]")
 	if !closed || strings.Contains(ranges, "[") {
@@ -76,7 +79,7 @@ func expandHost(pattern string) ([]string, error) {
 			return nil, Refuse(Invalid, "node_range_too_long", r, MaxHosts)
 		}
 		for number := first; number <= last; number++ {
-			tails, err := expandHost(fmt.Sprintf("%s%0*d%s", prefix, width, number, rest))
+			tails, err := expandHost(fmt.Sprintf("%s%0*d%s", prefix, width, number, rest), validate)
 			if err != nil {
 				return nil, err
 			}
@@ -137,6 +140,46 @@ func FoldHosts(names []string) string {
 	}
 	slices.Sort(plain)
 	return strings.Join(append(list, plain...), ",")
+}
+
+// FoldHostsInOrder folds consecutive names but keeps their order and repetitions: b2,b1,b2,a becomes b[2,1-2],a.
+func FoldHostsInOrder(names []string) string {
+	prefixOf := func(name string) string {
+		if host, numbered := numberHost(name); numbered {
+			return host.prefix
+		}
+		return name
+	}
+	follows := func(number, previous string) bool {
+		n, err := strconv.ParseUint(previous, 10, 63)
+		return err == nil && number == fmt.Sprintf("%0*d", len(previous), n+1)
+	}
+	var groups []string
+	for len(names) > 0 {
+		prefix, count := prefixOf(names[0]), 1
+		for prefix != names[0] && count < len(names) && prefixOf(names[count]) == prefix && names[count] != prefix {
+			count++
+		}
+		var ranges []string
+		for i := 0; i < count; i++ {
+			first := i
+			for i+1 < count && follows(names[i+1][len(prefix):], names[i][len(prefix):]) {
+				i++
+			}
+			text := names[first][len(prefix):]
+			if i > first {
+				text += "-" + names[i][len(prefix):]
+			}
+			ranges = append(ranges, text)
+		}
+		if count == 1 {
+			groups = append(groups, names[0])
+		} else {
+			groups = append(groups, prefix+"["+strings.Join(ranges, ",")+"]")
+		}
+		names = names[count:]
+	}
+	return strings.Join(groups, ",")
 }
 
 // CompareHosts orders node names by prefix, then by number.

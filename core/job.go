@@ -212,6 +212,8 @@ type Placer struct {
 
 	Restarts uint32 // only if RestartCount cannot tell; read it with Job.Restarts. From feature level 8
 
+	Blocked string // see Start.Blocked. From feature level 8
+
 	Imported Columns // see Job.Imported
 }
 

@@ -44,11 +44,16 @@ type Node struct {
 	DrainedBy   string
 	SetDown     bool // with Drain: an operator has also failed its jobs. Feature level 5
 
+	// These are set only with Drain, from feature level 8.
+	Future   bool      // the node does not exist yet: Slurm's commands hide it, and its next registration resumes it
+	ResumeAt time.Time // when the drain ends by itself; zero: never
+
 	// Objections lists the failing health checks, by check name. While it has any, the node accepts no new
 	// jobs, even if an operator resumes it.
 	Objections []Objection
 	Claim      Claim
 	Power      Power
+	Notes      NodeNotes
 
 	RegisteredAt time.Time
 	ChangedAt    time.Time // when Down, Drain or the presence of Objections last changed

@@ -113,6 +113,9 @@ type CloudNode struct {
 	MemoryMiB uint64 `json:"memory_mib,omitempty"`
 	Gres      string `json:"gres,omitempty"`
 	Threads   uint32 `json:"threads_per_core,omitempty"`
+
+	// Dynamic marks nodes that a command has created, and that "scontrol reconfigure" therefore keeps. Feature level 8.
+	Dynamic bool `json:"dynamic,omitempty"`
 }
 
 func (c *specChecker) checkCloudNode(at string, n CloudNode) {

@@ -37,6 +37,10 @@ type Start struct {
 
 	Partition string        // the one chosen, if the job names several; empty: its own
 	TimeLimit time.Duration // a reduced limit in whole seconds, if the job accepts one; 0: its own
+
+	// Blocked is the host list of all nodes in the blocks that the job has to itself, with its own. No other job runs
+	// there until it ends. It requires feature level 8.
+	Blocked string
 }
 
 // Preempt preempts running jobs for a pending one. That job starts at once if all victims are suspended, and

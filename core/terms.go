@@ -61,6 +61,8 @@ type Terms struct {
 
 	ExclusiveUser bool `json:"exclusive_user,omitempty"` // shares its nodes only with its user's jobs; feature level 4
 
+	ExclusiveTopology bool `json:"exclusive_topology,omitempty"` // no other job runs in its blocks; feature level 8
+
 	TasksPerGPU uint32 `json:"tasks_per_gpu,omitempty"` // the tasks are placed with the GPUs of GresPerJob; feature level 5
 	EvenShares  bool   `json:"even_shares,omitempty"`   // an admission rule refuses unequal shares; feature level 5
 	AllMemory   bool   `json:"all_memory,omitempty"`    // --mem=0: the default memory does not apply; feature level 5

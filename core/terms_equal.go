@@ -30,5 +30,5 @@ func (t *Terms) samePlainValues(o *Terms) bool {
 		t.EvenShares == o.EvenShares && t.AllMemory == o.AllMemory && t.AdminComment == o.AdminComment &&
 		t.Oversubscribe == o.Oversubscribe && t.NodeMemory == o.NodeMemory && t.ExactMemory == o.ExactMemory &&
 		t.UncountedMemory == o.UncountedMemory && t.HetOffset == o.HetOffset && t.HetSize == o.HetSize &&
-		t.Groups == o.Groups
+		t.Groups == o.Groups && t.ExclusiveTopology == o.ExclusiveTopology
 }

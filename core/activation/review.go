@@ -216,7 +216,7 @@ func (r *review) essence(spec core.JobSpec) core.JobSpec {
 		Licenses: on.Licenses, GresPerTask: on.GresPerTask, GresPerJob: on.GresPerJob, CPUsPerGPU: on.CPUsPerGPU,
 		CPUsPerNode: on.CPUsPerNode, Overcommit: on.Overcommit, TmpMiB: on.TmpMiB, Contiguous: on.Contiguous,
 		Begin: on.Begin, End: on.End, Priority: on.Priority, Layout: on.Layout, ExclusiveUser: on.ExclusiveUser,
-		Oversubscribe: on.Oversubscribe,
+		Oversubscribe: on.Oversubscribe, ExclusiveTopology: on.ExclusiveTopology,
 	}
 	return spec
 }

@@ -134,6 +134,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 		return revokedText(c.Revocations), true
 	case core.RebootNodes:
 		return "node " + core.FoldHosts(c.Names), true
+	case core.UpdateNodes:
+		return "node " + core.FoldHosts(c.Names), true
 	case core.PowerNodes:
 		return strings.TrimSpace(fmt.Sprintf("node %s %s", core.FoldHosts(c.Names), c.Request)), true
 	case core.ControlRuns:

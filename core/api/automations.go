@@ -14,6 +14,12 @@ func (s automationService) power(ctx context.Context, id identity, q *wire.Power
 	if len(q.GetNames()) == 0 {
 		return nil, core.Refuse(core.Invalid, "node_missing")
 	}
+	if id.NodeRoot && q.GetRequest() != "" { // it may only set its addresses
+		return nil, core.Refuse(core.Denied, "power_order_of_node", id.Node)
+	}
+	if err := checkOwnNode(id, q.GetNames()); err != nil {
+		return nil, err
+	}
 	if check := s.server.config.CheckPowerOrders; check != nil && q.GetRequest() != "" {
 		if err := check(); err != nil {
 			return nil, err

@@ -91,6 +91,8 @@ var rights = map[string]right{
 	wireconnect.HistoryServiceGetScriptsProcedure:       {does: "copy stored scripts", controllers: true},
 	wireconnect.JobTableServiceGetProcedure:             {does: "read a job table", takes: core.RoleViewer},
 	wireconnect.JobTableServicePutProcedure:             {does: "replace a job table", takes: core.RoleUser},
+	wireconnect.NodeDetailServiceTopologyProcedure:      {does: "show the topology", takes: core.RoleViewer},
+	wireconnect.NodeDetailServiceUpdateProcedure:        {does: "update nodes", takes: core.RoleOperator},
 	wireconnect.PluginServiceInstallProcedure:           {does: "install plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceActivateProcedure:          {does: "activate plugins", takes: core.RoleAdmin},
 	wireconnect.PluginServiceDeactivateProcedure:        {does: "deactivate plugins", takes: core.RoleAdmin},
@@ -156,6 +158,7 @@ var writes = map[string]writeKind{
 	wireconnect.AutomationServiceControlRunsProcedure:   replicated,
 	wireconnect.StatisticsServiceResetProcedure:         repeatable,
 	wireconnect.JobTableServicePutProcedure:             replicated,
+	wireconnect.NodeDetailServiceUpdateProcedure:        replicated,
 	wireconnect.PluginServiceInstallProcedure:           replicated,
 	wireconnect.PluginServiceActivateProcedure:          replicated,
 	wireconnect.PluginServiceDeactivateProcedure:        replicated,
@@ -192,6 +195,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewCycleServiceHandler(cycleService{s}, options...))
 	handle(wireconnect.NewHistoryServiceHandler(historyService{s, new(importAudit)}, options...))
 	handle(wireconnect.NewJobTableServiceHandler(jobTableService{s}, options...))
+	handle(wireconnect.NewNodeDetailServiceHandler(nodeDetailService{s}, options...))
 	handle(wireconnect.NewPluginServiceHandler(pluginService{s}, options...))
 	handle(wireconnect.NewQueueImportServiceHandler(queueImportService{s, new(importLease)}, options...))
 	handle(wireconnect.NewSetupServiceHandler(setupService{s}, options...))
@@ -489,6 +493,16 @@ func (s jobTableService) Get(ctx context.Context, request *connect.Request[wire.
 
 func (s jobTableService) Put(ctx context.Context, request *connect.Request[wire.PutJobTableRequest]) (*connect.Response[wire.PutJobTableResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.JobTableServiceClient.Put, s.put)
+}
+
+type nodeDetailService struct{ server *Server }
+
+func (s nodeDetailService) Topology(ctx context.Context, request *connect.Request[wire.GetTopologyRequest]) (*connect.Response[wire.GetTopologyResponse], error) {
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.NodeDetailServiceClient.Topology, s.topology)
+}
+
+func (s nodeDetailService) Update(ctx context.Context, request *connect.Request[wire.UpdateNodesRequest]) (*connect.Response[wire.UpdateNodesResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.NodeDetailServiceClient.Update, s.update)
 }
 
 type pluginService struct{ server *Server }

@@ -105,6 +105,9 @@ func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []
 	if err := view.CheckFeed(put.Name, uint64(len(content))); err != nil {
 		return nil, err
 	}
+	if err := s.server.followTopologyFeed(ctx, put, content); err != nil {
+		return nil, err
+	}
 	switch known, err := view.Feed(put.Name); {
 	case err == nil && known.SHA256 == put.SHA256:
 	case len(content) <= core.MaxPieceBytes:
@@ -128,10 +131,12 @@ func (s dataService) GetFeed(ctx context.Context, request *connect.Request[wire.
 	if here, err := readStream(ctx, s.server, stale, request, wireconnect.DataServiceClient.GetFeed, stream); !here {
 		return err
 	}
-	feed, err := s.server.config.View().Feed(request.Msg.GetName())
-	if err != nil {
-		return err
+	feeds := s.server.feedsFor(id)
+	at := slices.IndexFunc(feeds, func(feed *core.Feed) bool { return feed.Name == request.Msg.GetName() })
+	if at < 0 {
+		return core.Refuse(core.NotFound, "feed_not_found", request.Msg.GetName())
 	}
+	feed := feeds[at]
 	if err := stream.Send(&wire.GetFeedResponse{Feed: wire.FromFeed(feed)}); err != nil {
 		return err
 	}
@@ -148,7 +153,7 @@ func (s dataService) ListFeeds(ctx context.Context, request *connect.Request[wir
 	return read(ctx, s.server, request.Msg.GetStale() || callerOf(ctx).agent != "", request, wireconnect.DataServiceClient.ListFeeds,
 		func(context.Context, *wire.ListFeedsRequest) (*wire.ListFeedsResponse, error) {
 			response := &wire.ListFeedsResponse{}
-			for feed := range s.server.config.View().Feeds() {
+			for _, feed := range s.server.feedsFor(callerOf(ctx)) {
 				response.Feeds = append(response.Feeds, wire.FromFeed(feed))
 			}
 			return response, nil

@@ -123,10 +123,13 @@ func (id identity) limitedByNode() bool { return id.Node != "" && id.NodeTrust !
 // authorizeOnNode amends the decision for a caller's role with the rules for login and compute nodes.
 func (s *Server) authorizeOnNode(call string, id identity, decision error) error {
 	drainsOrResumes := call == wireconnect.NodeServiceDrainProcedure || call == wireconnect.NodeServiceResumeProcedure
+	updates := call == wireconnect.NodeDetailServiceUpdateProcedure || call == wireconnect.AutomationServicePowerProcedure
 	switch {
 	case !id.limitedByNode():
 		return decision
 	case id.NodeRoot && drainsOrResumes && s.config.View().Has(feature.Failures): // setDrain checks the node's name
+		return nil
+	case id.NodeRoot && updates && s.config.View().Has(feature.NodeNotes): // the handlers call checkOwnNode
 		return nil
 	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
 		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):

@@ -105,7 +105,8 @@ func (s nodeService) drain(ctx context.Context, id identity, q *wire.DrainReques
 	if q.GetReason() == "" {
 		return nil, core.Refuse(core.Invalid, "drain_reason_missing")
 	}
-	drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User}
+	drain := core.DrainNode{Drain: true, Down: q.GetDown(), Reason: q.GetReason(), By: id.User, Future: q.GetFuture()}
+	drain.ResumeAfter = time.Duration(max(-1, min(q.GetResumeAfterSeconds(), int64(core.MaxTimeLimit/time.Second)))) * time.Second
 	if since := q.GetSinceUnixSeconds(); since > 0 && !id.NodeRoot {
 		drain.Since, drain.By = time.Unix(min(since, time.Now().Unix()), 0).UTC(), cmp.Or(q.GetBy(), id.User)
 	}

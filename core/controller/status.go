@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -96,7 +97,8 @@ func (c *Controller) status() *wire.StatusResponse {
 // pluginWarnings says which plugins do not do what they were activated for. Only a
 // leader asks policies and rules, and so only there a circuit matters.
 func (c *Controller) pluginWarnings(leading bool) []string {
-	warnings := slices.Concat(c.fallback.warnings(), c.strandedWarnings(), c.unknownNames.Warnings(c.store.View(), time.Now()))
+	warnings := slices.Concat(c.fallback.warnings(), c.strandedWarnings(), c.unknownNames.Warnings(c.store.View(), time.Now()),
+		topology.Of(c.store.View()).Warnings)
 	if name := c.room.Loading(core.PluginAdmission); name != "" && leading {
 		warnings = append(warnings, name+" is still loading: submissions and job updates wait for it")
 	}

@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -17,12 +18,21 @@ func (r *router) startHost(s *session, job *core.Job) {
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: r.tenure.steps.jobs.hostRecord(job, s)}})
 }
 
-// tellSlurmSettings sends the slurm block if it has changed. Only a job's first node gets it with the job.
+// slurmSettingsOf returns the slurm block with a node's place in the topology.
+func slurmSettingsOf(view *state.View, node string) *wire.SlurmSettings {
+	settings := wire.FromSlurmSettings(view.SlurmSettings())
+	if network := topology.Of(view).Default(); !network.IsFlat() {
+		settings.TopologyAddress, settings.TopologyPattern = network.Address(node)
+	}
+	return settings
+}
+
+// tellSlurmSettings sends those settings if they have changed. Only a job's first node gets them with the job.
 func (s *session) tellSlurmSettings(view *state.View) {
 	if !s.takesSlurmSettings {
 		return
 	}
-	settings := wire.FromSlurmSettings(view.SlurmSettings())
+	settings := slurmSettingsOf(view, s.node)
 	if !proto.Equal(settings, s.slurm) {
 		s.slurm = settings
 		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Slurm{Slurm: settings}})

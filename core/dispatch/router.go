@@ -3,10 +3,12 @@ package dispatch
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -22,6 +24,7 @@ type router struct {
 	joined   map[string]*session     // by node; possibly over
 	holders  map[core.JobID]*session // whose ledger has the job; possibly over
 	rules    *cluster.Rules          // of the last view
+	topology *core.Topology          // the default, as the joined agents know it
 	checks   checkNews
 	losses   lossWatch
 
@@ -59,7 +62,9 @@ func (r *router) follow(view *state.View) {
 		clear(r.holders)
 		r.tenure.steps.jobs.clear()
 	} else {
-		if r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm {
+		network := topology.Of(view).Default()
+		if r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm || !reflect.DeepEqual(r.topology, network.Topology) {
+			r.topology = network.Topology
 			for _, s := range r.joined {
 				s.tellSlurmSettings(view)
 			}
@@ -212,7 +217,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
-		Slurm:          wire.FromSlurmSettings(view.SlurmSettings()),
+		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
 	}}})
 	r.tellTimeLimit(s, view, job)

@@ -98,6 +98,9 @@ func (m *Monitor) judge(view *state.View) []core.NodeMark {
 	var marks []core.NodeMark
 	m.suspectOwnNetwork(view, now)
 	for node := range view.Nodes() {
+		if !node.ResumeAt.IsZero() && !node.ResumeAt.After(now) {
+			marks = append(marks, core.NodeMark{Name: node.Name, Resume: true})
+		}
 		b := m.beatOf(node, now)
 		silence := now.Sub(b.since)
 		switch power := &node.Power; {
@@ -182,6 +185,8 @@ func (m *Monitor) tell(marks []core.NodeMark) {
 		case i == namedNodes:
 			m.log.Warn("further nodes changed state", "nodes", len(marks)-namedNodes)
 			return
+		case mark.Resume:
+			m.log.Info("node is resumed, as its drain has asked", "node", mark.Name)
 		case mark.Down:
 			m.log.Warn("node is down", "node", mark.Name, "reason", mark.Reason)
 		default:

@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/state"
@@ -149,7 +150,7 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 	scope := eligible.Scope{
 		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, RoundUp: !view.Has(feature.Shares),
 		OnlyEmpty: !view.Has(feature.StartsBesideSuspended),
-		Schedules: a.schedules, SeesAlternatives: a.alternatives,
+		Schedules: a.schedules, SeesAlternatives: a.alternatives, Topology: topology.Of(view),
 	}
 	agents, known := s.absent.agents.(ShareAgents)
 	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())

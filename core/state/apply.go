@@ -33,6 +33,8 @@ func (e *entry) apply(command core.Command) core.Result {
 		return e.Nodes.Register(c)
 	case core.DrainNode:
 		return e.Nodes.DrainOnRequest(c)
+	case core.UpdateNodes:
+		return e.Nodes.Update(c)
 	case core.MarkNodes:
 		return e.Nodes.Mark(c)
 	case core.JudgeNodes:

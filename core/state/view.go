@@ -21,7 +21,12 @@ type View struct {
 	changed chan struct{}
 }
 
-func newView(d db.State) *View { return &View{state: d, changed: make(chan struct{})} }
+func newView(d db.State) *View {
+	if d.Topology == nil {
+		d.Topology = db.NewMemo(d.Rules)
+	}
+	return &View{state: d, changed: make(chan struct{})}
+}
 
 // Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
 func (v *View) Level() uint32 { return v.state.Level }

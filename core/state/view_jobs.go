@@ -128,7 +128,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 	return slices.DeleteFunc(running, func(job *core.Job) bool { return !passes(job) }), nil
 }
 
-// HasOwnedNodes reports whether any job with --exclusive=user holds resources.
+// HasOwnedNodes reports whether any job with --exclusive=user or --exclusive=topo holds resources.
 func (v *View) HasOwnedNodes() bool { return v.state.Tables.Jobs.Owners.Items.Len() > 0 }
 
 // SkippedIDs returns the IDs that first_job_id has left to another batch system. Callers must not change the list.

@@ -53,6 +53,10 @@ func (v *View) CheckEviction(c core.RegisterNode) error { return v.eviction(c.Na
 // NodeRemovals returns a value that changes whenever nodes are removed.
 func (v *View) NodeRemovals() *Edition { return v.state.Removals }
 
+// TopologyMemo returns what derive has returned for this view or an earlier one. It calls derive again only if the
+// specification, the active plugins, the feeds, or the labels or places of nodes may have changed.
+func (v *View) TopologyMemo(derive func() any) any { return v.state.Topology.Get(derive) }
+
 // Outages yields the finished outages of nodes, then those that last.
 func (v *View) Outages() iter.Seq[core.Outage] {
 	return func(yield func(core.Outage) bool) {

@@ -1837,6 +1837,9 @@ type SlurmSettings struct {
 	SharedTmpdir    bool                   `protobuf:"varint,5,opt,name=shared_tmpdir,json=sharedTmpdir,proto3" json:"shared_tmpdir,omitempty"`          // a job's default TMPDIR is /tmp, and not its own directory
 	ReportInterrupt bool                   `protobuf:"varint,6,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // at a first SIGINT, srun only prints the states of its tasks
 	KillAfterTerm   bool                   `protobuf:"varint,7,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`     // srun's SIGTERM ends its step, with SIGKILL after the kill wait
+	// The place of the receiving node in the default topology; empty: it has none.
+	TopologyAddress string `protobuf:"bytes,8,opt,name=topology_address,json=topologyAddress,proto3" json:"topology_address,omitempty"` // SLURM_TOPOLOGY_ADDR
+	TopologyPattern string `protobuf:"bytes,9,opt,name=topology_pattern,json=topologyPattern,proto3" json:"topology_pattern,omitempty"` // SLURM_TOPOLOGY_ADDR_PATTERN
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1918,6 +1921,20 @@ func (x *SlurmSettings) GetKillAfterTerm() bool {
 		return x.KillAfterTerm
 	}
 	return false
+}
+
+func (x *SlurmSettings) GetTopologyAddress() string {
+	if x != nil {
+		return x.TopologyAddress
+	}
+	return ""
+}
+
+func (x *SlurmSettings) GetTopologyPattern() string {
+	if x != nil {
+		return x.TopologyPattern
+	}
+	return ""
 }
 
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
@@ -2792,7 +2809,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
-	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\x8e\x02\n" +
+	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\xe4\x02\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
@@ -2801,7 +2818,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10propagate_limits\x18\x04 \x01(\tR\x0fpropagateLimits\x12#\n" +
 	"\rshared_tmpdir\x18\x05 \x01(\bR\fsharedTmpdir\x12)\n" +
 	"\x10report_interrupt\x18\x06 \x01(\bR\x0freportInterrupt\x12&\n" +
-	"\x0fkill_after_term\x18\a \x01(\bR\rkillAfterTerm\"\xb5\x01\n" +
+	"\x0fkill_after_term\x18\a \x01(\bR\rkillAfterTerm\x12)\n" +
+	"\x10topology_address\x18\b \x01(\tR\x0ftopologyAddress\x12)\n" +
+	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\"\xb5\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +

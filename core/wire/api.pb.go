@@ -4014,8 +4014,11 @@ type DrainRequest struct {
 	// When and by whom another system drained the nodes, which need not have registered. From feature level 6.
 	SinceUnixSeconds int64  `protobuf:"varint,4,opt,name=since_unix_seconds,json=sinceUnixSeconds,proto3" json:"since_unix_seconds,omitempty"`
 	By               string `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// From feature level 8.
+	Future             bool  `protobuf:"varint,6,opt,name=future,proto3" json:"future,omitempty"`                                                     // the nodes do not exist yet: their next registration resumes them
+	ResumeAfterSeconds int64 `protobuf:"varint,7,opt,name=resume_after_seconds,json=resumeAfterSeconds,proto3" json:"resume_after_seconds,omitempty"` // the drain then ends by itself; 0: as set before; negative: never
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *DrainRequest) Reset() {
@@ -4081,6 +4084,20 @@ func (x *DrainRequest) GetBy() string {
 		return x.By
 	}
 	return ""
+}
+
+func (x *DrainRequest) GetFuture() bool {
+	if x != nil {
+		return x.Future
+	}
+	return false
+}
+
+func (x *DrainRequest) GetResumeAfterSeconds() int64 {
+	if x != nil {
+		return x.ResumeAfterSeconds
+	}
+	return 0
 }
 
 type DrainResponse struct {
@@ -6089,13 +6106,15 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05lacks\x18\x06 \x03(\tR\x05lacks\x12-\n" +
 	"\x06checks\x18\n" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12=\n" +
-	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"\x8e\x01\n" +
+	"\vcertificate\x18\x14 \x01(\v2\x1b.rowel.v1.CertificateStatusR\vcertificate\"\xd8\x01\n" +
 	"\fDrainRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04down\x18\x03 \x01(\bR\x04down\x12,\n" +
 	"\x12since_unix_seconds\x18\x04 \x01(\x03R\x10sinceUnixSeconds\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"\x0f\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\x12\x16\n" +
+	"\x06future\x18\x06 \x01(\bR\x06future\x120\n" +
+	"\x14resume_after_seconds\x18\a \x01(\x03R\x12resumeAfterSeconds\"\x0f\n" +
 	"\rDrainResponse\"\x82\x01\n" +
 	"\x12RebootNodesRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x16\n" +

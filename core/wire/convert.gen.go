@@ -513,6 +513,13 @@ func FromToken(v *core.Token) (m *Token) {
 	return m
 }
 
+// FromUpdateNodes returns the protobuf form of v.
+func FromUpdateNodes(v core.UpdateNodes) (m *UpdateNodes) {
+	m = new(UpdateNodes)
+	encodeUpdateNodes(m, &v)
+	return m
+}
+
 // ToActivation is the inverse of [FromActivation].
 func ToActivation(m *Activation) (v *core.Activation, err error) {
 	if m != nil {
@@ -973,6 +980,12 @@ func ToToken(m *Token) (v core.Token, err error) {
 		return *new(core.Token), err
 	}
 	return v, nil
+}
+
+// ToUpdateNodes is the inverse of [FromUpdateNodes].
+func ToUpdateNodes(m *UpdateNodes) (v core.UpdateNodes) {
+	decodeUpdateNodes(&v, m)
+	return v
 }
 
 func decodeAccrual(v *core.Accrual, m *Accrual) {
@@ -1561,6 +1574,8 @@ func decodeDrainNode(v *core.DrainNode, m *DrainNode) {
 	v.Down = m.Down
 	v.Since = toUnixNano(m.SinceUnixNano)
 	v.Self = m.Self
+	v.Future = m.Future
+	v.ResumeAfter = toNanoseconds(m.ResumeAfterNanoseconds)
 }
 
 func decodeEditSpec(v *core.EditSpec, m *EditSpec) (err error) {
@@ -1984,6 +1999,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 	vPlaced.Weighted = m.Weighted
 	vPlaced.JobsPerCPU = m.JobsPerCpu
 	vPlaced.Restarts = m.Restarts
+	vPlaced.Blocked = m.Blocked
 	if m.Recovery != nil {
 		if err = decodeRecovery(&vPause.Recovery, m.Recovery); err != nil {
 			return err
@@ -2424,6 +2440,13 @@ func decodeNode(v *core.Node, m *Node) (err error) {
 	if v.LastBusyAt, err = ToTime(m.LastBusyAt); err != nil {
 		return err
 	}
+	if m.Notes != nil {
+		decodeNodeNotes(&v.Notes, m.Notes)
+	}
+	v.Future = m.Future
+	if v.ResumeAt, err = ToTime(m.ResumeAt); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -2469,6 +2492,18 @@ func decodeNodeMark(v *core.NodeMark, m *NodeMark) {
 	v.Down = m.Down
 	v.Reason = m.Reason
 	v.HeardAt = toOptionalTime(m.HeardAt)
+	v.Resume = m.Resume
+}
+
+func decodeNodeNotes(v *core.NodeNotes, m *NodeNotes) {
+	if m == nil {
+		m = new(NodeNotes)
+	}
+	v.Comment = m.Comment
+	v.Extra = m.Extra
+	v.InstanceID = m.InstanceId
+	v.InstanceType = m.InstanceType
+	v.Topology = m.Topology
 }
 
 func decodeNodeShare(v *core.Share, m *NodeShare) {
@@ -3249,6 +3284,7 @@ func decodeStart(v *core.Start, m *Start) (err error) {
 	for i := range m.Gpus {
 		decodeSharedGPU(&v.GPUs[i], m.Gpus[i])
 	}
+	v.Blocked = m.Blocked
 	return nil
 }
 
@@ -3535,6 +3571,7 @@ func decodeTerms(v *core.Terms, m *Terms) (err error) {
 	v.HetOffset = m.HetOffset
 	v.HetSize = m.HetSize
 	v.Groups = m.Groups
+	v.ExclusiveTopology = m.ExclusiveTopology
 	return nil
 }
 
@@ -3594,6 +3631,18 @@ func decodeUpdateJobs(v *core.UpdateJobs, m *UpdateJobs) (err error) {
 	}
 	v.Running = m.Running
 	return nil
+}
+
+func decodeUpdateNodes(v *core.UpdateNodes, m *UpdateNodes) {
+	if m == nil {
+		m = new(UpdateNodes)
+	}
+	v.Names = m.Names
+	v.Comments = m.Comments
+	v.Extras = m.Extras
+	v.InstanceIDs = m.InstanceIds
+	v.InstanceTypes = m.InstanceTypes
+	v.Topologies = m.Topologies
 }
 
 func decodeUploadPiece(v *core.UploadPiece, m *UploadPiece) {
@@ -4075,6 +4124,8 @@ func encodeDrainNode(m *DrainNode, v *core.DrainNode) {
 	m.Down = v.Down
 	m.SinceUnixNano = fromUnixNano(v.Since)
 	m.Self = v.Self
+	m.Future = v.Future
+	m.ResumeAfterNanoseconds = fromNanoseconds(v.ResumeAfter)
 }
 
 func encodeEditSpec(m *EditSpec, v *core.EditSpec) (err error) {
@@ -4376,6 +4427,7 @@ func encodeJob(m *Job, v *core.Job) {
 	m.Weighted = vPlaced.Weighted
 	m.JobsPerCpu = vPlaced.JobsPerCPU
 	m.Restarts = vPlaced.Restarts
+	m.Blocked = vPlaced.Blocked
 	if vPause.Recovery != (core.Recovery{}) {
 		m.Recovery = new(Recovery)
 		encodeRecovery(m.Recovery, &vPause.Recovery)
@@ -4719,6 +4771,12 @@ func encodeNode(m *Node, v *core.Node) {
 	}
 	m.SetDown = v.SetDown
 	m.LastBusyAt = FromTime(v.LastBusyAt)
+	if v.Notes != (core.NodeNotes{}) {
+		m.Notes = new(NodeNotes)
+		encodeNodeNotes(m.Notes, &v.Notes)
+	}
+	m.Future = v.Future
+	m.ResumeAt = FromTime(v.ResumeAt)
 }
 
 func encodeNodeActivity(m *NodeActivity, v *core.NodeActivity) {
@@ -4752,6 +4810,15 @@ func encodeNodeMark(m *NodeMark, v *core.NodeMark) {
 	m.Down = v.Down
 	m.Reason = v.Reason
 	m.HeardAt = FromTime(v.HeardAt)
+	m.Resume = v.Resume
+}
+
+func encodeNodeNotes(m *NodeNotes, v *core.NodeNotes) {
+	m.Comment = v.Comment
+	m.Extra = v.Extra
+	m.InstanceId = v.InstanceID
+	m.InstanceType = v.InstanceType
+	m.Topology = v.Topology
 }
 
 func encodeNodeShare(m *NodeShare, v *core.Share) {
@@ -5341,6 +5408,7 @@ func encodeStart(m *Start, v *core.Start) {
 		m.Gpus[i] = new(SharedGPU)
 		encodeSharedGPU(m.Gpus[i], &v.GPUs[i])
 	}
+	m.Blocked = v.Blocked
 }
 
 func encodeStateChange(m *StateChange, v *core.StateChange) {
@@ -5571,6 +5639,7 @@ func encodeTerms(m *Terms, v *core.Terms) {
 	m.HetOffset = v.HetOffset
 	m.HetSize = v.HetSize
 	m.Groups = v.Groups
+	m.ExclusiveTopology = v.ExclusiveTopology
 }
 
 func encodeToken(m *Token, v *core.Token) {
@@ -5618,6 +5687,15 @@ func encodeUpdateJobs(m *UpdateJobs, v *core.UpdateJobs) (err error) {
 	}
 	m.Running = v.Running
 	return nil
+}
+
+func encodeUpdateNodes(m *UpdateNodes, v *core.UpdateNodes) {
+	m.Names = v.Names
+	m.Comments = v.Comments
+	m.Extras = v.Extras
+	m.InstanceIds = v.InstanceIDs
+	m.InstanceTypes = v.InstanceTypes
+	m.Topologies = v.Topologies
 }
 
 func encodeUploadPiece(m *UploadPiece, v *core.UploadPiece) {
@@ -5933,6 +6011,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 			return nil, err
 		}
 		kind = m
+	case core.UpdateNodes:
+		m := new(Command_UpdateNodes)
+		m.UpdateNodes = new(UpdateNodes)
+		encodeUpdateNodes(m.UpdateNodes, &v)
+		kind = m
 	case core.UploadPiece:
 		m := new(Command_UploadPiece)
 		m.UploadPiece = new(UploadPiece)
@@ -6194,6 +6277,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		if err = decodeUpdateJobs(&v, m.UpdateJobs); err != nil {
 			return nil, err
 		}
+		command = v
+	case *Command_UpdateNodes:
+		var v core.UpdateNodes
+		decodeUpdateNodes(&v, m.UpdateNodes)
 		command = v
 	case *Command_UploadPiece:
 		var v core.UploadPiece

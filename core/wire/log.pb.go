@@ -154,6 +154,7 @@ type Command struct {
 	//	*Command_PutJobTable
 	//	*Command_RecoverJobs
 	//	*Command_RecordBackup
+	//	*Command_UpdateNodes
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -685,6 +686,15 @@ func (x *Command) GetRecordBackup() *RecordBackup {
 	return nil
 }
 
+func (x *Command) GetUpdateNodes() *UpdateNodes {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_UpdateNodes); ok {
+			return x.UpdateNodes
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -926,6 +936,10 @@ type Command_RecordBackup struct {
 	RecordBackup *RecordBackup `protobuf:"bytes,162,opt,name=record_backup,json=recordBackup,proto3,oneof"`
 }
 
+type Command_UpdateNodes struct {
+	UpdateNodes *UpdateNodes `protobuf:"bytes,163,opt,name=update_nodes,json=updateNodes,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1033,6 +1047,8 @@ func (*Command_PutJobTable) isCommand_Kind() {}
 func (*Command_RecoverJobs) isCommand_Kind() {}
 
 func (*Command_RecordBackup) isCommand_Kind() {}
+
+func (*Command_UpdateNodes) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -3481,6 +3497,7 @@ type Start struct {
 	TimeLimitSeconds uint64                 `protobuf:"varint,4,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: the job's own limit
 	Shares           []*NodeShare           `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`                                                // on each node; none: even
 	Gpus             []*SharedGPU           `protobuf:"bytes,6,rep,name=gpus,proto3" json:"gpus,omitempty"`                                                    // on each node; none: the fullest that has room
+	Blocked          string                 `protobuf:"bytes,7,opt,name=blocked,proto3" json:"blocked,omitempty"`                                              // host list of all nodes in the blocks that the job has to itself
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3555,6 +3572,13 @@ func (x *Start) GetGpus() []*SharedGPU {
 		return x.Gpus
 	}
 	return nil
+}
+
+func (x *Start) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
 }
 
 // The GPU on which a job's shards lie; see core.SharedGPU.
@@ -4289,16 +4313,18 @@ func (x *JobAttempt) GetAttempt() uint32 {
 }
 
 type DrainNode struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Drain         bool                   `protobuf:"varint,2,opt,name=drain,proto3" json:"drain,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	By            string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
-	Down          bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
-	SinceUnixNano int64                  `protobuf:"varint,6,opt,name=since_unix_nano,json=sinceUnixNano,proto3" json:"since_unix_nano,omitempty"`
-	Self          bool                   `protobuf:"varint,7,opt,name=self,proto3" json:"self,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                  protoimpl.MessageState `protogen:"open.v1"`
+	Name                   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Drain                  bool                   `protobuf:"varint,2,opt,name=drain,proto3" json:"drain,omitempty"`
+	Reason                 string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	By                     string                 `protobuf:"bytes,4,opt,name=by,proto3" json:"by,omitempty"`
+	Down                   bool                   `protobuf:"varint,5,opt,name=down,proto3" json:"down,omitempty"`
+	SinceUnixNano          int64                  `protobuf:"varint,6,opt,name=since_unix_nano,json=sinceUnixNano,proto3" json:"since_unix_nano,omitempty"`
+	Self                   bool                   `protobuf:"varint,7,opt,name=self,proto3" json:"self,omitempty"`
+	Future                 bool                   `protobuf:"varint,8,opt,name=future,proto3" json:"future,omitempty"`
+	ResumeAfterNanoseconds int64                  `protobuf:"varint,9,opt,name=resume_after_nanoseconds,json=resumeAfterNanoseconds,proto3" json:"resume_after_nanoseconds,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *DrainNode) Reset() {
@@ -4380,6 +4406,105 @@ func (x *DrainNode) GetSelf() bool {
 	return false
 }
 
+func (x *DrainNode) GetFuture() bool {
+	if x != nil {
+		return x.Future
+	}
+	return false
+}
+
+func (x *DrainNode) GetResumeAfterNanoseconds() int64 {
+	if x != nil {
+		return x.ResumeAfterNanoseconds
+	}
+	return 0
+}
+
+// Each list is empty to change nothing, or has one value for all nodes, or one for each. See NodeNotes.
+type UpdateNodes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Names         []string               `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	Comments      []string               `protobuf:"bytes,2,rep,name=comments,proto3" json:"comments,omitempty"`
+	Extras        []string               `protobuf:"bytes,3,rep,name=extras,proto3" json:"extras,omitempty"`
+	InstanceIds   []string               `protobuf:"bytes,4,rep,name=instance_ids,json=instanceIds,proto3" json:"instance_ids,omitempty"`
+	InstanceTypes []string               `protobuf:"bytes,5,rep,name=instance_types,json=instanceTypes,proto3" json:"instance_types,omitempty"`
+	Topologies    []string               `protobuf:"bytes,6,rep,name=topologies,proto3" json:"topologies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateNodes) Reset() {
+	*x = UpdateNodes{}
+	mi := &file_core_wire_log_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateNodes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateNodes) ProtoMessage() {}
+
+func (x *UpdateNodes) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateNodes.ProtoReflect.Descriptor instead.
+func (*UpdateNodes) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *UpdateNodes) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *UpdateNodes) GetComments() []string {
+	if x != nil {
+		return x.Comments
+	}
+	return nil
+}
+
+func (x *UpdateNodes) GetExtras() []string {
+	if x != nil {
+		return x.Extras
+	}
+	return nil
+}
+
+func (x *UpdateNodes) GetInstanceIds() []string {
+	if x != nil {
+		return x.InstanceIds
+	}
+	return nil
+}
+
+func (x *UpdateNodes) GetInstanceTypes() []string {
+	if x != nil {
+		return x.InstanceTypes
+	}
+	return nil
+}
+
+func (x *UpdateNodes) GetTopologies() []string {
+	if x != nil {
+		return x.Topologies
+	}
+	return nil
+}
+
 type MarkNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Marks         []*NodeMark            `protobuf:"bytes,1,rep,name=marks,proto3" json:"marks,omitempty"`
@@ -4389,7 +4514,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4526,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4539,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -4430,13 +4555,14 @@ type NodeMark struct {
 	Down          bool                   `protobuf:"varint,2,opt,name=down,proto3" json:"down,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	HeardAt       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=heard_at,json=heardAt,proto3" json:"heard_at,omitempty"` // the last heartbeat, at which its jobs end; not set: they end now
+	Resume        bool                   `protobuf:"varint,5,opt,name=resume,proto3" json:"resume,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4448,7 +4574,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4461,7 +4587,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *NodeMark) GetName() string {
@@ -4492,6 +4618,13 @@ func (x *NodeMark) GetHeardAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *NodeMark) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
 type JudgeNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Judgements    []*Judgement           `protobuf:"bytes,1,rep,name=judgements,proto3" json:"judgements,omitempty"`
@@ -4501,7 +4634,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4513,7 +4646,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4526,7 +4659,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -4549,7 +4682,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4561,7 +4694,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4574,7 +4707,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Judgement) GetNode() string {
@@ -4622,7 +4755,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4634,7 +4767,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4647,7 +4780,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -4674,7 +4807,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4686,7 +4819,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4699,7 +4832,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -4725,7 +4858,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4870,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4883,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -4775,7 +4908,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4920,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4933,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -4862,7 +4995,7 @@ type RecoverJobs struct {
 
 func (x *RecoverJobs) Reset() {
 	*x = RecoverJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +5007,7 @@ func (x *RecoverJobs) String() string {
 func (*RecoverJobs) ProtoMessage() {}
 
 func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +5020,7 @@ func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
 func (*RecoverJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RecoverJobs) GetRecords() []byte {
@@ -4910,7 +5043,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5055,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5068,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -4979,7 +5112,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4991,7 +5124,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5004,7 +5137,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5052,7 +5185,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5064,7 +5197,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5077,7 +5210,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5148,7 +5281,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5160,7 +5293,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5173,7 +5306,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5220,7 +5353,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5365,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5378,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -5346,7 +5479,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5358,7 +5491,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5371,7 +5504,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -5946,7 +6079,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5958,7 +6091,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5971,7 +6104,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6081,7 +6214,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6093,7 +6226,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6106,7 +6239,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -6172,7 +6305,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6184,7 +6317,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6197,7 +6330,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -6246,7 +6379,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6391,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6404,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -6300,7 +6433,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6312,7 +6445,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6325,7 +6458,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -6364,7 +6497,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6376,7 +6509,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6389,7 +6522,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -6448,7 +6581,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6460,7 +6593,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6473,7 +6606,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -6523,7 +6656,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6535,7 +6668,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6548,7 +6681,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -6583,7 +6716,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6595,7 +6728,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6608,7 +6741,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -6643,7 +6776,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6655,7 +6788,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6668,7 +6801,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -6689,7 +6822,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6701,7 +6834,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6714,7 +6847,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -6751,7 +6884,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6763,7 +6896,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6776,7 +6909,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -6820,7 +6953,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6832,7 +6965,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6845,7 +6978,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -6892,7 +7025,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd1\x1a\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x8e\x1b\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -6964,7 +7097,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fimport_usage\x18\x96\x01 \x01(\v2\x15.rowel.v1.ImportUsageH\x00R\vimportUsage\x12<\n" +
 	"\rput_job_table\x18\xa0\x01 \x01(\v2\x15.rowel.v1.PutJobTableH\x00R\vputJobTable\x12;\n" +
 	"\frecover_jobs\x18\xa1\x01 \x01(\v2\x15.rowel.v1.RecoverJobsH\x00R\vrecoverJobs\x12>\n" +
-	"\rrecord_backup\x18\xa2\x01 \x01(\v2\x16.rowel.v1.RecordBackupH\x00R\frecordBackup\x12*\n" +
+	"\rrecord_backup\x18\xa2\x01 \x01(\v2\x16.rowel.v1.RecordBackupH\x00R\frecordBackup\x12;\n" +
+	"\fupdate_nodes\x18\xa3\x01 \x01(\v2\x15.rowel.v1.UpdateNodesH\x00R\vupdateNodes\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7171,14 +7305,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"J\n" +
 	"\aPreempt\x12%\n" +
 	"\x05start\x18\x01 \x01(\v2\x0f.rowel.v1.StartR\x05start\x12\x18\n" +
-	"\avictims\x18\x02 \x03(\x04R\avictims\"\xd1\x01\n" +
+	"\avictims\x18\x02 \x03(\x04R\avictims\"\xeb\x01\n" +
 	"\x05Start\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\tR\tpartition\x12,\n" +
 	"\x12time_limit_seconds\x18\x04 \x01(\x04R\x10timeLimitSeconds\x12+\n" +
 	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\x12'\n" +
-	"\x04gpus\x18\x06 \x03(\v2\x13.rowel.v1.SharedGPUR\x04gpus\"7\n" +
+	"\x04gpus\x18\x06 \x03(\v2\x13.rowel.v1.SharedGPUR\x04gpus\x12\x18\n" +
+	"\ablocked\x18\a \x01(\tR\ablocked\"7\n" +
 	"\tSharedGPU\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\rR\x06device\"5\n" +
@@ -7243,7 +7378,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"JobAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xad\x01\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xff\x01\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
@@ -7251,14 +7386,26 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x01(\tR\x02by\x12\x12\n" +
 	"\x04down\x18\x05 \x01(\bR\x04down\x12&\n" +
 	"\x0fsince_unix_nano\x18\x06 \x01(\x03R\rsinceUnixNano\x12\x12\n" +
-	"\x04self\x18\a \x01(\bR\x04self\"5\n" +
+	"\x04self\x18\a \x01(\bR\x04self\x12\x16\n" +
+	"\x06future\x18\b \x01(\bR\x06future\x128\n" +
+	"\x18resume_after_nanoseconds\x18\t \x01(\x03R\x16resumeAfterNanoseconds\"\xc1\x01\n" +
+	"\vUpdateNodes\x12\x14\n" +
+	"\x05names\x18\x01 \x03(\tR\x05names\x12\x1a\n" +
+	"\bcomments\x18\x02 \x03(\tR\bcomments\x12\x16\n" +
+	"\x06extras\x18\x03 \x03(\tR\x06extras\x12!\n" +
+	"\finstance_ids\x18\x04 \x03(\tR\vinstanceIds\x12%\n" +
+	"\x0einstance_types\x18\x05 \x03(\tR\rinstanceTypes\x12\x1e\n" +
+	"\n" +
+	"topologies\x18\x06 \x03(\tR\n" +
+	"topologies\"5\n" +
 	"\tMarkNodes\x12(\n" +
-	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x81\x01\n" +
+	"\x05marks\x18\x01 \x03(\v2\x12.rowel.v1.NodeMarkR\x05marks\"\x99\x01\n" +
 	"\bNodeMark\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x125\n" +
-	"\bheard_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\aheardAt\"A\n" +
+	"\bheard_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\aheardAt\x12\x16\n" +
+	"\x06resume\x18\x05 \x01(\bR\x06resume\"A\n" +
 	"\n" +
 	"JudgeNodes\x123\n" +
 	"\n" +
@@ -7463,7 +7610,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -7514,95 +7661,96 @@ var (
 		(*RegisterNode)(nil),          // 46: rowel.v1.RegisterNode
 		(*JobAttempt)(nil),            // 47: rowel.v1.JobAttempt
 		(*DrainNode)(nil),             // 48: rowel.v1.DrainNode
-		(*MarkNodes)(nil),             // 49: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 50: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 51: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 52: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 53: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 54: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 55: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 56: rowel.v1.RestoreState
-		(*RecoverJobs)(nil),           // 57: rowel.v1.RecoverJobs
-		(*Rebuild)(nil),               // 58: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 59: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 60: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 61: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 62: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 63: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 64: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 65: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 66: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 67: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 68: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 69: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 70: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 71: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 72: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 73: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 74: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 75: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 76: rowel.v1.ResetUsage
-		nil,                           // 77: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 78: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 79: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 80: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 81: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 82: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 83: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 84: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 85: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 86: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 87: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 88: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 89: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 90: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 91: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 92: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 93: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 94: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 95: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 96: rowel.v1.ImportUsage
-		(*AuditEvent)(nil),            // 97: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 98: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 99: rowel.v1.Token
-		(*Certificate)(nil),           // 100: rowel.v1.Certificate
-		(*Revocation)(nil),            // 101: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 102: rowel.v1.JobSpec
-		(*Payload)(nil),               // 103: rowel.v1.Payload
-		(*StateChange)(nil),           // 104: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 105: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 106: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 107: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 108: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 109: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 110: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 111: rowel.v1.CodedMessage
-		JobState(0),                   // 112: rowel.v1.JobState
-		(*Usage)(nil),                 // 113: rowel.v1.Usage
-		(*Counters)(nil),              // 114: rowel.v1.Counters
-		(*Failure)(nil),               // 115: rowel.v1.Failure
-		(*StepRecord)(nil),            // 116: rowel.v1.StepRecord
-		(*Resources)(nil),             // 117: rowel.v1.Resources
-		(*Member)(nil),                // 118: rowel.v1.Member
-		(*Node)(nil),                  // 119: rowel.v1.Node
-		(*Job)(nil),                   // 120: rowel.v1.Job
-		(*Plugin)(nil),                // 121: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 122: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 123: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 124: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 125: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 126: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 127: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 128: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 129: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 130: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 131: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 132: rowel.v1.Allowance
-		(*Outage)(nil),                // 133: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 134: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 135: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 136: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 137: rowel.v1.EditedBlock
+		(*UpdateNodes)(nil),           // 49: rowel.v1.UpdateNodes
+		(*MarkNodes)(nil),             // 50: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 51: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 52: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 53: rowel.v1.Judgement
+		(*ClaimNodes)(nil),            // 54: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 55: rowel.v1.Forget
+		(*AnnounceMember)(nil),        // 56: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 57: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 58: rowel.v1.RecoverJobs
+		(*Rebuild)(nil),               // 59: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 60: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 61: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 62: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 63: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 64: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 65: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 66: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 67: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 68: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 69: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 70: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 71: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 72: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 73: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 74: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 75: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 76: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 77: rowel.v1.ResetUsage
+		nil,                           // 78: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 79: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 80: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 81: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 82: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 83: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 84: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 85: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 86: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 87: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 88: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 89: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 90: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 91: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 92: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 93: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 94: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 95: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 96: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 97: rowel.v1.ImportUsage
+		(*AuditEvent)(nil),            // 98: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 99: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 100: rowel.v1.Token
+		(*Certificate)(nil),           // 101: rowel.v1.Certificate
+		(*Revocation)(nil),            // 102: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 103: rowel.v1.JobSpec
+		(*Payload)(nil),               // 104: rowel.v1.Payload
+		(*StateChange)(nil),           // 105: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 106: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 107: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 108: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 109: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 110: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 111: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 112: rowel.v1.CodedMessage
+		JobState(0),                   // 113: rowel.v1.JobState
+		(*Usage)(nil),                 // 114: rowel.v1.Usage
+		(*Counters)(nil),              // 115: rowel.v1.Counters
+		(*Failure)(nil),               // 116: rowel.v1.Failure
+		(*StepRecord)(nil),            // 117: rowel.v1.StepRecord
+		(*Resources)(nil),             // 118: rowel.v1.Resources
+		(*Member)(nil),                // 119: rowel.v1.Member
+		(*Node)(nil),                  // 120: rowel.v1.Node
+		(*Job)(nil),                   // 121: rowel.v1.Job
+		(*Plugin)(nil),                // 122: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 123: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 124: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 125: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 126: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 127: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 128: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 129: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 130: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 131: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 132: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 133: rowel.v1.Allowance
+		(*Outage)(nil),                // 134: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 135: rowel.v1.StoredReceipt
+		(*StepBatch)(nil),             // 136: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 137: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 138: rowel.v1.EditedBlock
 	}
 )
 
@@ -7613,31 +7761,31 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	41,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
 	46,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
 	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	49,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	54,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	55,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	50,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	55,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	56,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	78,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	79,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	80,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	81,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	82,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	83,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	84,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	85,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	86,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	87,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	88,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	89,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	56,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	61,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	79,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	80,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	81,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	82,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	83,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	84,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	85,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	86,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	87,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	88,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	89,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	90,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	57,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	62,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	51,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	53,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	54,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
@@ -7648,158 +7796,159 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	90,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	91,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	92,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	93,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	74,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	76,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	94,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	95,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	91,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	92,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	93,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	94,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	75,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	77,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	95,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	96,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	96,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	97,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	57,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	59,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
-	97,  // 54: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	98,  // 55: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 56: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 57: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 58: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	99,  // 59: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	100, // 60: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	100, // 61: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	100, // 62: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	101, // 63: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	97,  // 64: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	102, // 65: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	103, // 66: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 67: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 68: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 69: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	104, // 70: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 71: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 72: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	104, // 73: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	105, // 74: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	105, // 75: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	105, // 76: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	105, // 77: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	106, // 78: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	105, // 79: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	106, // 80: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 81: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 82: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	105, // 83: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	106, // 84: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	106, // 85: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	106, // 86: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	106, // 87: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 88: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 89: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 90: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	106, // 91: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 92: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 93: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 94: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	107, // 95: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	108, // 96: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	109, // 97: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	109, // 98: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	109, // 99: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	109, // 100: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	109, // 101: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	104, // 102: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	109, // 103: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	110, // 104: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 105: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 106: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 107: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 108: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 109: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	104, // 110: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 111: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	106, // 112: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 113: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 114: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 115: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 116: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	111, // 117: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 118: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	112, // 119: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	106, // 120: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	113, // 121: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	114, // 122: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	115, // 123: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	116, // 124: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 125: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 126: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	113, // 127: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	114, // 128: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	77,  // 129: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	117, // 130: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 131: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	50,  // 132: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	106, // 133: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	52,  // 134: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	106, // 135: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	118, // 136: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	106, // 137: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	106, // 138: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	106, // 139: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	106, // 140: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	106, // 141: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	64,  // 142: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	118, // 143: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	65,  // 144: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	69,  // 145: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	119, // 146: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	120, // 147: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	120, // 148: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	70,  // 149: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	72,  // 150: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	121, // 151: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	122, // 152: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	123, // 153: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	124, // 154: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	125, // 155: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	99,  // 156: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	97,  // 157: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 158: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	126, // 159: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	127, // 160: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	128, // 161: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	68,  // 162: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	66,  // 163: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	101, // 164: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	67,  // 165: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	129, // 166: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	130, // 167: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	131, // 168: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	132, // 169: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	75,  // 170: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	133, // 171: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	134, // 172: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	131, // 173: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 174: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	133, // 175: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 176: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	73,  // 177: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 178: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	58,  // 179: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	60,  // 180: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 181: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	100, // 182: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	135, // 183: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	103, // 184: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	71,  // 185: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	136, // 186: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	137, // 187: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	188, // [188:188] is the sub-list for method output_type
-	188, // [188:188] is the sub-list for method input_type
-	188, // [188:188] is the sub-list for extension type_name
-	188, // [188:188] is the sub-list for extension extendee
-	0,   // [0:188] is the sub-list for field type_name
+	58,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	60,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
+	98,  // 55: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	99,  // 56: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 57: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 58: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 59: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	100, // 60: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	101, // 61: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	101, // 62: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	101, // 63: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	102, // 64: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	98,  // 65: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	103, // 66: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	104, // 67: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 68: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 69: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 70: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	105, // 71: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 72: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 73: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	105, // 74: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	106, // 75: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	106, // 76: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	106, // 77: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	106, // 78: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	107, // 79: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	106, // 80: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	107, // 81: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 82: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 83: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	106, // 84: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	107, // 85: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	107, // 86: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	107, // 87: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	107, // 88: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 89: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 90: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 91: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	107, // 92: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 93: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 94: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 95: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	108, // 96: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	109, // 97: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	110, // 98: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	110, // 99: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	110, // 100: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	110, // 101: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	110, // 102: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	105, // 103: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	110, // 104: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 105: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 106: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 107: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 108: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 109: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 110: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	105, // 111: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 112: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	107, // 113: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 114: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 115: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 116: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 117: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	112, // 118: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 119: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	113, // 120: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	107, // 121: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	114, // 122: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	115, // 123: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	116, // 124: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	117, // 125: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 126: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 127: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	114, // 128: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	115, // 129: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	78,  // 130: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	118, // 131: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 132: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	51,  // 133: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	107, // 134: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	53,  // 135: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	107, // 136: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	119, // 137: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	107, // 138: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	107, // 139: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	107, // 140: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	107, // 141: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	107, // 142: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	65,  // 143: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	119, // 144: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	66,  // 145: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	70,  // 146: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	120, // 147: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	121, // 148: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	121, // 149: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	71,  // 150: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	73,  // 151: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	122, // 152: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	123, // 153: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	124, // 154: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	125, // 155: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	126, // 156: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	100, // 157: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	98,  // 158: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 159: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	127, // 160: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	128, // 161: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	129, // 162: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	69,  // 163: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	67,  // 164: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	102, // 165: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	68,  // 166: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	130, // 167: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	131, // 168: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	132, // 169: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	133, // 170: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	76,  // 171: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	134, // 172: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	135, // 173: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	132, // 174: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 175: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	134, // 176: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 177: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	74,  // 178: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 179: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	59,  // 180: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	61,  // 181: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 182: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	101, // 183: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	136, // 184: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	104, // 185: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	72,  // 186: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	137, // 187: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	138, // 188: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	189, // [189:189] is the sub-list for method output_type
+	189, // [189:189] is the sub-list for method input_type
+	189, // [189:189] is the sub-list for extension type_name
+	189, // [189:189] is the sub-list for extension extendee
+	0,   // [0:189] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -7872,9 +8021,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_PutJobTable)(nil),
 		(*Command_RecoverJobs)(nil),
 		(*Command_RecordBackup)(nil),
+		(*Command_UpdateNodes)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[63].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[64].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -7918,7 +8068,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   78,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -611,57 +611,58 @@ func (x *JobSpec) GetWeighted() bool {
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
 type Terms struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Constraint      string                 `protobuf:"bytes,1,opt,name=constraint,proto3" json:"constraint,omitempty"`
-	NodeList        string                 `protobuf:"bytes,2,opt,name=node_list,json=nodeList,proto3" json:"node_list,omitempty"`
-	Exclude         string                 `protobuf:"bytes,3,opt,name=exclude,proto3" json:"exclude,omitempty"`
-	Reservation     string                 `protobuf:"bytes,4,opt,name=reservation,proto3" json:"reservation,omitempty"`
-	Licenses        string                 `protobuf:"bytes,5,opt,name=licenses,proto3" json:"licenses,omitempty"`
-	GresPerTask     string                 `protobuf:"bytes,6,opt,name=gres_per_task,json=gresPerTask,proto3" json:"gres_per_task,omitempty"`
-	GresPerJob      string                 `protobuf:"bytes,7,opt,name=gres_per_job,json=gresPerJob,proto3" json:"gres_per_job,omitempty"`
-	CpusPerGpu      uint32                 `protobuf:"varint,8,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
-	MemPerGpuMib    uint64                 `protobuf:"varint,9,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
-	TasksPerNode    uint32                 `protobuf:"varint,10,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
-	Begin           *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begin,proto3" json:"begin,omitempty"`
-	End             *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // deadline by which the job must finish
-	MinTimeSeconds  uint64                 `protobuf:"varint,13,opt,name=min_time_seconds,json=minTimeSeconds,proto3" json:"min_time_seconds,omitempty"`
-	Dependencies    []*Dependency          `protobuf:"bytes,14,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
-	AnyOf           bool                   `protobuf:"varint,15,opt,name=any_of,json=anyOf,proto3" json:"any_of,omitempty"`
-	EndIfInvalid    bool                   `protobuf:"varint,16,opt,name=end_if_invalid,json=endIfInvalid,proto3" json:"end_if_invalid,omitempty"`
-	Signal          int32                  `protobuf:"varint,17,opt,name=signal,proto3" json:"signal,omitempty"`
-	NoticeSeconds   uint64                 `protobuf:"varint,18,opt,name=notice_seconds,json=noticeSeconds,proto3" json:"notice_seconds,omitempty"`
-	ToScript        bool                   `protobuf:"varint,19,opt,name=to_script,json=toScript,proto3" json:"to_script,omitempty"`
-	MailOn          string                 `protobuf:"bytes,20,opt,name=mail_on,json=mailOn,proto3" json:"mail_on,omitempty"`
-	MailTo          string                 `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3" json:"mail_to,omitempty"`
-	Append          bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
-	Priority        uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // fixed priority; 0: computed
-	Input           string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
-	Partitions      string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                                   // eligible partitions, comma-separated; empty: only the job's own
-	Prefer          string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                           // features preferred if they do not delay the start
-	CpusPerNode     uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`           // minimum
-	Overcommit      bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                                  // the tasks of a node share the CPUs of one
-	Wckey           string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                             // workload characterization key, an accounting label
-	TmpMib          uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                            // minimum size of /tmp on each node
-	Contiguous      bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                                  // requires consecutively named nodes
-	Spread          bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                          // use as many nodes as are available
-	NoKill          bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                            // the job survives the failure of any node but the first
-	Hints           []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                             // KEY=VALUE, for plugins
-	Layout          *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                           // not set: any CPUs
-	ExclusiveUser   bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"`       // shares its nodes only with jobs of the same user
-	TasksPerGpu     uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`           // the tasks are placed with the GPUs of gres_per_job
-	EvenShares      bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`                // the job is never split unevenly over its nodes
-	AllMemory       bool                   `protobuf:"varint,39,opt,name=all_memory,json=allMemory,proto3" json:"all_memory,omitempty"`                   // --mem=0: the default memory does not apply
-	NodeMemory      bool                   `protobuf:"varint,40,opt,name=node_memory,json=nodeMemory,proto3" json:"node_memory,omitempty"`                // set by the cluster: the job holds all the memory of its nodes
-	ExactMemory     bool                   `protobuf:"varint,41,opt,name=exact_memory,json=exactMemory,proto3" json:"exact_memory,omitempty"`             // set by the cluster: though exclusive, it holds only the memory that it requests
-	UncountedMemory bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"` // set by the cluster: it holds no memory
-	Oversubscribe   bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                            // the job may share CPUs if its partition allows
-	Unscaled        *Unscaled              `protobuf:"bytes,44,opt,name=unscaled,proto3" json:"unscaled,omitempty"`                                       // set by the cluster
-	AdminComment    string                 `protobuf:"bytes,45,opt,name=admin_comment,json=adminComment,proto3" json:"admin_comment,omitempty"`           // only an operator's update sets it
-	HetOffset       uint32                 `protobuf:"varint,46,opt,name=het_offset,json=hetOffset,proto3" json:"het_offset,omitempty"`                   // position of a heterogeneous job's component; all but the first have no payload
-	HetSize         uint32                 `protobuf:"varint,47,opt,name=het_size,json=hetSize,proto3" json:"het_size,omitempty"`                         // the number of components, which are consecutive in one request; 0: an ordinary job
-	Groups          string                 `protobuf:"bytes,55,opt,name=groups,proto3" json:"groups,omitempty"`                                           // set by the cluster: those of its user's Unix groups that the specification names, comma-separated
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Constraint        string                 `protobuf:"bytes,1,opt,name=constraint,proto3" json:"constraint,omitempty"`
+	NodeList          string                 `protobuf:"bytes,2,opt,name=node_list,json=nodeList,proto3" json:"node_list,omitempty"`
+	Exclude           string                 `protobuf:"bytes,3,opt,name=exclude,proto3" json:"exclude,omitempty"`
+	Reservation       string                 `protobuf:"bytes,4,opt,name=reservation,proto3" json:"reservation,omitempty"`
+	Licenses          string                 `protobuf:"bytes,5,opt,name=licenses,proto3" json:"licenses,omitempty"`
+	GresPerTask       string                 `protobuf:"bytes,6,opt,name=gres_per_task,json=gresPerTask,proto3" json:"gres_per_task,omitempty"`
+	GresPerJob        string                 `protobuf:"bytes,7,opt,name=gres_per_job,json=gresPerJob,proto3" json:"gres_per_job,omitempty"`
+	CpusPerGpu        uint32                 `protobuf:"varint,8,opt,name=cpus_per_gpu,json=cpusPerGpu,proto3" json:"cpus_per_gpu,omitempty"`
+	MemPerGpuMib      uint64                 `protobuf:"varint,9,opt,name=mem_per_gpu_mib,json=memPerGpuMib,proto3" json:"mem_per_gpu_mib,omitempty"`
+	TasksPerNode      uint32                 `protobuf:"varint,10,opt,name=tasks_per_node,json=tasksPerNode,proto3" json:"tasks_per_node,omitempty"`
+	Begin             *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=begin,proto3" json:"begin,omitempty"`
+	End               *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end,proto3" json:"end,omitempty"` // deadline by which the job must finish
+	MinTimeSeconds    uint64                 `protobuf:"varint,13,opt,name=min_time_seconds,json=minTimeSeconds,proto3" json:"min_time_seconds,omitempty"`
+	Dependencies      []*Dependency          `protobuf:"bytes,14,rep,name=dependencies,proto3" json:"dependencies,omitempty"`
+	AnyOf             bool                   `protobuf:"varint,15,opt,name=any_of,json=anyOf,proto3" json:"any_of,omitempty"`
+	EndIfInvalid      bool                   `protobuf:"varint,16,opt,name=end_if_invalid,json=endIfInvalid,proto3" json:"end_if_invalid,omitempty"`
+	Signal            int32                  `protobuf:"varint,17,opt,name=signal,proto3" json:"signal,omitempty"`
+	NoticeSeconds     uint64                 `protobuf:"varint,18,opt,name=notice_seconds,json=noticeSeconds,proto3" json:"notice_seconds,omitempty"`
+	ToScript          bool                   `protobuf:"varint,19,opt,name=to_script,json=toScript,proto3" json:"to_script,omitempty"`
+	MailOn            string                 `protobuf:"bytes,20,opt,name=mail_on,json=mailOn,proto3" json:"mail_on,omitempty"`
+	MailTo            string                 `protobuf:"bytes,21,opt,name=mail_to,json=mailTo,proto3" json:"mail_to,omitempty"`
+	Append            bool                   `protobuf:"varint,22,opt,name=append,proto3" json:"append,omitempty"`
+	Priority          uint32                 `protobuf:"varint,23,opt,name=priority,proto3" json:"priority,omitempty"` // fixed priority; 0: computed
+	Input             string                 `protobuf:"bytes,24,opt,name=input,proto3" json:"input,omitempty"`
+	Partitions        string                 `protobuf:"bytes,25,opt,name=partitions,proto3" json:"partitions,omitempty"`                                         // eligible partitions, comma-separated; empty: only the job's own
+	Prefer            string                 `protobuf:"bytes,26,opt,name=prefer,proto3" json:"prefer,omitempty"`                                                 // features preferred if they do not delay the start
+	CpusPerNode       uint32                 `protobuf:"varint,27,opt,name=cpus_per_node,json=cpusPerNode,proto3" json:"cpus_per_node,omitempty"`                 // minimum
+	Overcommit        bool                   `protobuf:"varint,28,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                                        // the tasks of a node share the CPUs of one
+	Wckey             string                 `protobuf:"bytes,29,opt,name=wckey,proto3" json:"wckey,omitempty"`                                                   // workload characterization key, an accounting label
+	TmpMib            uint64                 `protobuf:"varint,30,opt,name=tmp_mib,json=tmpMib,proto3" json:"tmp_mib,omitempty"`                                  // minimum size of /tmp on each node
+	Contiguous        bool                   `protobuf:"varint,31,opt,name=contiguous,proto3" json:"contiguous,omitempty"`                                        // requires consecutively named nodes
+	Spread            bool                   `protobuf:"varint,32,opt,name=spread,proto3" json:"spread,omitempty"`                                                // use as many nodes as are available
+	NoKill            bool                   `protobuf:"varint,33,opt,name=no_kill,json=noKill,proto3" json:"no_kill,omitempty"`                                  // the job survives the failure of any node but the first
+	Hints             []string               `protobuf:"bytes,34,rep,name=hints,proto3" json:"hints,omitempty"`                                                   // KEY=VALUE, for plugins
+	Layout            *CPULayout             `protobuf:"bytes,35,opt,name=layout,proto3" json:"layout,omitempty"`                                                 // not set: any CPUs
+	ExclusiveUser     bool                   `protobuf:"varint,36,opt,name=exclusive_user,json=exclusiveUser,proto3" json:"exclusive_user,omitempty"`             // shares its nodes only with jobs of the same user
+	TasksPerGpu       uint32                 `protobuf:"varint,37,opt,name=tasks_per_gpu,json=tasksPerGpu,proto3" json:"tasks_per_gpu,omitempty"`                 // the tasks are placed with the GPUs of gres_per_job
+	EvenShares        bool                   `protobuf:"varint,38,opt,name=even_shares,json=evenShares,proto3" json:"even_shares,omitempty"`                      // the job is never split unevenly over its nodes
+	AllMemory         bool                   `protobuf:"varint,39,opt,name=all_memory,json=allMemory,proto3" json:"all_memory,omitempty"`                         // --mem=0: the default memory does not apply
+	NodeMemory        bool                   `protobuf:"varint,40,opt,name=node_memory,json=nodeMemory,proto3" json:"node_memory,omitempty"`                      // set by the cluster: the job holds all the memory of its nodes
+	ExactMemory       bool                   `protobuf:"varint,41,opt,name=exact_memory,json=exactMemory,proto3" json:"exact_memory,omitempty"`                   // set by the cluster: though exclusive, it holds only the memory that it requests
+	UncountedMemory   bool                   `protobuf:"varint,42,opt,name=uncounted_memory,json=uncountedMemory,proto3" json:"uncounted_memory,omitempty"`       // set by the cluster: it holds no memory
+	Oversubscribe     bool                   `protobuf:"varint,43,opt,name=oversubscribe,proto3" json:"oversubscribe,omitempty"`                                  // the job may share CPUs if its partition allows
+	Unscaled          *Unscaled              `protobuf:"bytes,44,opt,name=unscaled,proto3" json:"unscaled,omitempty"`                                             // set by the cluster
+	AdminComment      string                 `protobuf:"bytes,45,opt,name=admin_comment,json=adminComment,proto3" json:"admin_comment,omitempty"`                 // only an operator's update sets it
+	HetOffset         uint32                 `protobuf:"varint,46,opt,name=het_offset,json=hetOffset,proto3" json:"het_offset,omitempty"`                         // position of a heterogeneous job's component; all but the first have no payload
+	HetSize           uint32                 `protobuf:"varint,47,opt,name=het_size,json=hetSize,proto3" json:"het_size,omitempty"`                               // the number of components, which are consecutive in one request; 0: an ordinary job
+	Groups            string                 `protobuf:"bytes,55,opt,name=groups,proto3" json:"groups,omitempty"`                                                 // set by the cluster: those of its user's Unix groups that the specification names, comma-separated
+	ExclusiveTopology bool                   `protobuf:"varint,56,opt,name=exclusive_topology,json=exclusiveTopology,proto3" json:"exclusive_topology,omitempty"` // no other job runs in its blocks
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Terms) Reset() {
@@ -1028,6 +1029,13 @@ func (x *Terms) GetGroups() string {
 		return x.Groups
 	}
 	return ""
+}
+
+func (x *Terms) GetExclusiveTopology() bool {
+	if x != nil {
+		return x.ExclusiveTopology
+	}
+	return false
 }
 
 // The amounts that a job had before a maximum of memory per CPU gave it more CPUs.
@@ -1548,6 +1556,7 @@ type Job struct {
 	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
 	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
 	Restarts             uint32                 `protobuf:"varint,111,opt,name=restarts,proto3" json:"restarts,omitempty"`                                                    // earlier starts since the last restore, if they are 1000 or more
+	Blocked              string                 `protobuf:"bytes,130,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                       // host list of all nodes in the blocks that it has to itself
 	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
 	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
 	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
@@ -1855,6 +1864,13 @@ func (x *Job) GetRestarts() uint32 {
 		return x.Restarts
 	}
 	return 0
+}
+
+func (x *Job) GetBlocked() string {
+	if x != nil {
+		return x.Blocked
+	}
+	return ""
 }
 
 func (x *Job) GetRecovery() *Recovery {
@@ -2448,6 +2464,9 @@ type Node struct {
 	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                               // not set: it is on, and has never been powered down or rebooted
 	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"`           // with drain: an operator has also failed its jobs
 	LastBusyAt    *timestamppb.Timestamp `protobuf:"bytes,34,opt,name=last_busy_at,json=lastBusyAt,proto3" json:"last_busy_at,omitempty"` // when its last job ended
+	Notes         *NodeNotes             `protobuf:"bytes,35,opt,name=notes,proto3" json:"notes,omitempty"`                               // not set: it has none
+	Future        bool                   `protobuf:"varint,36,opt,name=future,proto3" json:"future,omitempty"`                            // with drain: it does not exist yet, and its next registration resumes it
+	ResumeAt      *timestamppb.Timestamp `protobuf:"bytes,37,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`         // when its drain ends by itself; not set: never
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2643,6 +2662,104 @@ func (x *Node) GetLastBusyAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Node) GetNotes() *NodeNotes {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Node) GetFuture() bool {
+	if x != nil {
+		return x.Future
+	}
+	return false
+}
+
+func (x *Node) GetResumeAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ResumeAt
+	}
+	return nil
+}
+
+// What operators, a cloud's programs and root on a node record about it.
+type NodeNotes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Comment       string                 `protobuf:"bytes,1,opt,name=comment,proto3" json:"comment,omitempty"`
+	Extra         string                 `protobuf:"bytes,2,opt,name=extra,proto3" json:"extra,omitempty"`
+	InstanceId    string                 `protobuf:"bytes,3,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"` // of its machine at a cloud provider
+	InstanceType  string                 `protobuf:"bytes,4,opt,name=instance_type,json=instanceType,proto3" json:"instance_type,omitempty"`
+	Topology      string                 `protobuf:"bytes,5,opt,name=topology,proto3" json:"topology,omitempty"` // its place, as TOPOLOGY:UNIT, comma-separated, or "none"; empty: where the topologies list it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeNotes) Reset() {
+	*x = NodeNotes{}
+	mi := &file_core_wire_types_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeNotes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeNotes) ProtoMessage() {}
+
+func (x *NodeNotes) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeNotes.ProtoReflect.Descriptor instead.
+func (*NodeNotes) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *NodeNotes) GetComment() string {
+	if x != nil {
+		return x.Comment
+	}
+	return ""
+}
+
+func (x *NodeNotes) GetExtra() string {
+	if x != nil {
+		return x.Extra
+	}
+	return ""
+}
+
+func (x *NodeNotes) GetInstanceId() string {
+	if x != nil {
+		return x.InstanceId
+	}
+	return ""
+}
+
+func (x *NodeNotes) GetInstanceType() string {
+	if x != nil {
+		return x.InstanceType
+	}
+	return ""
+}
+
+func (x *NodeNotes) GetTopology() string {
+	if x != nil {
+		return x.Topology
+	}
+	return ""
+}
+
 // The power state of a node.
 type Power struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2661,7 +2778,7 @@ type Power struct {
 
 func (x *Power) Reset() {
 	*x = Power{}
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2673,7 +2790,7 @@ func (x *Power) String() string {
 func (*Power) ProtoMessage() {}
 
 func (x *Power) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[20]
+	mi := &file_core_wire_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2686,7 +2803,7 @@ func (x *Power) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Power.ProtoReflect.Descriptor instead.
 func (*Power) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Power) GetState() string {
@@ -2765,7 +2882,7 @@ type Reboot struct {
 
 func (x *Reboot) Reset() {
 	*x = Reboot{}
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2894,7 @@ func (x *Reboot) String() string {
 func (*Reboot) ProtoMessage() {}
 
 func (x *Reboot) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[21]
+	mi := &file_core_wire_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2907,7 @@ func (x *Reboot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reboot.ProtoReflect.Descriptor instead.
 func (*Reboot) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Reboot) GetBy() string {
@@ -2833,7 +2950,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2845,7 +2962,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[22]
+	mi := &file_core_wire_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2858,7 +2975,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Recovery) GetNodes() string {
@@ -2894,7 +3011,7 @@ type Objection struct {
 
 func (x *Objection) Reset() {
 	*x = Objection{}
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2906,7 +3023,7 @@ func (x *Objection) String() string {
 func (*Objection) ProtoMessage() {}
 
 func (x *Objection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[23]
+	mi := &file_core_wire_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2919,7 +3036,7 @@ func (x *Objection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Objection.ProtoReflect.Descriptor instead.
 func (*Objection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Objection) GetCheck() string {
@@ -2954,7 +3071,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3083,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[24]
+	mi := &file_core_wire_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2979,7 +3096,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Claim) GetCheck() string {
@@ -3022,7 +3139,7 @@ type CheckReport struct {
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3151,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3164,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -3131,7 +3248,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3143,7 +3260,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3156,7 +3273,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -3184,7 +3301,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3313,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3326,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -3245,7 +3362,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3374,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3387,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Member) GetServerId() string {
@@ -3313,7 +3430,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3442,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3455,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -3379,7 +3496,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3391,7 +3508,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3404,7 +3521,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -3475,7 +3592,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3604,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,7 +3617,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -3534,7 +3651,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3546,7 +3663,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3559,7 +3676,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3610,7 +3727,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3622,7 +3739,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3635,7 +3752,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3835,7 +3952,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3847,7 +3964,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3860,7 +3977,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -3972,7 +4089,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4101,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4114,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -4075,7 +4192,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4204,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4217,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -4183,7 +4300,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vgpu_binding\x18  \x01(\tR\n" +
 	"gpuBinding\x12\x18\n" +
 	"\abilling\x18! \x01(\x04R\abilling\x12\x1a\n" +
-	"\bweighted\x18\" \x01(\bR\bweighted\"\xb0\f\n" +
+	"\bweighted\x18\" \x01(\bR\bweighted\"\xdf\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +
@@ -4247,7 +4364,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
 	"het_offset\x18. \x01(\rR\thetOffset\x12\x19\n" +
 	"\bhet_size\x18/ \x01(\rR\ahetSize\x12\x16\n" +
-	"\x06groups\x187 \x01(\tR\x06groups\"\x9b\x01\n" +
+	"\x06groups\x187 \x01(\tR\x06groups\x12-\n" +
+	"\x12exclusive_topology\x188 \x01(\bR\x11exclusiveTopology\"\x9b\x01\n" +
 	"\bUnscaled\x12\"\n" +
 	"\rcpus_per_task\x18\x01 \x01(\rR\vcpusPerTask\x12\"\n" +
 	"\rcpus_per_node\x18\x02 \x01(\rR\vcpusPerNode\x12 \n" +
@@ -4288,7 +4406,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xc9\x10\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xe4\x10\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4334,7 +4452,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bweighted\x18B \x01(\bR\bweighted\x12 \n" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
 	"jobsPerCpu\x12\x1a\n" +
-	"\brestarts\x18o \x01(\rR\brestarts\x12.\n" +
+	"\brestarts\x18o \x01(\rR\brestarts\x12\x19\n" +
+	"\ablocked\x18\x82\x01 \x01(\tR\ablocked\x12.\n" +
 	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\x12%\n" +
 	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
@@ -4393,7 +4512,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vhas_percent\x18\x04 \x01(\bR\n" +
 	"hasPercent\x12\x1d\n" +
 	"\n" +
-	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xfc\x06\n" +
+	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xf8\a\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -4424,10 +4543,20 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05power\x18  \x01(\v2\x0f.rowel.v1.PowerR\x05power\x12\x19\n" +
 	"\bset_down\x18! \x01(\bR\asetDown\x12<\n" +
 	"\flast_busy_at\x18\" \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"lastBusyAt\x1a9\n" +
+	"lastBusyAt\x12)\n" +
+	"\x05notes\x18# \x01(\v2\x13.rowel.v1.NodeNotesR\x05notes\x12\x16\n" +
+	"\x06future\x18$ \x01(\bR\x06future\x127\n" +
+	"\tresume_at\x18% \x01(\v2\x1a.google.protobuf.TimestampR\bresumeAt\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\x01\n" +
+	"\tNodeNotes\x12\x18\n" +
+	"\acomment\x18\x01 \x01(\tR\acomment\x12\x14\n" +
+	"\x05extra\x18\x02 \x01(\tR\x05extra\x12\x1f\n" +
+	"\vinstance_id\x18\x03 \x01(\tR\n" +
+	"instanceId\x12#\n" +
+	"\rinstance_type\x18\x04 \x01(\tR\finstanceType\x12\x1a\n" +
+	"\btopology\x18\x05 \x01(\tR\btopology\"\x87\x02\n" +
 	"\x05Power\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x120\n" +
 	"\x05since\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x16\n" +
@@ -4649,7 +4778,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 40)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 41)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -4672,29 +4801,30 @@ var (
 		(*Counters)(nil),              // 18: rowel.v1.Counters
 		(*GpuUsage)(nil),              // 19: rowel.v1.GpuUsage
 		(*Node)(nil),                  // 20: rowel.v1.Node
-		(*Power)(nil),                 // 21: rowel.v1.Power
-		(*Reboot)(nil),                // 22: rowel.v1.Reboot
-		(*Recovery)(nil),              // 23: rowel.v1.Recovery
-		(*Objection)(nil),             // 24: rowel.v1.Objection
-		(*Claim)(nil),                 // 25: rowel.v1.Claim
-		(*CheckReport)(nil),           // 26: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 27: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 28: rowel.v1.JobValues
-		(*Member)(nil),                // 29: rowel.v1.Member
-		(*JobRef)(nil),                // 30: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 31: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 32: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 33: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 34: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 35: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 36: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 37: rowel.v1.AgentSettings
-		nil,                           // 38: rowel.v1.Node.LabelsEntry
-		nil,                           // 39: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 40: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 41: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 42: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 43: google.protobuf.Duration
+		(*NodeNotes)(nil),             // 21: rowel.v1.NodeNotes
+		(*Power)(nil),                 // 22: rowel.v1.Power
+		(*Reboot)(nil),                // 23: rowel.v1.Reboot
+		(*Recovery)(nil),              // 24: rowel.v1.Recovery
+		(*Objection)(nil),             // 25: rowel.v1.Objection
+		(*Claim)(nil),                 // 26: rowel.v1.Claim
+		(*CheckReport)(nil),           // 27: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 28: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 29: rowel.v1.JobValues
+		(*Member)(nil),                // 30: rowel.v1.Member
+		(*JobRef)(nil),                // 31: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 32: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 33: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 34: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 35: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 36: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 37: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 38: rowel.v1.AgentSettings
+		nil,                           // 39: rowel.v1.Node.LabelsEntry
+		nil,                           // 40: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 41: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 42: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 43: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
 	}
 )
 
@@ -4702,15 +4832,15 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	41, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	41, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	42, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	42, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	30, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	31, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	41, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	42, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	17, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	18, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
@@ -4718,63 +4848,65 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	0,  // 16: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 17: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 18: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	41, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	41, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	41, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	42, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	42, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	42, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 22: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	17, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	41, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	42, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 25: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	41, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	23, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	41, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	41, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	42, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	42, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	24, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	42, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	42, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	43, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
 	16, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	41, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
-	41, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	42, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	42, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
 	4,  // 34: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
-	41, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	42, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
 	14, // 36: rowel.v1.Job.failure:type_name -> rowel.v1.Failure
 	15, // 37: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
-	41, // 38: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
-	41, // 39: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	41, // 40: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	42, // 38: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
+	42, // 39: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	42, // 40: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
 	19, // 41: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	38, // 42: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	39, // 42: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
 	1,  // 43: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
 	1,  // 44: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	41, // 45: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	41, // 46: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	24, // 47: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	25, // 48: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	21, // 49: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	41, // 50: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	41, // 51: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	22, // 52: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	41, // 53: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	41, // 54: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	41, // 55: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	43, // 56: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	43, // 57: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	27, // 58: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	39, // 59: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	28, // 60: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	40, // 61: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 62: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	30, // 63: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	31, // 64: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 65: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	33, // 66: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	35, // 67: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	41, // 68: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	41, // 69: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 70: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	71, // [71:71] is the sub-list for method output_type
-	71, // [71:71] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	42, // 45: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	42, // 46: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	25, // 47: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	26, // 48: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	22, // 49: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	42, // 50: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	21, // 51: rowel.v1.Node.notes:type_name -> rowel.v1.NodeNotes
+	42, // 52: rowel.v1.Node.resume_at:type_name -> google.protobuf.Timestamp
+	42, // 53: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	23, // 54: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	42, // 55: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	42, // 56: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	42, // 57: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	44, // 58: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	44, // 59: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	28, // 60: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	40, // 61: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	29, // 62: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	41, // 63: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 64: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	31, // 65: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	32, // 66: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 67: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	34, // 68: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	36, // 69: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	42, // 70: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	42, // 71: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 72: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	73, // [73:73] is the sub-list for method output_type
+	73, // [73:73] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4783,17 +4915,17 @@ func file_core_wire_types_proto_init() {
 		return
 	}
 	file_core_wire_message_proto_init()
-	file_core_wire_types_proto_msgTypes[29].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[33].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[30].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[32].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[34].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

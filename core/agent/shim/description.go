@@ -1,7 +1,6 @@
 package shim
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -119,10 +118,7 @@ func (d Description) describeNodes(v *variables) {
 	plain := strings.Join(names, ",")
 	list := plain
 	if d.Slurm.GetStrict() {
-		folded := core.FoldHosts(names)
-		if again, err := core.ExpandHosts(folded); err == nil && slices.Equal(again, names) { // folding sorts
-			list = folded
-		}
+		list = core.FoldHostsInOrder(names)
 	}
 	*v = append(*v, "SLURM_JOB_NODELIST="+list, "SLURM_NODELIST="+list,
 		"ROWEL_JOB_NODELIST="+plain, "ROWEL_NODELIST="+plain)
@@ -150,6 +146,9 @@ func (d Description) describeRequest(v *variables) {
 		if count.value > 0 {
 			v.set(count.name, number(count.value))
 		}
+	}
+	if size := on.Hints.Value(core.HintSegment); size != "" {
+		v.set("JOB_SEGMENT_SIZE", size)
 	}
 	if on.Overcommit {
 		v.set("OVERCOMMIT", "1")

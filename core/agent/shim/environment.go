@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -33,6 +34,7 @@ type place struct {
 	peers   []string // addresses of the job's nodes
 	threads []uint32 // per core on the job's nodes
 	slurm   *wire.SlurmSettings
+	latest  *wire.SlurmSettings // also for a host, whose launch has none
 	hooks   hook.Tasks
 	limits  string // slurm.propagate_limits
 	script  bool   // the process is a batch script
@@ -49,11 +51,19 @@ func (at place) defaultTmpDir() string {
 	return at.tmp
 }
 
+// topologyVariables returns the node's place in the network.
+func (at place) topologyVariables() (v variables) {
+	v.set("TOPOLOGY_ADDR", cmp.Or(at.latest.GetTopologyAddress(), at.node))
+	v.set("TOPOLOGY_ADDR_PATTERN", cmp.Or(at.latest.GetTopologyPattern(), "node"))
+	return v
+}
+
 // jobEnvironment returns what the job's first process sees: defaults for what a login
 // would have set, then what was submitted, then what describes the job, which wins.
 func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	d := Description{Job: job, Submitted: submitted, Addresses: at.peers, Threads: at.threads, Slurm: at.slurm, Components: at.components}
 	described := append(describeJob(d, at.node, at.host), bind.JobVariables(at.share)...)
+	described = append(described, at.topologyVariables()...)
 	if at.script && at.slurm.GetStrict() {
 		described = append(described, strictScriptVariables(submitted, at.node)...)
 	}
@@ -153,8 +163,6 @@ func describeJob(d Description, node string, host bool) []string {
 	v.set("NODEID", number(nodeIndex(d.Job, node)))
 	v.set("PROCID", "0") // the script is the first process, of the first node
 	v.set("LOCALID", "0")
-	v.set("TOPOLOGY_ADDR", node)
-	v.set("TOPOLOGY_ADDR_PATTERN", "node")
 	return append(v, "SLURMD_NODENAME="+node, "ROWEL_NODENAME="+node)
 }
 

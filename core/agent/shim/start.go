@@ -25,7 +25,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
 		peers: j.order.GetLaunch().GetAddresses(), hooks: j.taskHooks(), limits: j.order.GetSlurm().GetPropagateLimits(),
 		threads: j.order.GetLaunch().GetThreadsPerCore(), slurm: j.order.GetLaunch().GetSlurm(),
-		script: len(j.payload.Script) > 0, host: j.order.GetHost(),
+		script: len(j.payload.Script) > 0, host: j.order.GetHost(), latest: j.order.GetSlurm(),
 	}
 	if at.components, err = launchedComponents(j.order.GetLaunch()); err != nil {
 		return c, err

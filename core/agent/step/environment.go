@@ -41,7 +41,7 @@ func stepVariables(order *wire.StartTasks) []string {
 	perNode := core.FoldCounts(launch.GetTaskCounts())
 	set = append(set, twins("STEP_TASKS_PER_NODE", perNode)...)
 	if launch.GetContext().GetStrict() {
-		set = append(set, "SLURM_STEP_NODELIST="+core.FoldHosts(nodes))
+		set = append(set, "SLURM_STEP_NODELIST="+core.FoldHostsInOrder(nodes))
 	}
 	if id := launch.GetContext().GetStep(); launch.GetShare() != nil {
 		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
@@ -73,10 +73,7 @@ func heterogeneousVariables(order *wire.StartTasks) []string {
 	launch, nodes := order.GetStep(), order.GetNodes()
 	list := strings.Join(nodes, ",")
 	if launch.GetContext().GetStrict() {
-		folded := core.FoldHosts(nodes)
-		if again, _ := core.ExpandHosts(folded); slices.Equal(again, nodes) { // the first must stay the node of rank 0
-			list = folded
-		}
+		list = core.FoldHostsInOrder(nodes)
 	}
 	own := nodes
 	if parts := launch.GetParts(); len(parts) == len(nodes) {

@@ -82,6 +82,8 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: true}
 	case wireconnect.JobTableServicePutProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
+	case wireconnect.NodeDetailServiceUpdateProcedure:
+		return policy{write: true, keyed: true, repeatable: true}
 	case wireconnect.PluginServiceInstallProcedure:
 		return policy{write: true, keyed: true, repeatable: true}
 	case wireconnect.PluginServiceActivateProcedure:
@@ -593,6 +595,22 @@ func callJobTableGet(ctx context.Context, c *Client, request *wire.GetJobTableRe
 func callJobTablePut(ctx context.Context, c *Client, request *wire.PutJobTableRequest) (response *wire.PutJobTableResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.JobTableServicePutProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.JobTableService().Put(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callNodeDetailTopology(ctx context.Context, c *Client, request *wire.GetTopologyRequest) (response *wire.GetTopologyResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.NodeDetailServiceTopologyProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.NodeDetailService().Topology(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callNodeDetailUpdate(ctx context.Context, c *Client, request *wire.UpdateNodesRequest) (response *wire.UpdateNodesResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.NodeDetailServiceUpdateProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.NodeDetailService().Update(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

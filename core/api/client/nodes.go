@@ -101,6 +101,24 @@ func (c *Client) Drain(ctx context.Context, names []string, reason string) error
 	return err
 }
 
+// DrainOrder is a drain with all its options.
+type DrainOrder struct {
+	Reason string
+	Down   bool // see [Client.SetDown]
+
+	// These require feature level 8; see [core.DrainNode].
+	Future      bool
+	ResumeAfter time.Duration // whole seconds
+}
+
+// DrainWith is Drain with options.
+func (c *Client) DrainWith(ctx context.Context, names []string, order DrainOrder) error {
+	_, err := callNodeDrain(ctx, c, &wire.DrainRequest{
+		Names: names, Reason: order.Reason, Down: order.Down, Future: order.Future, ResumeAfterSeconds: int64(order.ResumeAfter / time.Second),
+	})
+	return err
+}
+
 // ImportDrain drains a node with the reason, author and time of an outage in another system. A node that has not
 // registered is drained once it does; until then [Client.Outages] lists it. It requires feature level 6.
 func (c *Client) ImportDrain(ctx context.Context, o core.Outage) error {

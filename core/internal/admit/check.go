@@ -1,9 +1,11 @@
 package admit
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -18,7 +20,15 @@ func CheckDeadline(spec *core.JobSpec, now time.Time) error {
 
 // CheckFeasible adds a warning to notes if no registered nodes could ever run a job, or refuses the job.
 func CheckFeasible(view *state.View, spec *core.JobSpec, notes []string) ([]string, error) {
-	return noteInfeasible(view, spec, view.Rules().WhyInfeasible(*spec, view.Nodes()), notes)
+	topologies, why := topology.Of(view), view.Rules().WhyInfeasible(*spec, view.Nodes())
+	if why == (core.Message{}) {
+		why = topologies.WhyInfeasible(view.Rules(), *spec, view.Nodes())
+	}
+	hasBlocks := func(partition string) bool { return topologies.BlocksOf(partition) != nil }
+	if spec.On().ExclusiveTopology && !slices.ContainsFunc(spec.Partitions(), hasBlocks) {
+		notes = append(notes, "warning: --exclusive=topo has no effect, because the partition's topology has no blocks")
+	}
+	return noteInfeasible(view, spec, why, notes)
 }
 
 func noteInfeasible(view *state.View, spec *core.JobSpec, why core.Message, notes []string) ([]string, error) {

@@ -96,8 +96,10 @@ const (
 	JobTables          = 8 // users' tables of recurring jobs are records of their own
 	NodeChoice         = 8 // a node list with more nodes than its job may have offers a choice
 	Rebuilds           = 8 // a foreign restore takes later results, and attempt numbers rise above all earlier ones
+	NodeNotes          = 8 // core.NodeNotes, future nodes, timed resumes, and automations' orders to power nodes down
 	ReservationActions = 8 // an automation can end an advance reservation
 	ScheduledBackups   = 8 // core.BackupStatus
 	SiblingThreads     = 8 // core.CPULayout.SiblingThreads
+	Topologies         = 8 // the specification has topologies, and a job can have blocks to itself
 	UpgradedFrom       = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
 )

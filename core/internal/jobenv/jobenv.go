@@ -70,6 +70,8 @@ func (v *Variables) setSharing(job *core.Job) {
 		oversubscribe, exclusive = "NO", "NODE"
 	case on.ExclusiveUser:
 		oversubscribe, exclusive = "USER", "USER"
+	case on.ExclusiveTopology:
+		oversubscribe, exclusive = "TOPO", "TOPO"
 	}
 	v.Set("JOB_OVERSUBSCRIBE", oversubscribe)
 	v.Set("JOB_EXCLUSIVE", exclusive)
@@ -85,7 +87,7 @@ func (v *Variables) setAllocation(job *core.Job) {
 	for i, placement := range job.Placements {
 		names[i], cpus[i] = placement.Node, placement.CPUs
 	}
-	nodes := core.FoldHosts(names)
+	nodes := core.FoldHostsInOrder(names)
 	v.Set("JOB_NODELIST", nodes)
 	v.Set("NODELIST", nodes)
 	v.Set("JOB_NUM_NODES", len(names))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -19,7 +20,7 @@ import (
 type View interface {
 	PluginState(plugin string) core.StateInfo
 	StateEntries(plugin string) iter.Seq[core.StateEntry]
-	Feeds() iter.Seq[*core.Feed]
+	topology.View
 }
 
 // Declared reports whether the inputs of a manifest include state or a feed.
@@ -54,7 +55,7 @@ func (r *Reader) Read(view View, plugin string, inputs []string) *abi.Data {
 		state = r.readState(view, plugin)
 	}
 	var feeds []*abi.Feed
-	for feed := range view.Feeds() {
+	for _, feed := range topology.Of(view).PluginFeeds() {
 		if abi.DeclaresFeed(inputs, feed.Name) {
 			feeds = append(feeds, Feed(feed))
 		}

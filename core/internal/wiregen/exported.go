@@ -28,6 +28,7 @@ var exported = []export{
 	{"TaskFailure", "TaskFailure", "core.TaskFailure", "core.TaskFailure"},
 	{"Feed", "Feed", "*core.Feed", "*core.Feed"},
 	{"IDRanges", "IDRange", "[]core.IDRange", "[]core.IDRange"},
+	{"UpdateNodes", "UpdateNodes", "core.UpdateNodes", "core.UpdateNodes"},
 	{"ImportUsage", "ImportUsage", "core.ImportUsage", "core.ImportUsage"},
 	{"JobChanges", "JobChanges", "*core.JobChanges", "core.JobChanges"},
 	{"JobTable", "JobTable", "*core.JobTable", "core.JobTable"},

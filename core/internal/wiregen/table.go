@@ -56,7 +56,7 @@ var (
 
 	// omittedIfZero are the messages that are nil for a zero struct.
 	omittedIfZero = []string{
-		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
+		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "NodeNotes", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
 		"Counters", "TaskCount", "TaskFailure", "Rebuild", "BackupStatus", "ImportLease", "ExternalRequest",
 	}
 

@@ -26,6 +26,7 @@ type Clients struct {
 	CycleService        func() wireconnect.CycleServiceClient
 	HistoryService      func() wireconnect.HistoryServiceClient
 	JobTableService     func() wireconnect.JobTableServiceClient
+	NodeDetailService   func() wireconnect.NodeDetailServiceClient
 	PluginService       func() wireconnect.PluginServiceClient
 	QueueImportService  func() wireconnect.QueueImportServiceClient
 	SetupService        func() wireconnect.SetupServiceClient
@@ -58,6 +59,7 @@ func newClients(e *endpoint) Clients {
 		CycleService:        lazily(wireconnect.NewCycleServiceClient, e, wireconnect.CycleServiceName),
 		HistoryService:      lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
 		JobTableService:     lazily(wireconnect.NewJobTableServiceClient, e, wireconnect.JobTableServiceName),
+		NodeDetailService:   lazily(wireconnect.NewNodeDetailServiceClient, e, wireconnect.NodeDetailServiceName),
 		PluginService:       lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),
 		QueueImportService:  lazily(wireconnect.NewQueueImportServiceClient, e, wireconnect.QueueImportServiceName),
 		SetupService:        lazily(wireconnect.NewSetupServiceClient, e, wireconnect.SetupServiceName),

@@ -126,6 +126,12 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 		r = Request{Shape: shape, Spec: variant, Tier: a.Match.Tier(shape.Region), awaits: claim}
 		return r, cluster.Why(core.ReasonResources, "reserved_parts_full")
 	}
+	if !refused(reason) && a.OwnsBlocks(variant) {
+		if shape, claim = a.withinIdleBlocks(variant, shape); claim != nil {
+			r = Request{Shape: shape, Spec: variant, Tier: a.Match.Tier(shape.Region), awaits: claim}
+			return r, cluster.Why(core.ReasonResources, "blocks_busy")
+		}
+	}
 	var narrowed *cluster.Verdict
 	if !refused(reason) && a.limitedByNodes(variant, shape.Region) {
 		shape, narrowed, reason = a.nodesWithinLimits(class, variant, shape)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 	"github.com/rowelhq/rowel/core/scheduler/internal/match"
 )
@@ -29,6 +30,7 @@ type Scope struct {
 	Now          time.Time
 	Partitions   []string        // those that the policy schedules; nil: all
 	Site         cluster.Site    // nil: the factors alone give the priorities
+	Topology     *topology.Set   // nil: it is flat
 	Hidden       map[string]bool // nodes to treat as down
 	Claims       []Claim         // of the other policies
 	LicenseWaits []LicenseWait   // likewise

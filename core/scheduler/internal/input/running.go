@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -68,8 +69,9 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 		job.HetLeader() == 0 && !job.StartedAt.IsZero() && !q.Nodes.MayAdjust(job)
 	var shares [4]runningShare
 	held := shares[:0]
-	for i := range job.Placements {
-		placement := &job.Placements[i]
+	placements := inventory.Placements(job)
+	for i := range placements {
+		placement := &placements[i]
 		row, known := q.Nodes.Rows[placement.Node]
 		if !known || placement.Released {
 			continue

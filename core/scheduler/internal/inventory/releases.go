@@ -69,7 +69,7 @@ func (t *Table) listReleases() {
 	t.releases = make([][]release, len(t.List))
 	for job := range t.source.Allocated() {
 		at := ExpectedEnd(job)
-		for _, placement := range job.Placements {
+		for _, placement := range Placements(job) {
 			if row, known := t.Rows[placement.Node]; known {
 				t.releases[row] = append(t.releases[row], release{at, t.Held(job, placement)})
 			}

@@ -46,7 +46,8 @@ func (t *Table) withClaims(node core.Node, jobs []*core.Job) *core.Node {
 
 // MayAdjust reports whether Held can differ from cycle to cycle for the same record of a job.
 func (t *Table) MayAdjust(job *core.Job) bool {
-	return job.State == core.JobSuspended || job.Spec.On().ExclusiveUser || job.PlacedBy().JobsPerCPU > 0
+	return job.State == core.JobSuspended || job.Spec.On().ExclusiveUser || job.PlacedBy().JobsPerCPU > 0 ||
+		job.PlacedBy().Blocked != ""
 }
 
 // Held returns a job's resources on a node as a policy sees them.

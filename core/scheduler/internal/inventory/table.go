@@ -59,7 +59,7 @@ func (t *Table) Update(
 	clear(t.hidden)
 	var running map[string][]*core.Job // nil until needed
 	wakes := canWake(source)
-	plain := wakes == t.wakes && suspended == nil && len(hidden) == 0 && sharing.JobsPerCPU == 0
+	plain := wakes == t.wakes && suspended == nil && len(hidden) == 0 && sharing.JobsPerCPU == 0 && !t.Owners.closesAny()
 	t.wakes = wakes
 	for node := range source.Nodes() {
 		if plain && row < len(t.List) && t.List[row] == node { // it is shown as it is, and need not be read again
@@ -82,6 +82,9 @@ func (t *Table) Update(
 		}
 		if jobs := suspended[node.Name]; jobs != nil && t.Owners[node.Name] == nil {
 			node = t.withClaims(*node, jobs)
+		}
+		if owner := t.Owners[node.Name]; owner != nil && owner.Closed && node.Jobs == 0 {
+			node = asBusy(*node)
 		}
 		if hidden[node.Name] {
 			node = asDown(*node)

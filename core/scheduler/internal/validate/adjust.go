@@ -20,6 +20,7 @@ func (v *Validator) Adjust(consent Consent) {
 	v.deferOvertakers()
 	v.packOwnedNodes()
 	v.dropOverReserved()
+	v.dropBlockSharers()
 	for i := range v.Starts {
 		v.extendTimeLimit(&v.Starts[i])
 	}

@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -83,15 +84,18 @@ func (a *allocation) need(i int) core.Resources {
 	return a.needs[i]
 }
 
-// inHostOrder sorts nodes as host lists name them, and a value for each with them. So a job's script and its rank 0 run on
-// the first node of every list.
-func inHostOrder[T any](nodes []string, values []T) ([]string, []T) {
+// inRankOrder sorts a job's nodes as host lists name them, and a value for each with them. So its script and its rank 0 run
+// on the first node of every list. Where the topology asks for that, their leaf switches or blocks count first.
+func inRankOrder[T any](q *eligible.Queue, c *eligible.Candidate, nodes []string, values []T) ([]string, []T) {
 	if len(nodes) < 2 {
 		return nodes, values
 	}
 	sorted, err := sortHosts(nodes)
 	if err != nil || len(sorted) != len(nodes) {
 		return nodes, values
+	}
+	if network := q.Topology.Partition(c.Spec.Partition); network.RankNodes {
+		slices.SortStableFunc(sorted, func(a, b string) int { return cmp.Compare(network.Leaf(a), network.Leaf(b)) })
 	}
 	if values == nil || slices.Equal(sorted, nodes) {
 		return sorted, values
@@ -125,11 +129,12 @@ func sortHosts(names []string) ([]string, error) {
 // startOf returns the start of an allocation. It leaves out even shares, which Apply derives.
 func (v *Validator) startOf(a *allocation) core.Start {
 	start := core.Start{Job: a.ID, Partition: a.OtherPartition()}
-	names := v.window.Queue.Nodes.Names(a.rows)
-	nodes, shares := inHostOrder(names, a.shares)
-	start.Nodes = nodes
+	q := v.window.Queue
+	names := q.Nodes.Names(a.rows)
+	nodes, shares := inRankOrder(q, a.Candidate, names, a.shares)
+	start.Nodes, start.Blocked = nodes, blockedBy(q, a.Spec, nodes)
 	if a.gpus != nil {
-		_, start.GPUs = inHostOrder(names, a.gpus)
+		_, start.GPUs = inRankOrder(q, a.Candidate, names, a.gpus)
 	}
 	for i, share := range shares {
 		if share != a.Spec.EvenShare(uint32(i), uint32(len(shares))) {

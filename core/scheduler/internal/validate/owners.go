@@ -65,7 +65,7 @@ type ownedNodes struct {
 func newOwnedNodes(q *eligible.Queue, consent Consent) *ownedNodes {
 	o := &ownedNodes{q, consent, map[uint32]*inventory.Owner{}, map[uint32][]uint32{}, q.Nodes.NewSet(), cpusLeftIn(q)}
 	for _, name := range slices.Sorted(maps.Keys(q.Nodes.Owners)) {
-		if row, known := q.Nodes.Rows[name]; known && q.Nodes.List[row].Schedulable() {
+		if row, known := q.Nodes.Rows[name]; known && q.Nodes.List[row].Schedulable() && !q.Nodes.Owners[name].Closed {
 			o.add(row, *q.Nodes.Owners[name])
 		}
 	}
@@ -83,7 +83,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 	}
 	rows := o.find(c)
 	if rows != nil {
-		start.Nodes, start.Shares = inHostOrder(o.queue.Nodes.Names(rows), []core.Share(nil))
+		start.Nodes, start.Shares = inRankOrder(o.queue, c, o.queue.Nodes.Names(rows), []core.Share(nil))
 		start.GPUs = nil
 	} else {
 		for _, name := range start.Nodes {
@@ -97,7 +97,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 
 // find returns enough owned nodes with room for a job, or nil.
 func (o *ownedNodes) find(c *eligible.Candidate) (rows []uint32) {
-	if c.Spec.StartsAlone() || c.Job.HetLeader() != 0 { // components stay where the policy has put them
+	if c.Spec.StartsAlone() || o.queue.OwnsBlocks(c.Spec) || c.Job.HetLeader() != 0 { // they stay where the policy has put them
 		return nil
 	}
 	end, set := o.endIfStarted(c), o.queue.Match.Sets.Nodes(c.Set)

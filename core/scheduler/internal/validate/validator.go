@@ -228,7 +228,7 @@ func (v *Validator) reserve(proposal abi.Proposal) {
 			a.shares = nil
 		}
 	}
-	expected.Nodes, expected.Shares = inHostOrder(expected.Nodes, a.shares)
+	expected.Nodes, expected.Shares = inRankOrder(v.window.Queue, a.Candidate, expected.Nodes, a.shares)
 	v.jobs.note(proposal.Job, core.ReasonResources)
 	v.Expected = append(v.Expected, expected)
 }

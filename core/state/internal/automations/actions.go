@@ -201,6 +201,9 @@ func (e *Executor) mayDrain(by *actor, node *core.Node) bool {
 
 func (e *Executor) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 	switch {
+	case a.Kind == core.ActionPower && core.PowerRequest(a.Power) == core.PowerDown && e.Has(feature.NodeNotes):
+		e.Nodes.RequestDownWhenIdle(node)
+		return nil
 	case a.Kind == core.ActionPower:
 		return e.Nodes.PowerNode(node, a.Power, a.Undrain)
 	case a.Kind == core.ActionResume && node.DrainedBy != by.user:

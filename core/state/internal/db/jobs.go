@@ -248,8 +248,17 @@ func waitingKeys(j *core.Job) []Triple {
 }
 
 // A job with --exclusive=user makes its user the owner of its nodes: until it ends, they run only jobs of its user.
+// A job with --exclusive=topo is the owner of all nodes in its blocks, which run no other job.
 
 func ownerKeys(j *core.Job) []Named {
+	if blocked := j.PlacedBy().Blocked; blocked != "" && j.State.Allocated() {
+		names, _ := core.ExpandHosts(blocked) // its start has checked the list
+		keys := make([]Named, len(names))
+		for i, name := range names {
+			keys[i] = Named{Name: name, number: uint64(j.ID)}
+		}
+		return keys
+	}
 	if !j.Spec.On().ExclusiveUser {
 		return nil
 	}

@@ -5,6 +5,7 @@ package db
 import (
 	"iter"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-memdb"
@@ -53,6 +54,7 @@ type Head struct {
 	SlotsEdition *Edition // of the plugins' slots; no part of what replicas agree on
 	Revoked      *Edition // of the revocation list; not replicated
 	Removals     *Edition // of the last node removal; not replicated
+	Topology     *Memo    // of the records that a topology can come from; not replicated
 
 	Rules   *cluster.Rules      // of the specification
 	Billing bool                // what jobs use is billed, as the specification's record says
@@ -89,6 +91,22 @@ func FromUnixNano(nanoseconds int64) time.Time {
 // Edition stands for a part of the state that changes seldom: two views with the same one have
 // that part in common.
 type Edition struct{ _ byte } // a size, because all values without one may have the same address
+
+// Memo is an Edition that also keeps a value which readers derive from its part of the state.
+type Memo struct {
+	rules *cluster.Rules // for which it was made
+	once  sync.Once
+	value any
+}
+
+// NewMemo returns an empty memo for a state with these rules.
+func NewMemo(rules *cluster.Rules) *Memo { return &Memo{rules: rules} }
+
+// Get returns the value. The first caller derives it.
+func (m *Memo) Get(derive func() any) any {
+	m.once.Do(func() { m.value = derive() })
+	return m.value
+}
 
 // NewRules returns the rules of a cluster that has no specification yet.
 func NewRules() *cluster.Rules {

@@ -117,6 +117,10 @@ func (tx *Tx) Seal() State {
 	if slices.ContainsFunc(changes, func(c memdb.Change) bool { return c.Table == string(Slots) }) {
 		tx.SlotsEdition = new(Edition)
 	}
+	isTopologySource := func(c memdb.Change) bool { return c.Table == string(Slots) || c.Table == string(Feeds) }
+	if tx.Topology == nil || tx.Topology.rules != tx.Rules || slices.ContainsFunc(changes, isTopologySource) {
+		tx.Topology = NewMemo(tx.Rules)
+	}
 	for _, c := range changes {
 		tx.Rehash(c.Before, c.After)
 		if c.Table == string(Revocations) {
@@ -151,6 +155,9 @@ func (tx *Tx) Flush() {
 		tx.NodeObserver.StartDueReboot(node)
 		old := tx.Tables.Nodes.Put(node)
 		tx.NodeObserver.RecordOutage(old, node)
+		if mayHaveMoved(old, node) {
+			tx.Topology = nil
+		}
 		if tx.Rehash(OrNil(old), node); automated {
 			tx.EventObserver.NoteNode(old, node)
 		}
@@ -165,6 +172,14 @@ func (tx *Tx) Flush() {
 		tx.Rehash(OrNil(tx.Tables.Bills.Set(payer, b)), b)
 	}
 	tx.StagedBills.clear()
+}
+
+// mayHaveMoved reports whether a write can change a node's place in a topology. Only a registration changes its labels.
+func mayHaveMoved(old, node *core.Node) bool {
+	if old == nil || old.Notes.Topology != node.Notes.Topology {
+		return true
+	}
+	return !old.RegisteredAt.Equal(node.RegisteredAt) && !maps.Equal(old.Labels, node.Labels)
 }
 
 // Step counts work for Store.Progress.

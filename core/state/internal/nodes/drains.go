@@ -51,6 +51,13 @@ func CountDrains(nodes iter.Seq[*core.Node], spec *core.ClusterSpec, level uint3
 // Drains is View.Drains with the entry's edits. It does not flush, so records from EditNode stay writable.
 func (m *Manager) Drains() Drains { return CountDrains(m.CurrentNodes, m.Rules.Spec(), m.Level) }
 
+// resumeIfDue ends a node's drain if its time has come. An operator may have changed that since the leader looked.
+func (m *Manager) resumeIfDue(name string) {
+	if at := m.Node(name).ResumeAt; !at.IsZero() && !at.After(m.At) {
+		db.Must(m.DrainOnRequest(core.DrainNode{Name: name}))
+	}
+}
+
 func (m *Manager) findPendingDrain(node string) *db.PendingDrain {
 	return db.PendingDrains.Get(m.Txn, []byte(node))
 }

@@ -59,6 +59,9 @@ func (m *Manager) Register(c core.RegisterNode) error {
 	if node.Down {
 		m.setDown(node, false, "")
 	}
+	if node.Future {
+		db.Must(m.Drain(core.DrainNode{Name: c.Name}))
+	}
 	m.applyPendingDrain(c.Name)
 	m.EnforceScopes([]*core.Node{node})
 	return nil
@@ -109,6 +112,12 @@ func (m *Manager) Drain(c core.DrainNode) error {
 		node.DrainReason = db.Shorten(c.Reason, db.MaxMessageBytes)
 		node.DrainedBy = db.Shorten(c.By, core.MaxNameBytes)
 	}
+	node.Future = c.Drain && c.Future
+	if !c.Drain || c.ResumeAfter < 0 {
+		node.ResumeAt = time.Time{}
+	} else if c.ResumeAfter > 0 {
+		node.ResumeAt = m.At.Add(min(c.ResumeAfter, core.MaxTimeLimit))
+	}
 	if node.SetDown = c.Drain && (c.Down || node.SetDown); c.Drain && c.Down {
 		m.Jobs.FailJobsOn(c.Name, core.NewMessage("node_down", c.Name, node.DrainReason))
 	}
@@ -123,6 +132,10 @@ func (m *Manager) Mark(c core.MarkNodes) error {
 		}
 	}
 	for _, mark := range c.Marks {
+		if mark.Resume {
+			m.resumeIfDue(mark.Name)
+			continue
+		}
 		reason := db.Shorten(mark.Reason, db.MaxMessageBytes)
 		if !mark.Down {
 			reason = ""
@@ -176,7 +189,7 @@ func (m *Manager) Remove(c core.RemoveNodes) error {
 			return core.Refuse(core.Conflict, "node_declared", name)
 		}
 	}
-	m.Removals = new(db.Edition)
+	m.Removals, m.Topology = new(db.Edition), nil
 	connected := slices.Sorted(slices.Values(c.Connected))
 	for _, name := range c.Names {
 		m.Credentials.RetireCertificate(name, true)

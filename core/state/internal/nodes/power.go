@@ -25,6 +25,7 @@ func (m *Manager) setPower(node *core.Node, state core.PowerState) {
 	if m.Has(feature.OperatorActions) && state == core.PoweredDown && m.Rules.IsCloud(node.Name) {
 		node.Address, node.Objections = "", nil // those of a machine that no longer exists
 		power.Address, power.Hostname = "", ""
+		node.Notes = core.NodeNotes{Comment: node.Notes.Comment}
 	}
 }
 

@@ -85,6 +85,13 @@ func (m *Manager) requestDown(name string, c *core.PowerNodes) {
 	}
 }
 
+// RequestDownWhenIdle is an automation's order to power a node down once it is idle. It ignores a node that is not on.
+func (m *Manager) RequestDownWhenIdle(node *core.Node) {
+	if node.Power.State == "" {
+		m.EditNode(node.Name).Power.Request = core.PowerDown
+	}
+}
+
 // DrainOnRequest is Drain for an operator. To resume a node also withdraws an order to power it down, and ends the
 // wait for a step whose command has ended.
 func (m *Manager) DrainOnRequest(c core.DrainNode) error {

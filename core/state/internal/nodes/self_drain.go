@@ -19,6 +19,7 @@ func (m *Manager) drainSelf(c core.DrainNode) error {
 		return core.Refuse(core.Denied, "drain_not_of_node", c.Name, node.DrainedBy)
 	case protected:
 		c.Reason, c.By = node.DrainReason, node.DrainedBy
+		c.Future, c.ResumeAfter = node.Future, 0
 	}
 	return m.Drain(c)
 }

@@ -74,7 +74,7 @@ func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 	ap.StartedOrEnded = append(ap.StartedOrEnded, job.ID)
 	ap.limitByDeadline(job)
 	job.Attempt = max(job.Attempt, ap.Restores*core.AttemptsBetweenRestores) + 1
-	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle, JobsPerCPU: ap.Rules.JobsPerCPU(job.Spec)}
+	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle, JobsPerCPU: ap.Rules.JobsPerCPU(job.Spec), Blocked: start.Blocked}
 	restarts := job.Attempt - 1 - ap.Restores*core.AttemptsBetweenRestores
 	if restarts >= core.AttemptsBetweenRestores && ap.Has(feature.Rebuilds) {
 		job.Placed.Restarts = restarts
@@ -104,7 +104,7 @@ func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 		ap.Rules.Hold(ap.holdings, job)
 	}
 	ap.Usage.Charge(job, usage.ChargeStarts)
-	if job.Spec.On().ExclusiveUser {
+	if job.Spec.On().ExclusiveUser || start.Blocked != "" {
 		ap.Flush() // later starts must see who owns its nodes
 	}
 	return job.ID

@@ -31,6 +31,9 @@ func (ap *Applier) checkStart(start core.Start) error {
 	if err := ap.exceedsPartitionCPUs(job, start); err != nil {
 		return core.Refuse(core.Conflict, "in_job", job.DisplayID(), err)
 	}
+	if err := ap.checkBlocks(job, start); err != nil {
+		return err
+	}
 	return ap.sharesNodes(job, start.Nodes)
 }
 
