@@ -12,7 +12,6 @@ func foreignOptions() []Option {
 	const (
 		noBurstSpace = "Rowel has no burst buffers; copy the files in the script"
 		noContainers = "name an image with --container-image"
-		segments     = "the topology policy places segments; use --segment or --switches"
 		synchronous  = "srun stays with its step; start it in the background with &"
 		asCaller     = "srun and salloc run with their caller's user and environment; use sbatch, or sudo -i"
 	)
@@ -33,8 +32,6 @@ func foreignOptions() []Option {
 	return slices.Concat(options, []Option{
 		{Name: "context", Lacks: "Rowel sets no SELinux context; remove it"},
 		{Name: "runtime", Lacks: noContainers},
-		{Name: "consolidate-segments", Lacks: segments},
-		{Name: "spread-segments", Lacks: segments},
 		{Name: "mem-update", Lacks: "a running job keeps its memory; seff shows how much to request next time"},
 		{Name: "resources", Lacks: "Rowel has no hierarchical resources; use --licenses or --gres"},
 		{Name: "async", Where: OnRun, Lacks: synchronous},

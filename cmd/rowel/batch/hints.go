@@ -26,6 +26,14 @@ func hintOptions() []Option {
 			Name: "segment", Value: "NODES", Variable: "SBATCH_SEGMENT", set: (*Request).setSegment,
 			Usage: "size of the node groups that must each fit in one block; requires a topology policy",
 		},
+		{
+			Name: core.HintSpreadSegments, Usage: "with --segment, give each segment a base block of its own",
+			set: func(r *Request, _ string) error { return r.setHint(core.HintSpreadSegments, "1") },
+		},
+		{
+			Name: core.HintConsolidateSegments, Usage: "with --segment, keep all segments in the smallest block that can hold them",
+			set: func(r *Request, _ string) error { return r.setHint(core.HintConsolidateSegments, "1") },
+		},
 	}
 }
 

@@ -52,8 +52,8 @@ func resourceOptions() []Option {
 			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemPerCPU, v) },
 		},
 		{
-			Name: "exclusive", Value: "user", Bare: "true", Variable: "SBATCH_EXCLUSIVE",
-			Usage: "allocate whole nodes; with =user, share them only with your other jobs (default: shared)",
+			Name: "exclusive", Value: "user|topo", Bare: "true", Variable: "SBATCH_EXCLUSIVE",
+			Usage: "allocate whole nodes; with =user, share them only with your other jobs; with =topo, share no block of the topology (default: shared)",
 			set:   func(r *Request, v string) error { return r.setExclusive(v) },
 		},
 		{
@@ -203,10 +203,13 @@ func setGres(to *core.Gres, prefix, text string) (err error) {
 // setExclusive also accepts the values of a flag, which SBATCH_EXCLUSIVE and SLURM_EXCLUSIVE can have.
 func (r *Request) setExclusive(text string) error {
 	r.spec.Exclusive, r.terms.ExclusiveUser, r.terms.Oversubscribe = false, false, false
+	r.terms.ExclusiveTopology = false
 	switch word := strings.ToLower(text); {
 	case word == "user":
 		r.terms.ExclusiveUser = true
-	case word == "mcs" || word == "topo":
+	case word == "topo":
+		r.terms.ExclusiveTopology = true
+	case word == "mcs":
 		return fmt.Errorf("%s is not supported: use --exclusive or --exclusive=user", word)
 	case word == "oversubscribe":
 		r.terms.Oversubscribe = true
@@ -214,7 +217,7 @@ func (r *Request) setExclusive(text string) error {
 	case word == "true" || word == "yes" || word == "exclusive" || strings.Trim(word, "0123456789") == "":
 		r.spec.Exclusive = true
 	default:
-		return fmt.Errorf("invalid value %.80q: use --exclusive or --exclusive=user", text)
+		return fmt.Errorf("invalid value %.80q: use --exclusive, --exclusive=user or --exclusive=topo", text)
 	}
 	return nil
 }

@@ -102,6 +102,12 @@ func putFeed(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		if strings.HasPrefix(name, "topology") {
+			inUse, _ := client.Topologies(c.Context, false) // an older controller has no warnings
+			for _, warning := range inUse.Warnings {
+				fmt.Fprintln(c.App.ErrWriter, "warning: "+warning)
+			}
+		}
 		return command.Printf(c, toFeedOutput(feed), "Stored feed %s (%d bytes)\n", name, feed.Size)
 	})
 }

@@ -163,7 +163,7 @@ func (p Partition) irregularJSON() slurmfmt.Object {
 		"timeouts": slurmfmt.Object{"resume": slurmfmt.Unset(), "suspend": slurmfmt.Unset()},
 		"partition": slurmfmt.Object{
 			"state":         []string{strings.ToUpper(cmp.Or(p.State, core.PartitionUp))},
-			"exclusive":     slurmfmt.Exclusive(rules.GivesWholeNodes(), *rules.ExclusiveUser),
+			"exclusive":     slurmfmt.Exclusive(rules.GivesWholeNodes(), *rules.ExclusiveUser, *rules.ExclusiveTopology),
 			"oversubscribe": strings.Replace(slurmfmt.OverSubscribe(rules), "EXCLUSIVE", "NO", 1),
 		},
 		"preempt_mode": []string{strings.ToUpper(preempt)},

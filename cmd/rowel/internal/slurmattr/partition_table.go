@@ -31,6 +31,7 @@ var PartitionKeys = [...]PartitionKey{
 	{3, "DefaultTime", "NONE", "defaults/time", func(p Partition) any { return &p.TimeLimit }},
 	{3, "DisableRootJobs", "NO", "", func(p Partition) any { return slices.Contains(p.Deny.Users, "root") }},
 	{3, "ExclusiveUser", "NO", "", func(p Partition) any { return *p.rules.ExclusiveUser }},
+	{3, "ExclusiveTopo", "NO", "", func(p Partition) any { return *p.rules.ExclusiveTopology }},
 	{3, "GraceTime", "0", "grace_time", func(p Partition) any { return uint32(slurmfmt.Seconds(*p.rules.GraceTime)) }},
 	{3, "Hidden", "NO", "HIDDEN", func(p Partition) any { return &p.Hidden }},
 	{4, "MaxNodes", unlimited, "maximums/nodes", func(p Partition) any { return &p.MaxNodes }},
@@ -56,6 +57,7 @@ var PartitionKeys = [...]PartitionKey{
 	{10, "MaxMemPerCPU", "", "", func(p Partition) any { return p.rules.MaxMemory.PerCPU }},
 	{10, "MaxMemPerNode", unlimited, "", func(p Partition) any { return memoryPerNode(p.rules.MaxMemory) }},
 	{11, "TRES", null, "", func(p Partition) any { return p.total.Format(slurmfmt.Units{}) }},
+	{12, "Topology", "", "topology", func(p Partition) any { return &p.Topology }},
 	{-1, "TRESBillingWeights", "", "tres/billing_weights", func(p Partition) any { return slurmfmt.BillingWeights(p.Billing) }},
 }
 

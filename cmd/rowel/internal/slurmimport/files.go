@@ -69,7 +69,6 @@ func (im *importer) files() ([]File, error) {
 			return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
 		}
 	}
-	configs = append(configs, im.feeds...)
 	return append([]File{{Name: SpecFile, Contents: spec}}, configs...), nil
 }
 

@@ -74,9 +74,8 @@ type importer struct {
 	sharedUsage *setting // the first of a user's further associations in one account
 	firstBudget *setting
 	daemons     daemons
-	feeds       []File // topologies that are too large for a plugin's configuration
 
-	partitionTopologies []partitionTopology
+	topologyKeys topologyKeys
 
 	partitionPower []powerTimes
 	ctldParameters *setting // SlurmctldParameters, once a converter has taken it

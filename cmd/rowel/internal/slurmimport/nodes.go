@@ -54,6 +54,9 @@ func (im *importer) convertNodes() {
 			im.take(line, "state")
 			shared.cloudLine = first
 		}
+		if s := im.take(line, "topology"); s != nil {
+			im.topologyKeys.nodes = append(im.topologyKeys.nodes, topologyKey{names: slices.Clone(names), at: s})
+		}
 		im.rest(line, nodeRules(), Unsupported)
 
 		names = slices.DeleteFunc(names, func(name string) bool {

@@ -66,7 +66,10 @@ func (im *importer) convertPartitions() {
 			im.note(Unneeded, s, "has no effect without PreemptType=%s", preemptByPartition)
 		}
 		if s := im.take(line, "topology"); s != nil {
-			im.partitionTopologies = append(im.partitionTopologies, partitionTopology{p.Name, s})
+			im.topologyKeys.partitions = append(im.topologyKeys.partitions, topologyKey{names: []string{p.Name}, at: s})
+		}
+		if s := im.take(line, "exclusivetopo"); im.yes(s) {
+			im.topologyKeys.exclusive = append(im.topologyKeys.exclusive, topologyKey{names: []string{p.Name}, at: s})
 		}
 		im.partitionPower = append(im.partitionPower, im.takePowerTimes(p.Name, line))
 		im.rest(line, partitionRules(), Restriction)

@@ -12,7 +12,7 @@ const (
 	backfillVersion = "0.5.1"
 	commandVersion  = "0.2.3"
 	limitsVersion   = "0.2.3"
-	topologyVersion = "0.4.1"
+	topologyVersion = "0.5.0"
 )
 
 // limitsConfig is the configuration of the admission rule "limits".
@@ -27,19 +27,14 @@ type policyConfig struct {
 	Backfill  string  `json:"backfill,omitempty"`
 	Placement string  `json:"placement,omitempty"`
 	Shards    string  `json:"shard_placement,omitempty"`
-	Conf      string  `json:"conf,omitempty"`
-	Feed      string  `json:"feed,omitempty"`
 	MaxWait   *uint32 `json:"max_switch_wait_seconds,omitempty"`
 }
 
-// on returns the policy with these settings for a topology.
-func (c policyConfig) on(n network) core.PluginUse {
+// plugin returns the policy with these settings.
+func (c policyConfig) plugin(hasTopology bool) core.PluginUse {
 	plugin := core.PluginUse{Name: "topology", Version: topologyVersion}
-	if n == (network{}) {
+	if !hasTopology {
 		plugin, c.MaxWait = core.PluginUse{Name: "backfill", Version: backfillVersion}, nil
-	}
-	if c.Conf = n.conf; n.feed != "topology" { // the default
-		c.Feed = n.feed
 	}
 	plugin.Config, _ = json.Marshal(c) // it always encodes
 	return plugin
@@ -61,12 +56,11 @@ func (im *importer) convertPolicy() {
 		im.note(Changed, s, "imported as the policy backfill")
 	}
 	im.selectParameters(&policy, im.take(im.global, "selecttypeparameters"))
-	networks := im.convertTopology()
-	im.schedulerParameters(&policy, networks.any(), im.take(im.global, "schedulerparameters"))
-	if plugin := policy.on(networks.cluster); string(plugin.Config) != "{}" || networks.cluster != (network{}) {
+	hasTopology := im.convertTopology()
+	im.schedulerParameters(&policy, hasTopology, im.take(im.global, "schedulerparameters"))
+	if plugin := policy.plugin(hasTopology); string(plugin.Config) != "{}" || hasTopology {
 		im.spec.Plugins = append(im.spec.Plugins, plugin)
 	}
-	im.usePartitionTopologies(networks, policy)
 
 	if s := im.take(im.global, "maxarraysize"); s != nil {
 		if im.limits.Max.ArrayElements = im.number(s); im.limits.Max.ArrayElements == 0 {

@@ -54,7 +54,7 @@ func globalRules() []rule {
 			"propagateprioprocess allowspecresourcesusage completewait", unset, "Rowel has no such cluster-wide setting"},
 		{Unsupported, "burstbuffer* bcast* cpufreq* gpufreqdef dependencyparameters federationparameters " +
 			"sallocdefaultcommand nodefeaturesplugins " +
-			"taskpluginparam topologyparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
+			"taskpluginparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
 			"schedulertimeslice sbcast* defruntimeplugin licenseparameters slurmrestd*", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
 		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},
 		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* certgen* tls* hashplugin", "", "Rowel uses TLS; name the " +
@@ -75,7 +75,6 @@ func nodeRules() []rule {
 		{Restriction, "state reason", "unknown idle", nodeStateReason},
 		{Restriction, "restrictedcorespergpu", unset, "not enforced: jobs without GPUs can use every core"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
-		{Unsupported, "topology", "", "Rowel reads the topology from topology.conf or topology.yaml: list the node there"},
 		{Unneeded, "nodeaddr bcastaddr port", "", "agents connect to the controllers, and tell them their addresses"},
 	}
 }
@@ -84,7 +83,6 @@ func partitionRules() []rule {
 	return append(jobRules(), []rule{
 		{Restriction, "allocnodes", "all", "not enforced: every node in rights.login_nodes can submit to the partition"},
 		{Restriction, "maxcpuspersocket", "unlimited infinite -1", "not enforced: set max_cpus_per_node instead"},
-		{Restriction, "exclusivetopo", unset, "not enforced: jobs of different users share switches"},
 		{Unsupported, "lln selecttypeparameters", unset, "give the partition its own policy; see " +
 			"docs/plugins/policies.md"},
 		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},

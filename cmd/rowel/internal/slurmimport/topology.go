@@ -2,7 +2,6 @@ package slurmimport
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,38 +10,39 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/topologyyaml"
 	"github.com/rowelhq/rowel/core"
-	sdkjson "github.com/rowelhq/rowel/sdk/json"
-	"github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
-// network is one topology, as the topology policy takes it. The zero value is a flat one.
-type network struct {
-	conf string // the text of a topology.conf
-	feed string // the data feed with a text that is too large for the specification
+// topologyKey is a key of a partition or of nodes that takes effect once the topologies are read.
+type topologyKey struct {
+	names []string // of the partition or the nodes
+	at    *setting
 }
 
-// networks are the cluster's topology, and the others of topology.yaml by name.
-type networks struct {
-	cluster network
-	named   map[string]network
+// topologyKeys are the keys Topology and ExclusiveTopo.
+type topologyKeys struct {
+	partitions, exclusive, nodes []topologyKey
 }
 
-func (n networks) any() bool {
-	for _, named := range n.named {
-		if named != (network{}) {
-			return true
-		}
-	}
-	return n.cluster != network{}
-}
-
-// convertTopology reads topology.yaml or, like Slurm only without that file, topology.conf.
-func (im *importer) convertTopology() networks {
+// convertTopology reads topology.yaml or, like Slurm only without that file, topology.conf. It reports whether there are
+// any switches or blocks.
+func (im *importer) convertTopology() bool {
 	plugin := im.take(im.global, "topologyplugin")
 	path := cmp.Or(im.TopologyConf, im.beside("topology.yaml"))
 	if _, err := os.Lstat(path); inList(".yaml .yml", strings.ToLower(filepath.Ext(path))) && (err == nil || im.TopologyConf != "") {
-		return im.convertTopologies(path)
+		im.convertTopologyYAML(path)
+	} else {
+		im.convertTopologyConf(plugin)
 	}
+	if !slices.ContainsFunc(im.spec.Topologies, func(t core.Topology) bool { return !t.IsFlat() }) {
+		im.spec.Topologies = nil
+	}
+	im.convertTopologyParameters()
+	im.placeNodes()
+	im.usePartitionTopologies()
+	return im.spec.Topologies != nil
+}
+
+func (im *importer) convertTopologyConf(plugin *setting) {
 	wanted := inList("topology/tree topology/block", lower(plugin))
 	if plugin != nil && !wanted && !inList("topology/none topology/default topology/flat", lower(plugin)) {
 		im.note(Unsupported, plugin, "Rowel has tree and block topologies")
@@ -50,107 +50,177 @@ func (im *importer) convertTopology() networks {
 	records := im.readOptional(im.TopologyConf, "topology.conf")
 	if !wanted && im.TopologyConf == "" {
 		im.noteAll(Unneeded, slices.Concat(records...), "has no effect without TopologyPlugin=topology/tree or topology/block")
-		return networks{}
+		return
 	}
 	if len(records) == 0 && wanted {
 		im.note(Unsupported, plugin, "no topology.conf beside slurm.conf: give it with --topology")
 	}
-	return networks{cluster: im.network(records, "topology")}
+	im.addTopology(core.Topology{Name: core.DefaultTopology, Default: true}, records)
 }
 
-func (im *importer) convertTopologies(path string) networks {
+func (im *importer) convertTopologyYAML(path string) {
 	im.read[absolute(path)] = true
 	all, err := topologyyaml.Read(path)
 	if err != nil {
 		im.fail(err)
-		return networks{}
+		return
 	}
 	if ignored := im.beside("topology.conf"); isFile(ignored) {
 		im.read[absolute(ignored)] = true
 		im.note(Unneeded, im.fileSetting(ignored), "has no effect beside %s", filepath.Base(path))
 	}
-	n := networks{named: map[string]network{}}
 	chosen := max(slices.IndexFunc(all, func(t *topologyyaml.Topology) bool { return t.Default }), 0)
 	for i, t := range all {
 		im.register(slurmconf.Record{t.Name}, t.Others)
+		im.register(t.Records...)
 		im.noteAll(Unsupported, t.Others, "Rowel's topologies have no such key")
-		inUse := func(p partitionTopology) bool { return p.at.Value == t.Name.Value }
-		switch im.handled[t.Name] = true; {
-		case i != chosen && !slices.ContainsFunc(im.partitionTopologies, inUse):
-			im.note(Unneeded, t.Name, "has no effect: it is not the default, and no partition names it")
-			continue
-		case !inList("tree block flat", t.Kind):
+		im.handled[t.Name] = true
+		if !inList("tree block flat", t.Kind) {
 			im.note(Unsupported, t.Name, "imported as flat: Rowel has tree and block topologies, but no %s", t.Kind)
 		}
-		feed := "topology"
-		if i != chosen {
-			feed = fmt.Sprint("topology-", i+1)
+		if !isName(t.Name.Value) {
+			im.invalid(t.Name, "a name of letters, digits, '-', '_' and '.'")
 		}
-		im.register(t.Records...)
-		n.named[t.Name.Value] = im.network(t.Records, feed)
+		im.addTopology(core.Topology{Name: t.Name.Value, Default: i == chosen}, t.Records)
 	}
-	n.cluster = n.named[all[chosen].Name.Value]
-	return n
 }
 
-// network writes lines of topology.conf without comments and includes.
-func (im *importer) network(records []slurmconf.Record, feed string) network {
-	if len(records) == 0 {
-		return network{}
-	}
-	var text strings.Builder
+// addTopology adds a topology with lines of topology.conf. An error names the line of its first problem.
+func (im *importer) addTopology(t core.Topology, records []slurmconf.Record) {
+	lines := map[string]*setting{} // by the path of the block; the last of a repeated name
 	for _, record := range records {
-		var words []string
 		line := settingsOf(record)
-		for _, key := range []string{"SwitchName", "BlockName", "Switches", "Nodes", "BlockSizes"} {
-			if s := im.take(line, strings.ToLower(key)); s != nil {
-				words = append(words, key+"="+strings.Join(split(s.Value), ","))
+		list := func(key string) string {
+			if s := im.take(line, key); s != nil {
+				return strings.Join(split(s.Value), ",")
+			}
+			return ""
+		}
+		if sizes := im.take(line, "blocksizes"); sizes != nil {
+			lines["block_sizes"], t.BlockSizes = sizes, nil
+			for _, size := range split(sizes.Value) {
+				t.BlockSizes = append(t.BlockSizes, im.number(&setting{Position: sizes.Position, Key: sizes.Key, Value: size}))
+			}
+		} else if name := im.take(line, "blockname"); name != nil {
+			lines["block."+name.Value] = name
+			t.Blocks = append(t.Blocks, core.Block{Name: name.Value, Nodes: list("nodes")})
+		} else if name := im.take(line, "switchname"); name != nil {
+			lines["switch."+name.Value] = name
+			speed := im.number(im.take(line, "linkspeed"))
+			t.Switches = append(t.Switches, core.Switch{Name: name.Value, Nodes: list("nodes"), Switches: list("switches"), LinkSpeed: speed})
+		} else if line["nodes"] != nil || line["switches"] != nil {
+			im.fail(record[0].Errorf("invalid topology: missing SwitchName or BlockName"))
+		}
+		im.rest(line, nil, Unsupported)
+	}
+	if _, err := t.Resolve(); err != nil {
+		at, _ := core.MessageOf(err).Parts()
+		im.fail(cmp.Or(lines[at[0]], records[0][0]).Errorf("invalid topology: %v", err))
+	}
+	im.spec.Topologies = append(im.spec.Topologies, t)
+}
+
+func (im *importer) convertTopologyParameters() {
+	s := im.take(im.global, "topologyparam")
+	t := im.spec.TopologyOf("")
+	for _, item := range split(lower(s)) {
+		switch ranks := t != nil && (item == "switchasnoderank" && len(t.Switches) > 0 || item == "blockasnoderank" && len(t.Blocks) > 0); {
+		case ranks:
+			t.RankNodes = true
+		case inList("switchasnoderank blockasnoderank", item):
+			im.note(Unneeded, s, "%s has no effect: the default topology is of another kind", item)
+		case inList("routepart routetree", item):
+			im.note(Unneeded, s, "%s concerns Slurm's own daemons", item)
+		case item != "none":
+			im.note(Unsupported, s, "%s: Rowel has no equivalent", item)
+		}
+	}
+}
+
+func (im *importer) topologyNamed(name string) *core.Topology {
+	if at := slices.IndexFunc(im.spec.Topologies, func(t core.Topology) bool { return t.Name == name }); at >= 0 {
+		return &im.spec.Topologies[at]
+	}
+	return nil
+}
+
+// placeNodes adds the nodes that have the key Topology to their switches or blocks.
+func (im *importer) placeNodes() {
+	for _, key := range im.topologyKeys.nodes {
+		for _, item := range split(key.at.Value) {
+			names := strings.Split(item, ":")
+			t := im.topologyNamed(names[0])
+			if t == nil || len(names) < 2 {
+				im.note(Unsupported, key.at, "%s is left out: expected TOPOLOGY:UNIT, with a topology that has switches or blocks", item)
+				continue
+			}
+			placed := withNodes(*t, names[1:], key.names)
+			if _, err := placed.Resolve(); err != nil {
+				im.note(Unsupported, key.at, "%s is left out: %v", item, err)
+				continue
+			}
+			*t = placed
+		}
+	}
+}
+
+// withNodes returns a topology in which some nodes are only in the last unit of a path. It adds the missing units.
+func withNodes(t core.Topology, path, nodes []string) core.Topology {
+	changed := func(list string, adds bool) string {
+		names, _ := core.ExpandHosts(list) // none if it is empty
+		names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(nodes, name) })
+		if adds {
+			names = append(names, nodes...)
+		}
+		return core.FoldHosts(names)
+	}
+	leaf := path[len(path)-1]
+	t.Switches, t.Blocks = slices.Clone(t.Switches), slices.Clone(t.Blocks)
+	if len(t.Blocks) > 0 && !slices.ContainsFunc(t.Blocks, func(b core.Block) bool { return b.Name == leaf }) {
+		t.Blocks = append(t.Blocks, core.Block{Name: leaf})
+	}
+	parent := -1
+	for _, name := range path {
+		at := slices.IndexFunc(t.Switches, func(s core.Switch) bool { return s.Name == name })
+		if at < 0 && len(t.Blocks) == 0 {
+			at, t.Switches = len(t.Switches), append(t.Switches, core.Switch{Name: name})
+			if parent >= 0 {
+				t.Switches[parent].Switches = strings.TrimPrefix(t.Switches[parent].Switches+","+name, ",")
 			}
 		}
-		im.rest(line, []rule{{Unneeded, "linkspeed", "", "neither Slurm nor Rowel uses it"}}, Unsupported)
-		text.WriteString(strings.Join(words, " ") + "\n")
+		parent = at
 	}
-	im.checkTopology(text.String(), records)
-	if text.Len() <= core.MaxPluginConfigBytes*3/4 {
-		return network{conf: text.String()}
+	for i, s := range t.Switches {
+		t.Switches[i].Nodes = changed(s.Nodes, s.Name == leaf)
 	}
-	file := File{Name: feed + "-feed.conf", Contents: []byte(text.String())}
-	im.feeds = append(im.feeds, file)
-	im.note(Changed, records[0][0], `too large for the specification: run "rowel plugin data put %s %s"`, feed, file.Name)
-	return network{feed: feed}
+	for i, b := range t.Blocks {
+		t.Blocks[i].Nodes = changed(b.Nodes, b.Name == leaf)
+	}
+	return t
 }
 
-// partitionTopology is the Topology key of a partition.
-type partitionTopology struct {
-	partition string
-	at        *setting
-}
-
-// usePartitionTopologies gives a partition its own policy if its topology is not the cluster's.
-func (im *importer) usePartitionTopologies(n networks, policy policyConfig) {
-	for _, p := range im.partitionTopologies {
-		own, defined := n.named[p.at.Value]
-		at := slices.IndexFunc(im.spec.Partitions, func(other core.Partition) bool { return other.Name == p.partition })
-		if !defined {
-			im.note(Unsupported, p.at, "no topology.yaml defines it, so the partition has the cluster's topology")
-		} else if own != n.cluster && at >= 0 {
-			im.spec.Partitions[at].Plugins = []core.PluginUse{policy.on(own)}
+// usePartitionTopologies converts the partitions' keys Topology and ExclusiveTopo.
+func (im *importer) usePartitionTopologies() {
+	partition := func(key topologyKey) *core.Partition {
+		if at := slices.IndexFunc(im.spec.Partitions, func(p core.Partition) bool { return p.Name == key.names[0] }); at >= 0 {
+			return &im.spec.Partitions[at]
+		}
+		return &core.Partition{} // it is left out
+	}
+	for _, key := range im.topologyKeys.partitions {
+		if im.topologyNamed(key.at.Value) != nil {
+			partition(key).Topology = key.at.Value
+		} else if im.spec.Topologies != nil {
+			im.note(Unsupported, key.at, "no topology.yaml defines it, so the partition has the cluster's topology")
+		} else {
+			im.note(Unneeded, key.at, "has no effect: no topology has switches or blocks")
 		}
 	}
-}
-
-// checkTopology runs the policy's own parser. Line n of the text is records[n-1].
-func (im *importer) checkTopology(text string, records []slurmconf.Record) {
-	config, err := sdkjson.Parse(append(sdkjson.AppendString([]byte(`{"conf":`), text), '}'))
-	if err == nil {
-		_, err = topology.Part().Configure(config)
+	for _, key := range im.topologyKeys.exclusive {
+		p := partition(key)
+		if t := im.spec.TopologyOf(p.Name); t == nil || len(t.Blocks) == 0 {
+			im.note(Unneeded, key.at, "has no effect: the partition's topology has no blocks")
+		}
+		p.Jobs.ExclusiveTopology = new(true)
 	}
-	if err == nil {
-		return
-	}
-	problem, line := strings.TrimPrefix(err.Error(), "invalid conf: "), 1
-	if _, err := fmt.Sscanf(problem, "line %d:", &line); err == nil {
-		_, problem, _ = strings.Cut(problem, ": ")
-	}
-	im.fail(records[min(max(line, 1), len(records))-1][0].Errorf("invalid topology: %s", problem))
 }

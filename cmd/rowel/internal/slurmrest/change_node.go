@@ -13,16 +13,17 @@ func nodeForm() form {
 	return form{
 		attributes: slices.Concat(
 			attributes(list, "name features:AvailableFeatures features_act:ActiveFeatures address:NodeAddr hostname:NodeHostname"),
-			attributes(bound, "weight:Weight"), attributes(flagSet, "state"), attributes(text, "reason"),
+			attributes(bound, "weight:Weight resume_after:ResumeAfter"), attributes(flagSet, "state"),
+			attributes(text, "reason comment:Comment extra:Extra topology_str:Topology"),
 		),
-		lacks: "comment cpu_bind extra gres reason_uid resume_after topology_str", readOnly: "*", marker: "cpus",
+		lacks: "cpu_bind gres reason_uid", readOnly: "*", marker: "cpus",
 	}
 }
 
 // nodeStates has scontrol's State for each set of Slurm's flags that is an order.
 var nodeStates = map[string]string{
 	"IDLE": "RESUME", "RESUME": "RESUME", "UNDRAIN": "RESUME", "RESUME,UNDRAIN": "RESUME",
-	"DRAIN": "DRAIN", "FAIL": "FAIL", "DOWN": "DOWN", "DOWN,DRAIN": "DOWN",
+	"DRAIN": "DRAIN", "FAIL": "FAIL", "DOWN": "DOWN", "DOWN,DRAIN": "DOWN", "FUTURE": "FUTURE",
 	"POWER_UP": "POWER_UP", "POWER_DOWN": "POWER_DOWN", "REBOOT_CANCELED": "CANCEL_REBOOT",
 	"POWER_DOWN_ASAP": "POWER_DOWN_ASAP", "POWER_DOWN,POWER_DRAIN": "POWER_DOWN_ASAP",
 	"POWER_DOWN_FORCE": "POWER_DOWN_FORCE", "POWERED_DOWN,POWER_DOWN": "POWER_DOWN_FORCE",

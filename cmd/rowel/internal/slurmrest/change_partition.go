@@ -48,7 +48,7 @@ func partitionForm() form {
 			attributes(flagSet, "partition/state:State flags preempt_mode maximums/oversubscribe/flags"),
 			attributes(scalar(memory.schema, parsePartitionMemory), partitionMemory),
 		),
-		lacks:    "node_sets select_type topology cpus/task_binding maximums/cpus_per_socket timeouts suspend_time",
+		lacks:    "node_sets select_type cpus/task_binding maximums/cpus_per_socket timeouts suspend_time",
 		readOnly: "cluster cpus/total nodes/total tres/configured", marker: "cpus/total",
 	}
 }
@@ -124,10 +124,11 @@ func (p *posted) partition() (list []scontrol.Assignment, _ error) {
 	}
 	sharing := p.oversubscribe()
 	if exclusive := strings.ToUpper(p.changed.text("partition/exclusive")); exclusive != "" {
-		if !isListed(exclusive, "NO NODE USER") {
-			return nil, invalidf("invalid field partition/exclusive: %.80q is not supported: use NO, NODE or USER", exclusive)
+		if !isListed(exclusive, "NO NODE USER TOPO") {
+			return nil, invalidf("invalid field partition/exclusive: %.80q is not supported: use NO, NODE, USER or TOPO", exclusive)
 		}
 		set("ExclusiveUser", map[bool]string{false: "NO", true: "YES"}[exclusive == "USER"])
+		set("ExclusiveTopo", map[bool]string{false: "NO", true: "YES"}[exclusive == "TOPO"])
 		if exclusive == "NODE" {
 			sharing = "EXCLUSIVE"
 		} else if sharing == "" && p.current.text("partition/exclusive") == "NODE" {

@@ -14,25 +14,26 @@ type termsOutput struct {
 	Account string `json:"account"` // account charged
 	QOS     string `json:"qos"`     // quality of service
 
-	Partitions    []string `json:"partitions"`     // eligible partitions; while pending, the current one first
-	MaxNodes      *uint32  `json:"max_nodes"`      // maximum number of nodes; null: the same as node_count
-	Gres          string   `json:"gres"`           // generic resources per node
-	Exclusive     bool     `json:"exclusive"`      // allocates whole nodes
-	ExclusiveUser bool     `json:"exclusive_user"` // shares nodes only with the owner's jobs
-	Oversubscribe bool     `json:"oversubscribe"`  // shares CPUs if the partition allows
-	Licenses      string   `json:"licenses"`       // requested licenses
-	Constraint    string   `json:"constraint"`     // required node features
-	NodeList      string   `json:"node_list"`      // nodes that the allocation must include
-	Prefer        string   `json:"prefer"`         // features preferred if they do not delay the start
-	CPUsPerNode   uint32   `json:"cpus_per_node"`  // minimum CPUs per node
-	Overcommit    bool     `json:"overcommit"`     // a node's tasks share one task's CPUs
-	Exclude       string   `json:"exclude"`        // nodes that the allocation must not include
-	Reservation   *string  `json:"reservation"`    // reservation to run in
-	TmpMiB        uint64   `json:"tmp_mib"`        // minimum size of /tmp on each node
-	Contiguous    bool     `json:"contiguous"`     // requires consecutive node names
-	SpreadJob     bool     `json:"spread_job"`     // uses as many nodes as possible
-	NoKill        bool     `json:"no_kill"`        // survives the failure of any node but the first
-	WCKey         *string  `json:"wckey"`          // workload characterization key
+	Partitions        []string `json:"partitions"`         // eligible partitions; while pending, the current one first
+	MaxNodes          *uint32  `json:"max_nodes"`          // maximum number of nodes; null: the same as node_count
+	Gres              string   `json:"gres"`               // generic resources per node
+	Exclusive         bool     `json:"exclusive"`          // allocates whole nodes
+	ExclusiveUser     bool     `json:"exclusive_user"`     // shares nodes only with the owner's jobs
+	ExclusiveTopology bool     `json:"exclusive_topology"` // no other job runs in its blocks
+	Oversubscribe     bool     `json:"oversubscribe"`      // shares CPUs if the partition allows
+	Licenses          string   `json:"licenses"`           // requested licenses
+	Constraint        string   `json:"constraint"`         // required node features
+	NodeList          string   `json:"node_list"`          // nodes that the allocation must include
+	Prefer            string   `json:"prefer"`             // features preferred if they do not delay the start
+	CPUsPerNode       uint32   `json:"cpus_per_node"`      // minimum CPUs per node
+	Overcommit        bool     `json:"overcommit"`         // a node's tasks share one task's CPUs
+	Exclude           string   `json:"exclude"`            // nodes that the allocation must not include
+	Reservation       *string  `json:"reservation"`        // reservation to run in
+	TmpMiB            uint64   `json:"tmp_mib"`            // minimum size of /tmp on each node
+	Contiguous        bool     `json:"contiguous"`         // requires consecutive node names
+	SpreadJob         bool     `json:"spread_job"`         // uses as many nodes as possible
+	NoKill            bool     `json:"no_kill"`            // survives the failure of any node but the first
+	WCKey             *string  `json:"wckey"`              // workload characterization key
 
 	PolicyHints []string `json:"policy_hints"` // hints for plugins, as KEY=VALUE
 
@@ -54,7 +55,7 @@ func toTermsOutput(j *core.Job) termsOutput {
 	s, on := j.Spec, j.Spec.On()
 	out := termsOutput{
 		Account: s.Account, QOS: s.QOS, Partitions: s.Partitions(), MaxNodes: OrNull(s.MaxNodes), Gres: string(s.Gres),
-		Exclusive: s.Exclusive, ExclusiveUser: on.ExclusiveUser, Oversubscribe: on.Oversubscribe,
+		Exclusive: s.Exclusive, ExclusiveUser: on.ExclusiveUser, ExclusiveTopology: on.ExclusiveTopology, Oversubscribe: on.Oversubscribe,
 		Licenses: string(on.Licenses), Constraint: on.Constraint, Prefer: on.Prefer, CPUsPerNode: on.CPUsPerNode,
 		Overcommit: on.Overcommit, NodeList: on.NodeList, Exclude: on.Exclude, Reservation: OrNull(on.Reservation),
 		TmpMiB: on.TmpMiB, Contiguous: on.Contiguous, SpreadJob: on.Spread, NoKill: on.NoKill, WCKey: OrNull(on.WCKey),
@@ -89,6 +90,8 @@ func ConstraintLines(s *core.JobSpec) []string {
 		exclusive = "EXCLUSIVE"
 	} else if on.ExclusiveUser {
 		exclusive = "USER"
+	} else if on.ExclusiveTopology {
+		exclusive = "TOPO"
 	} else if on.Oversubscribe {
 		exclusive = "YES"
 	}

@@ -69,7 +69,7 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
 		"submit_line": slurmjob.Of(j).SubmitLine(), "failed_node": j.Failed().Node,
 		"het": hetJSON(j), "working_directory": s.WorkDir, "segment_size": slurmjob.Of(j).Hint(core.HintSegment),
-		"exclusive": slurmfmt.Exclusive(s.Exclusive, on.ExclusiveUser), "oversubscribe": slurmfmt.YesNo(on.Oversubscribe),
+		"exclusive": slurmfmt.Exclusive(s.Exclusive, on.ExclusiveUser, on.ExclusiveTopology), "oversubscribe": slurmfmt.YesNo(on.Oversubscribe),
 	}
 	for key, file := range map[string]string{"stdin": on.Input, "stdout": s.Output, "stderr": s.Error} {
 		job[key], job[key+"_expanded"] = file, slurmjob.Of(j).File(file, true)

@@ -44,7 +44,7 @@ standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists
 			&cli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print the native command that makes a change"},
 			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "include hidden partitions"},
 			&cli.BoolFlag{Name: "hide", Usage: "omit hidden partitions, unless you are an operator"},
-			&cli.BoolFlag{Name: "future", Aliases: []string{"F"}, Usage: "include nodes in state FUTURE (Rowel has none)"},
+			&cli.BoolFlag{Name: "future", Aliases: []string{"F"}, Usage: "include nodes in state FUTURE"},
 			&cli.BoolFlag{Name: "sibling", Usage: "include the sibling jobs of a federation (Rowel has none)"},
 		}, slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
 		Action: func(c *cli.Context) error {

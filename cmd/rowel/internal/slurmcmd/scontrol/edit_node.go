@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/checkup/localnode"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // nodeUpdate is a parsed change of nodes.
@@ -20,7 +22,9 @@ type nodeUpdate struct {
 	reason               string // empty for a state that resumes
 	addresses, hostnames string
 	hasAddresses         bool
-	settings             []assignment // of the specification
+	notes                nodeNotes
+	resumeAfter          time.Duration // see core.DrainNode
+	settings             []assignment  // of the specification
 }
 
 func parseNodeUpdate(list []assignment) (u nodeUpdate, _ error) {
@@ -28,22 +32,38 @@ func parseNodeUpdate(list []assignment) (u nodeUpdate, _ error) {
 	reason, hasReason := take(&list, "reason")
 	addresses, hasAddresses := take(&list, "nodeaddr")
 	hostnames, hasHostnames := take(&list, "nodehostname")
-	u = nodeUpdate{strings.ToLower(given), strings.TrimSpace(reason), addresses, hostnames, hasAddresses || hasHostnames, list}
+	resumeAfter, err := takeResumeAfter(&list)
+	notes := takeNodeNotes(&list)
+	u = nodeUpdate{
+		state: strings.ToLower(given), reason: strings.TrimSpace(unquoted(reason)), addresses: addresses, hostnames: hostnames,
+		hasAddresses: hasAddresses || hasHostnames, notes: notes, resumeAfter: resumeAfter, settings: list,
+	}
 	switch {
-	case u.state == "" && !hasReason && !u.hasAddresses && len(list) == 0:
+	case err != nil:
+		return u, err
+	case resumeAfter != 0 && !isOneOf(u.state, "drain drained fail down"):
+		return u, usagef("ResumeAfter requires State=DRAIN or State=DOWN, and a Reason")
+	case u.state == "" && !hasReason && !u.changesOtherKeys():
 		return u, usagef("no changes specified: give a key such as State=RESUME")
+	case u.state == "future":
+		u.reason = cmp.Or(u.reason, "future node")
 	case isOneOf(u.state, "resume undrain idle"):
 		u.reason = ""
 	case !u.drainsOrResumes() && u.state != "":
 	case u.state != "" && !isOneOf(u.state, "drain drained fail down"):
 		return u, usagef("State=%.40s is not supported: use DRAIN, DOWN, RESUME, POWER_UP, POWER_DOWN, POWER_DOWN_ASAP, "+
-			"POWER_DOWN_FORCE or CANCEL_REBOOT", given)
+			"POWER_DOWN_FORCE, CANCEL_REBOOT or FUTURE", given)
 	case u.reason == "" && (u.state != "" || hasReason):
 		return u, usagef("You must specify a reason when DOWNING or DRAINING a node: add Reason=TEXT")
 	case u.state == "" && hasReason:
 		u.state = "reason"
 	}
 	return u, nil
+}
+
+// changesOtherKeys reports whether the update has more than a state and its reason.
+func (u nodeUpdate) changesOtherKeys() bool {
+	return u.hasAddresses || u.notes != nodeNotes{} || len(u.settings) > 0
 }
 
 func (u nodeUpdate) drainsOrResumes() bool {
@@ -57,7 +77,7 @@ func updateNodes(s *session, names string, list []assignment) error {
 		return err
 	}
 	var own *core.Node
-	if u.drainsOrResumes() {
+	if u.drainsOrResumes() && u.state != "future" && u.resumeAfter == 0 {
 		if own, err = slurmcli.OwnNode(cmp.Or(names, "-")); err != nil {
 			return err
 		}
@@ -65,7 +85,7 @@ func updateNodes(s *session, names string, list []assignment) error {
 	if own != nil {
 		u.state = ""
 	}
-	if own == nil || u.hasAddresses || len(u.settings) > 0 {
+	if own == nil || u.changesOtherKeys() {
 		err = s.edit(func(e *Editor) error { return e.updateNodes(s.ctx(), names, u) })
 	}
 	if err != nil || own == nil {
@@ -74,7 +94,7 @@ func updateNodes(s *session, names string, list []assignment) error {
 	return localnode.Current().Drain(u.reason)
 }
 
-// UpdateNodes changes the addresses, then the features and weight, and then the state of the nodes in a host list.
+// UpdateNodes changes the addresses, the notes, the features and weight, and then the state of the nodes in a host list.
 func (e *Editor) UpdateNodes(ctx context.Context, names string, list []Assignment) error {
 	u, err := parseNodeUpdate(list)
 	if err != nil {
@@ -86,6 +106,11 @@ func (e *Editor) UpdateNodes(ctx context.Context, names string, list []Assignmen
 func (e *Editor) updateNodes(ctx context.Context, names string, u nodeUpdate) error {
 	if u.hasAddresses {
 		if err := e.setAddresses(ctx, names, u.addresses, u.hostnames); err != nil {
+			return err
+		}
+	}
+	if u.notes != (nodeNotes{}) {
+		if err := e.setNotes(ctx, names, u.notes); err != nil {
 			return err
 		}
 	}
@@ -102,11 +127,12 @@ func (e *Editor) updateNodes(ctx context.Context, names string, u nodeUpdate) er
 	case powerRequests[u.state] != "":
 		return e.power(ctx, u.state, names, u.reason)
 	}
-	return e.setNodeState(ctx, names, u.state, u.reason)
+	return e.setNodeState(ctx, names, u)
 }
 
 // setNodeState resumes nodes if there is no reason.
-func (e *Editor) setNodeState(ctx context.Context, list, state, reason string) error {
+func (e *Editor) setNodeState(ctx context.Context, list string, u nodeUpdate) error {
+	state, reason := u.state, u.reason
 	names, err := core.ExpandHosts(list)
 	if err != nil {
 		return usagef("NodeName: %w", err)
@@ -119,20 +145,34 @@ func (e *Editor) setNodeState(ctx context.Context, list, state, reason string) e
 		if names, err = v.hosts(list); err != nil {
 			return err
 		}
-		undrained := func(n *core.Node) bool { return !n.Drain && slices.Contains(names, n.Name) }
-		if state == "reason" && slices.ContainsFunc(v.nodes, undrained) {
-			return usagef("only a drained node has a Reason: add State=DRAIN")
+		if state == "reason" {
+			names = e.withReasons(v, names, reason)
 		}
 	}
 	switch {
+	case state == "reason" && len(names) == 0:
+		return nil
 	case reason == "":
 		e.traceNodes(names, "resume")
 		return e.note(e.Client.Resume(ctx, names))
-	case state == "down":
-		return e.Client.SetDown(ctx, names, reason)
+	case state != "down" && state != "future":
+		e.traceNodes(names, "drain", "--reason="+reason)
 	}
-	e.traceNodes(names, "drain", "--reason="+reason)
-	return e.Client.Drain(ctx, names, reason)
+	order := client.DrainOrder{Reason: reason, Down: state == "down", Future: state == "future", ResumeAfter: u.resumeAfter}
+	return e.Client.DrainWith(ctx, names, order)
+}
+
+// withReasons returns those of the nodes that can have a reason. Slurm accepts one for the others too, and drops it.
+func (e *Editor) withReasons(v *inventory, names []string, reason string) []string {
+	inService := map[string]bool{}
+	for _, n := range v.nodes {
+		inService[n.Name] = !n.Drain || n.Future
+	}
+	drained := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return inService[name] })
+	if len(drained) < len(names) && reason != null {
+		e.Notes = append(e.Notes, "only a drained node keeps a Reason: add State=DRAIN, or set Comment")
+	}
+	return drained
 }
 
 func (e *Editor) traceNodes(names []string, words ...string) {

@@ -41,6 +41,7 @@ func (v *inventory) partitionOptions(p *core.Partition) []setter {
 			}
 		})},
 		{"ExclusiveUser", flag(*rules.ExclusiveUser, func(yes bool) { p.Jobs.ExclusiveUser = &yes })},
+		{"ExclusiveTopo", flag(*rules.ExclusiveTopology, func(yes bool) { p.Jobs.ExclusiveTopology = &yes })},
 		{"GraceTime", func(a assignment) error {
 			var seconds uint32
 			err := parsed(&seconds, parseCount)(a)

@@ -2,10 +2,8 @@ package scontrol
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -111,40 +109,5 @@ func showHostlist(s *session, args []string, sorted bool) error {
 	if sorted {
 		slices.SortFunc(names, core.CompareHosts)
 	}
-	return s.printf("%s\n", foldInOrder(names))
-}
-
-// foldInOrder folds consecutive names but keeps their order and repetitions: b2,b1,b2,a becomes b[2,1-2],a.
-func foldInOrder(names []string) string {
-	prefixOf := func(name string) string { return strings.TrimRight(name, "0123456789") }
-	follows := func(number, previous string) bool {
-		n, err := strconv.ParseUint(previous, 10, 63)
-		return err == nil && number == fmt.Sprintf("%0*d", len(previous), n+1)
-	}
-	var groups []string
-	for len(names) > 0 {
-		prefix, count := prefixOf(names[0]), 1
-		for prefix != names[0] && count < len(names) && prefixOf(names[count]) == prefix && names[count] != prefix {
-			count++
-		}
-		var ranges []string
-		for i := 0; i < count; i++ {
-			first := i
-			for i+1 < count && follows(names[i+1][len(prefix):], names[i][len(prefix):]) {
-				i++
-			}
-			text := names[first][len(prefix):]
-			if i > first {
-				text += "-" + names[i][len(prefix):]
-			}
-			ranges = append(ranges, text)
-		}
-		if count == 1 {
-			groups = append(groups, names[0])
-		} else {
-			groups = append(groups, prefix+"["+join(ranges)+"]")
-		}
-		names = names[count:]
-	}
-	return join(groups)
+	return s.printf("%s\n", core.FoldHostsInOrder(names))
 }

@@ -73,7 +73,8 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"BOOT_TIME":    slurmfmt.Time(status.GetStartedAt().AsTime(), v.now),
 		"MaxArraySize": core.MaxArrayElements, "MaxNodeCount": len(v.nodes), "MaxTasksPerNode": core.MaxTasksPerJob,
 		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status, spec.Slurm.Strict).Seconds()),
-		"TopologyPlugin":    either(status.GetPolicy().GetName() == "topology", "topology/tree", "topology/default"),
+		"TopologyPlugin":    topologyPlugin(spec.TopologyOf(""), status.GetPolicy().GetName()),
+		"TopologyParam":     topologyParameter(spec.TopologyOf("")),
 		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
 		"JobRequeue":        either(rules.Requeue != nil && *rules.Requeue, "1", "0"),
 		"FirstJobId":        max(spec.FirstJobID, 1),
@@ -241,4 +242,25 @@ func memorySetting(prefix string, m core.MemoryRule) []any {
 		return []any{prefix + "MemPerCPU", m.PerCPU}
 	}
 	return []any{prefix + "MemPerNode", cmp.Or[any](ifSet(m.PerNode), unlimited)}
+}
+
+// topologyPlugin names the kind of the default topology, which may be nil. Without one there, a policy may have a tree.
+func topologyPlugin(t *core.Topology, policy string) string {
+	switch {
+	case t != nil && len(t.Blocks) > 0:
+		return "topology/block"
+	case (t != nil && len(t.Switches) > 0) || policy == "topology":
+		return "topology/tree"
+	}
+	return "topology/default"
+}
+
+func topologyParameter(t *core.Topology) string {
+	switch {
+	case t == nil || !t.RankNodes:
+		return null
+	case len(t.Blocks) > 0:
+		return "BlockAsNodeRank"
+	}
+	return "SwitchAsNodeRank"
 }

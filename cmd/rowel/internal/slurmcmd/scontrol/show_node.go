@@ -125,6 +125,9 @@ func showNodes(s *session, args []string) error {
 	list := identifiers(args)
 	var names []string
 	write := func(v *inventory, loads map[string]*wire.NodeLoad) error {
+		if !s.Bool("future") {
+			v.nodes = slices.DeleteFunc(v.nodes, func(n *core.Node) bool { return n.Future })
+		}
 		return showNamed(s, "Node", v.describeNodes(loads), func(n node) string { return n.Name }, names,
 			func(nodes []node) error {
 				return writeList(s, v.cluster, "nodes", nodes, func(n node) record { return n.record(v.now) }, node.json)
@@ -175,6 +178,14 @@ func (n node) lastBusy() time.Time {
 	return n.LastBusyAt
 }
 
+// topology returns the node's own place as Slurm shows it.
+func (n node) topology() string {
+	if n.Notes.Topology == core.NoTopology {
+		return ""
+	}
+	return n.Notes.Topology
+}
+
 func (n node) tmpDisk() uint64 {
 	mib, _ := strconv.ParseUint(n.Labels[core.LabelTmp], 10, 64) // 0 without the label
 	return mib
@@ -206,12 +217,16 @@ func (n node) record(now time.Time) record {
 		},
 		{"Partitions", ifSet(join(n.partitions))},
 		{"BootTime", "None", "SlurmdStartTime", timeOr(n.RegisteredAt, now, "None")},
-		{"LastBusyTime", timeOr(n.lastBusy(), now, "Unknown"), "ResumeAfterTime", "None"},
+		{"LastBusyTime", timeOr(n.lastBusy(), now, "Unknown"), "ResumeAfterTime", timeOr(n.ResumeAt, now, "None")},
 		{"CfgTRES", configured},
 		{"AllocTRES", allocated},
 		{"CurrentWatts", 0, "AveWatts", 0},
 		{"Reason", when(n.Why() != "", reason)},
+		{"Comment", ifSet(n.Notes.Comment)},
+		{"Extra", ifSet(n.Notes.Extra)},
+		{"InstanceId", ifSet(n.Notes.InstanceID), "InstanceType", ifSet(n.Notes.InstanceType)},
 		{"ReservationName", ifSet(n.reservation.Name)},
+		{"Topology", ifSet(n.topology())},
 	}
 }
 
@@ -234,6 +249,8 @@ func (n node) json() slurmfmt.Object {
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.BusyCPUs(),
 		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
 		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": slurmfmt.Timestamp(n.lastBusy()),
-		"resume_after": never, "tls_cert_last_renewal": never, "next_state_after_reboot": []string{"INVALID"},
+		"comment": n.Notes.Comment, "extra": n.Notes.Extra, "instance_id": n.Notes.InstanceID, "instance_type": n.Notes.InstanceType,
+		"topology": n.topology(), "resume_after": slurmfmt.Timestamp(n.ResumeAt),
+		"tls_cert_last_renewal": never, "next_state_after_reboot": []string{"INVALID"},
 	}
 }

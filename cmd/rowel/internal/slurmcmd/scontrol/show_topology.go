@@ -1,132 +1,154 @@
 package scontrol
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// topologyFeed is the data feed that the topology policy reads by default.
-const topologyFeed = "topology"
-
-// group is a switch or a block.
-type group struct {
-	name     string
-	block    bool
-	nodes    []string
-	children []string
-	level    int
+// topologyLine is a switch, a base block or a group of base blocks.
+type topologyLine struct {
+	name  string
+	nodes []string // sorted
+	text  string
 }
 
-// showTopology prints the switches or blocks of the feed: all, a named one, or those that hold all named nodes.
-func showTopology(s *session, args []string) error {
-	return s.connect(func(from *client.Client, _ string) error {
-		feed, err := from.Feed(s.ctx(), topologyFeed, false)
-		if core.KindOf(err) == core.NotFound {
-			fmt.Fprintln(s.App.ErrWriter, "scontrol: error: No topology information available")
-			return nil
+// topologyQuery is the arguments of "show topology".
+type topologyQuery struct {
+	word        string // the name of a topology, of a switch or block, or else a host list
+	unit, nodes string
+}
+
+func parseTopologyQuery(args []string) (q topologyQuery, _ error) {
+	for _, arg := range args {
+		switch key, value, assigned := strings.Cut(arg, "="); {
+		case !assigned:
+			q.word = strings.TrimPrefix(q.word+","+arg, ",")
+		case slurmcli.Abbreviates(key, "nodes") || slurmcli.Abbreviates(key, "nodename"):
+			q.nodes = value
+		case slices.ContainsFunc([]string{"switchname", "blockname", "unit"}, func(name string) bool { return slurmcli.Abbreviates(key, name) }):
+			q.unit = value
+		default:
+			return q, usagef("Unknown argument %.80q: give a topology's name, node=LIST, switch=NAME or block=NAME", key)
 		}
+	}
+	return q, nil
+}
+
+// showTopology prints the switches or blocks of a topology: all, a named one, or those that hold all named nodes.
+func showTopology(s *session, args []string) error {
+	q, err := parseTopologyQuery(args)
+	if err != nil {
+		return err
+	}
+	return s.connect(func(from *client.Client, _ string) error {
+		inUse, err := from.Topologies(s.ctx(), false)
 		if err != nil {
 			return err
 		}
-		groups, err := parseTopology(feed.Content)
+		for _, warning := range inUse.Warnings {
+			fmt.Fprintln(s.App.ErrWriter, "scontrol: warning: "+warning)
+		}
+		chosen := slices.IndexFunc(inUse.All, func(t core.Topology) bool { return t.Name == q.word })
+		if chosen >= 0 {
+			q.word = ""
+		}
+		network, err := inUse.All[max(chosen, 0)].Resolve()
 		if err != nil {
-			return core.Errorf(core.Invalid, "data feed %s: %w", topologyFeed, err)
+			return err
 		}
-		list := identifiers(args)
-		named, _ := core.ExpandHosts(list) // a switch's name need not be a valid host list
-		for i, g := range groups {
-			outside := func(node string) bool { return !slices.Contains(g.nodes, node) }
-			if list != "" && list != g.name && (named == nil || slices.ContainsFunc(named, outside)) {
-				continue
-			}
-			r := record{{
-				"SwitchName", g.name, "Level", g.level, "LinkSpeed", 1, "Nodes", core.FoldHosts(g.nodes),
-				"Switches", ifSet(core.FoldHosts(g.children)),
-			}}
-			if g.block {
-				r = record{{"BlockName", g.name, "BlockIndex", i, "Nodes", core.FoldHosts(g.nodes)}}
-			}
-			if err := s.printf("%s\n", r.format(" ")); err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.writeTopology(network, q)
 	})
 }
 
-// parseTopology reads a topology.conf, or JSON that maps host lists to paths such as "row1/rack1".
-func parseTopology(content []byte) ([]*group, error) {
-	var groups []*group
-	byName := map[string]*group{}
-	named := func(name string) *group {
-		if byName[name] == nil {
-			byName[name] = &group{name: name}
-			groups = append(groups, byName[name])
-		}
-		return byName[name]
+// writeTopology exits 0 also if nothing matches, as Slurm does.
+func (s *session) writeTopology(network *core.Network, q topologyQuery) error {
+	lines, kind := switchLines(network), "switch"
+	if len(network.Blocks) > 0 {
+		lines, kind = blockLines(network), "block"
 	}
-	var paths map[string]string
-	if json.Unmarshal(content, &paths) == nil {
-		content = nil
+	if len(lines) == 0 {
+		fmt.Fprintln(s.App.ErrWriter, "scontrol: error: No topology information available")
+		return nil
 	}
-	for _, list := range slices.Sorted(maps.Keys(paths)) {
-		nodes, err := core.ExpandHosts(list)
-		if err != nil {
-			return nil, err
-		}
-		g := named(paths[list])
-		g.nodes = append(g.nodes, nodes...)
-		for at := strings.LastIndex(g.name, "/"); at > 0; at = strings.LastIndex(g.name, "/") {
-			child := g.name
-			g = named(child[:at])
-			g.children = append(g.children, child)
-		}
+	if slices.ContainsFunc(lines, func(l topologyLine) bool { return l.name == q.word }) {
+		q.unit = q.word
+	} else {
+		q.nodes = cmp.Or(q.word, q.nodes)
 	}
-	for line := range strings.Lines(strings.NewReplacer("\\\r\n", "", "\\\n", "").Replace(string(content))) {
-		line, _, _ = strings.Cut(line, "#")
-		g := &group{}
-		for pair := range strings.FieldsSeq(line) {
-			key, value, _ := strings.Cut(strings.ReplaceAll(pair, `"`, ""), "=")
-			var err error
-			switch key = strings.ToLower(key); key {
-			case "switchname", "blockname":
-				g = named(value)
-				g.block = key == "blockname"
-			case "nodes":
-				g.nodes, err = core.ExpandHosts(value)
-			case "switches":
-				g.children, err = core.ExpandHosts(value)
-			}
-			if err != nil {
-				return nil, fmt.Errorf("%.80q: %w", pair, err)
-			}
+	named, invalid := core.ExpandHosts(q.nodes)
+	lines = slices.DeleteFunc(lines, func(l topologyLine) bool {
+		outside := func(node string) bool {
+			_, found := slices.BinarySearch(l.nodes, node)
+			return !found
+		}
+		return (q.unit != "" && l.name != q.unit) || (q.nodes != "" && (invalid != nil || slices.ContainsFunc(named, outside)))
+	})
+	if len(lines) == 0 {
+		fmt.Fprintf(s.App.ErrWriter, "scontrol: error: Topology information contains no %s or node named %s\n", kind, cmp.Or(q.unit, q.nodes))
+	}
+	for _, line := range lines {
+		if err := s.printf("%s\n", line.text); err != nil {
+			return err
 		}
 	}
-	done := map[*group]bool{}
-	for _, g := range groups {
-		g.inherit(byName, done)
-	}
-	return groups, nil
+	return nil
 }
 
-// inherit gives a switch its level and the nodes below it. done also ends cycles.
-func (g *group) inherit(byName map[string]*group, done map[*group]bool) {
-	if done[g] {
-		return
+func switchLines(network *core.Network) (lines []topologyLine) {
+	for i, defined := range network.Switches {
+		nodes := network.NodesBelow(i)
+		r := record{{
+			"SwitchName", defined.Name, "Level", network.Units[i].Level, "LinkSpeed", max(defined.LinkSpeed, 1),
+			"Nodes", ifSet(core.FoldHosts(nodes)), "Switches", ifSet(defined.Switches),
+		}}
+		lines = append(lines, topologyLine{name: defined.Name, nodes: nodes, text: r.format(" ")})
 	}
-	done[g] = true
-	for _, name := range g.children {
-		if child := byName[name]; child != nil {
-			child.inherit(byName, done)
-			g.level, g.nodes = max(g.level, child.level+1), append(g.nodes, child.nodes...)
+	return lines
+}
+
+// blockLines returns the base blocks and then the larger ones, by size. Slurm numbers those by their first base block.
+func blockLines(network *core.Network) (lines []topologyLine) {
+	base, widths := blockWidths(network)
+	line := func(key string, index int, units []core.Unit, width int) topologyLine {
+		var names, nodes []string
+		for _, unit := range units {
+			names, nodes = append(names, unit.Name), append(nodes, unit.Nodes...)
+		}
+		slices.Sort(nodes)
+		name := core.FoldHostsInOrder(names)
+		r := record{{key, name, "BlockIndex", index, "Nodes", ifSet(core.FoldHosts(nodes)), "BlockSize", base * width}}
+		return topologyLine{name: name, nodes: nodes, text: r.format(" ")}
+	}
+	larger, index := make([][]topologyLine, len(widths)), len(network.Units)
+	for first := range network.Units {
+		lines = append(lines, line("BlockName", first, network.Units[first:first+1], 1))
+		rest := network.Units[first:]
+		for level := 1; level < len(widths); level++ {
+			if width := widths[level]; first%width == 0 && len(rest) > widths[level-1] {
+				larger[level] = append(larger[level], line("AggregatedBlock", index, rest[:min(width, len(rest))], width))
+				index++
+			}
 		}
 	}
-	slices.Sort(g.nodes)
-	g.nodes = slices.Compact(g.nodes)
+	return append(lines, slices.Concat(larger...)...)
+}
+
+// blockWidths returns the nodes of a base block, and the base blocks in a block of each size.
+func blockWidths(network *core.Network) (base int, widths []int) {
+	if len(network.BlockSizes) == 0 {
+		for width := 1; width < 2*len(network.Units); width *= 2 {
+			widths = append(widths, width)
+		}
+		return len(network.Units[0].Nodes), widths
+	}
+	for _, size := range network.BlockSizes {
+		widths = append(widths, int(size/network.BlockSizes[0]))
+	}
+	return int(network.BlockSizes[0]), widths
 }

@@ -187,8 +187,8 @@ func (v *values) nodeFields() []definition {
 		{"i", "Reservation", "RESERVATION", equal, of("", func(n *node) string { return n.reservation })},
 		{"v", "Version", "VERSION", equal, of("N/A", func(n *node) string { return n.Version })},
 		{"V", "Cluster", "CLUSTER", equal, func(*Line) string { return cmp.Or(v.cluster, "N/A") }},
-		{"", "Comment", "COMMENT", equal, constant("(null)")},
-		{"", "Extra", "EXTRA", equal, constant("(null)")},
+		{"", "Comment", "COMMENT", equal, of("(null)", func(n *node) string { return n.Notes.Comment })},
+		{"", "Extra", "EXTRA", equal, of("(null)", func(n *node) string { return n.Notes.Extra })},
 		{"", "Port", "PORT", equal, constant("0")},
 	}
 }

@@ -57,7 +57,7 @@ func lineJSON(l *Line) object {
 		"reason": object{
 			"description": first.Why(), "time": slurmfmt.Timestamp(reasonTime(first)).Number, "user": first.DrainedBy,
 		},
-		"reservation": first.reservation, "port": 0, "comment": "", "extra": "",
+		"reservation": first.reservation, "port": 0, "comment": first.Notes.Comment, "extra": first.Notes.Extra,
 		"resource_spec": object{"cpus": "", "memory": 0},
 	}
 }

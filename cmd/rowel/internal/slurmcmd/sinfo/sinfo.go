@@ -84,7 +84,7 @@ func flags() []cli.Flag {
 		toggle("responding", "r", "only nodes that are responding"),
 		toggle("all", "a", "include hidden partitions"),
 		toggle("hide", "", "omit hidden partitions, unless you are an operator"),
-		toggle("future", "F", "include FUTURE nodes; Rowel has none"),
+		toggle("future", "F", "include FUTURE nodes"),
 		toggle("Node", "N", "print a line for each node and partition"),
 		toggle("summarize", "s", "print a line for each partition"),
 		toggle("list-reasons", "R", "list down and drained nodes with their reasons"),

@@ -60,6 +60,9 @@ func load(c *cli.Context, r *request, now time.Time) (*site, error) {
 		if err = cmp.Or(specErr, err); err != nil {
 			return err
 		}
+		if !c.Bool("future") {
+			nodes = slices.DeleteFunc(nodes, func(n *core.Node) bool { return n.Future })
+		}
 		s = newSite(spec, nodes, now)
 		if !slurmcli.ShowsHidden(c, "SINFO_ALL") {
 			shown := *spec // the rules keep all partitions

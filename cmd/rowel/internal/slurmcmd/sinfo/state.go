@@ -18,6 +18,7 @@ const (
 	idle
 	allocated
 	mixed
+	future
 
 	reserved
 	drain
@@ -43,6 +44,7 @@ var completeNames = [...]struct {
 	{idle, "idle"},
 	{allocated, "allocated"},
 	{mixed, "mixed"},
+	{future, "future"},
 	{cloud, "cloud"},
 	{completing, "completing"},
 	{drain, "drain"},
@@ -97,6 +99,8 @@ func (s state) names() (compact, long string) {
 	switch {
 	case s.has(rebootIssued) && !s.has(drain|down):
 		return "boot^", "reboot^"
+	case s.has(future):
+		compact, long = "futr", "future"
 	case s.has(drain) && s.has(allocated|mixed):
 		compact, long = "drng", "draining"
 	case s.has(drain):
@@ -161,11 +165,12 @@ var selectors = [...]selector{
 	{names: "cloud", include: cloud},
 	{names: "reboot_requested reboot", include: rebootRequested},
 	{names: "reboot_issued reboot^", include: rebootIssued},
-	{names: "all", include: down | idle | allocated | mixed},
+	{names: "future futr", include: future},
+	{names: "all", include: down | idle | allocated | mixed | future},
 }
 
 // unusedStates are Slurm's node states that no node has in Rowel.
-const unusedStates = `blocked dynamic dynamic_future dynamic_norm external fail failg failing futr future inval
+const unusedStates = `blocked dynamic dynamic_future dynamic_norm external fail failg failing inval
 	invalid invalid_reg npc perfctrs planned plnd unk unknown`
 
 func stateNames() []string {

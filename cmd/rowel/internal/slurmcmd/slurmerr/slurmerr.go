@@ -77,7 +77,7 @@ var refusals = map[Code][]core.Code{
 		"partition_needs_reservation", "priority_raise_denied", "renewal_forward_denied", "role_required", "step_history_private", "steps_denied",
 		"submit_for_other_needs_admin", "submit_for_superuser", "submit_group_denied", "submit_uid_denied",
 		"suspend_needs_operator", "time_extension_denied", "token_for_other_needs_admin", "token_from_token",
-		"token_through_node",
+		"token_through_node", "power_order_of_node", "update_of_other_node",
 	},
 	{2003, "User's group not permitted to use this partition"}: {
 		"partition_denies_group", "partition_denies_user", "partition_lacks_group", "partition_lacks_user",
@@ -86,8 +86,9 @@ var refusals = map[Code][]core.Code{
 	{2014, "Requested node configuration is not available"}: {
 		"infeasible_alternative", "infeasible_cpus", "infeasible_gres", "infeasible_memory", "infeasible_node_count",
 		"infeasible_resources", "infeasible_shards", "partition_memory_limit",
-		"infeasible_partition_cpus", "partition_cpus_per_node",
+		"infeasible_partition_cpus", "partition_cpus_per_node", "infeasible_block", "infeasible_segments",
 	},
+	{2178, "Requested topology configuration is not available"}:   {"infeasible_segment_count", "infeasible_segment_size"},
 	{2015, "Requested partition configuration not available now"}: {"updated_but_kept_out"},
 	InvalidJob: {
 		"array_element_not_found", "job_has_no_steps", "job_not_array", "job_not_found", "job_private", "step_not_running",

@@ -53,12 +53,15 @@ func Features(all []string) []string {
 func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []string {
 	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
 	states := []string{string(bare.State())}
+	if n.Future {
+		states[0] = "FUTURE"
+	}
 	for _, flag := range []struct {
 		name string
 		set  bool
 	}{
 		{"CLOUD", cloud},
-		{"DRAIN", n.Drain && !n.SetDown || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
+		{"DRAIN", n.Drain && !n.SetDown && !n.Future || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
 		{"MAINTENANCE", reservation.Maintenance},
 		{"POWER_DOWN", n.Power.Request == core.PowerDown},
 		{"POWER_UP", n.Power.Request == core.PowerUp},
@@ -68,7 +71,7 @@ func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []strin
 		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
 		{"POWERING_UP", n.Power.State == core.PoweringUp},
 		{"RESERVED", reservation.Name != ""},
-		{"NOT_RESPONDING", n.Down},
+		{"NOT_RESPONDING", n.Down && !n.Future},
 	} {
 		if flag.set {
 			states = append(states, flag.name)

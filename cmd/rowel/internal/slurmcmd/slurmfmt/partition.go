@@ -26,13 +26,15 @@ func NodeList(nodes []*core.Node) string {
 	return core.FoldHosts(view.List(nodes, func(n *core.Node) string { return n.Name }))
 }
 
-// Exclusive returns NODE, USER or NO for a job or partition.
-func Exclusive(wholeNodes, oneUser bool) string {
+// Exclusive returns NODE, USER, TOPO or NO for a job or partition.
+func Exclusive(wholeNodes, oneUser, ownBlocks bool) string {
 	switch {
 	case wholeNodes:
 		return "NODE"
 	case oneUser:
 		return "USER"
+	case ownBlocks:
+		return "TOPO"
 	}
 	return "NO"
 }

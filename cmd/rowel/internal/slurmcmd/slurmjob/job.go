@@ -166,7 +166,7 @@ func (j *Job) Dependency() string {
 	return strings.Join(items, separator)
 }
 
-// OverSubscribe returns YES for a job that shares CPUs or asks to, NO or USER for an exclusive one, and OK otherwise.
+// OverSubscribe returns YES for a job that shares CPUs or asks to, NO, USER or TOPO for an exclusive one, and OK otherwise.
 func (j *Job) OverSubscribe() string {
 	switch {
 	case j.Spec.On().Oversubscribe || j.PlacedBy().JobsPerCPU > 0:
@@ -175,6 +175,8 @@ func (j *Job) OverSubscribe() string {
 		return "NO"
 	case j.Spec.On().ExclusiveUser:
 		return "USER"
+	case j.Spec.On().ExclusiveTopology || j.PlacedBy().Blocked != "":
+		return "TOPO"
 	}
 	return "OK"
 }

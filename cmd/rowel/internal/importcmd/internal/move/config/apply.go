@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,9 +23,6 @@ const maxAttempts = 5
 func Import(ctx context.Context, run *move.Run) error {
 	result, err := Convert(ctx, run)
 	if err != nil {
-		return err
-	}
-	if err := putFeeds(ctx, run, result.Files); err != nil {
 		return err
 	}
 	if findPlugin(result.Spec, "power") != nil && run.SharedNodes && !run.DryRun { // it would take Slurm's nodes for idle
@@ -76,30 +72,6 @@ func keepOpen(run *move.Run, base *core.ClusterSpec, partitions []core.Partition
 		}
 	}
 	return partitions
-}
-
-// putFeeds uploads the topologies that are too large for the specification, if Slurm's have changed.
-func putFeeds(ctx context.Context, run *move.Run, files []slurmimport.File) error {
-	checksums := map[string]string{}
-	memory, err := run.Recall(ctx, "feeds", &checksums)
-	if err != nil {
-		return err
-	}
-	for _, file := range files {
-		name, isFeed := strings.CutSuffix(file.Name, "-feed.conf")
-		checksum := fmt.Sprintf("%x", sha256.Sum256(file.Contents))
-		if !isFeed || checksums[name] == checksum {
-			continue
-		}
-		if !run.DryRun {
-			if _, err := run.Rowel.PutFeed(ctx, name, file.Contents); err != nil {
-				return err
-			}
-		}
-		checksums[name] = checksum
-		run.Report(move.Item{Part: part, Subject: "data feed " + name, Text: "put"})
-	}
-	return memory.Store(ctx, checksums)
 }
 
 func apply(ctx context.Context, run *move.Run, base, theirs *core.ClusterSpec, keepBlocks bool) error {

@@ -212,6 +212,9 @@ func singular(list string) string {
 	if list == "qos" {
 		return list
 	}
+	if list == "topologies" {
+		return "topology"
+	}
 	return strings.TrimSuffix(list, "s")
 }
 
