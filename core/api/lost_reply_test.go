@@ -118,6 +118,9 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		wireconnect.NodeServiceDrainProcedure:       func() (any, error) { return nil, c.SetDown(ctx, []string{"n1", "n2"}, "fan") },
 		wireconnect.NodeServiceResumeProcedure:      func() (any, error) { return c.Resume(ctx, []string{"n1", "n2"}) },
 		wireconnect.NodeAdminServiceRemoveProcedure: func() (any, error) { return c.RemoveNodes(ctx, []string{"n2"}, true) },
+		wireconnect.NodeDetailServiceUpdateProcedure: func() (any, error) {
+			return nil, c.UpdateNodes(ctx, core.UpdateNodes{Names: []string{"n2"}, Comments: []string{"new fan"}})
+		},
 		wireconnect.AutomationServicePowerProcedure: func() (any, error) {
 			return nil, c.PowerNodes(ctx, core.PowerNodes{Names: []string{"n2"}, Request: core.PowerUp})
 		},

@@ -151,6 +151,8 @@ func assign(target reflect.Value, value cty.Value) error {
 			*field = nil
 		}
 		return err
+	case *[]uint32:
+		return assignCounts(field, value)
 	case *map[string]string:
 		return assignMap(field, value)
 	case *json.RawMessage:
@@ -258,6 +260,21 @@ func assignList(field *[]string, value cty.Value) error {
 		list = append(list, element.AsString())
 	}
 	*field = list
+	return nil
+}
+
+func assignCounts(field *[]uint32, value cty.Value) error {
+	if value.IsNull() || !value.Type().IsTupleType() && !value.Type().IsListType() {
+		return mismatch(value, "a list of whole numbers, such as [16, 32]")
+	}
+	*field = nil
+	for _, element := range value.AsValueSlice() {
+		var count uint32
+		if err := assignCount(reflect.ValueOf(&count).Elem(), element); err != nil {
+			return err
+		}
+		*field = append(*field, count)
+	}
 	return nil
 }
 

@@ -98,6 +98,12 @@ func toCty(value reflect.Value) cty.Value {
 			list[i] = cty.StringVal(v[i])
 		}
 		return cty.TupleVal(list)
+	case []uint32:
+		list := make([]cty.Value, len(v))
+		for i := range v {
+			list[i] = cty.NumberUIntVal(uint64(v[i]))
+		}
+		return cty.TupleVal(list)
 	}
 	value = reflect.Indirect(value)
 	switch {

@@ -358,3 +358,16 @@ func TestHeardIsSafeFromManyGoroutines(t *testing.T) {
 		}
 	}, "n1", "n2", "n3")
 }
+
+func TestDrainEndsWhenItsTimeHasCome(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		w.apply(core.DrainNode{Name: "n1", Drain: true, ResumeAfter: time.Minute})
+		w.run()
+		if w.beat(50*time.Second, "n1"); w.state("n1") != core.NodeDrained || w.proposed() != 0 {
+			t.Fatalf("the node is %s after %d proposals", w.state("n1"), w.proposed())
+		}
+		if w.beat(time.Minute, "n1"); w.state("n1") != core.NodeIdle || w.proposed() != 1 {
+			t.Errorf("the node is %s after %d proposals", w.state("n1"), w.proposed())
+		}
+	}, "n1")
+}

@@ -132,5 +132,6 @@ func busyAtLevel8(t *testing.T) *replica {
 	r.accepted(next)
 	want(t, "error", r.cancel(whole(r.View().NextJob()-1)), nil)
 	r.addFailureRecords()
+	r.addTopologyRecords()
 	return r
 }

@@ -60,8 +60,12 @@ func examples(t testing.TB) map[string]core.Command {
 		"reboot_nodes": core.RebootNodes{
 			Names: []string{"n1"}, Reboot: core.Reboot{By: "ann", Reason: "r", ASAP: true, Next: "resume"}, Cancel: true,
 		},
-		"power_nodes":   core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
-		"control_runs":  core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
+		"power_nodes":  core.PowerNodes{Names: []string{"n1"}, Request: core.PowerDown, Reason: "r", By: "ann", Addresses: []string{"10.0.0.1"}},
+		"control_runs": core.ControlRuns{Verb: core.SkipRuns, IDs: []string{"1"}, By: "ann"},
+		"update_nodes": core.UpdateNodes{
+			Names: []string{"n1"}, Comments: []string{"c"}, Extras: []string{""}, InstanceIDs: []string{"i-1"}, InstanceTypes: []string{"t"},
+			Topologies: []string{"default:s1"},
+		},
 		"recover_jobs":  core.RecoverJobs{Records: []byte{1, 2}},
 		"record_backup": core.RecordBackup{Host: "ctl-1", Interval: time.Hour, Records: 3, Failure: "disk full"},
 		"put_job_table": core.PutJobTable{By: "ann", Table: core.JobTable{

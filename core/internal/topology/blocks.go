@@ -73,9 +73,15 @@ func (b *Blocks) Hold(r Request) (blocks []int, holds bool) {
 	}
 	width, most, missing := len(counts), len(counts), r.Nodes
 	level := slices.IndexFunc(b.sizes, func(size uint32) bool { return r.Nodes <= int(size) })
+	if level < 0 && len(b.sizes) > 0 && total >= r.Nodes {
+		level = len(b.sizes) // that of all blocks together
+	}
 	if confined := level >= 0 && r.Segment == 0; confined {
 		base := int(b.sizes[0])
-		if width = int(b.sizes[level]) / base; level == 1 {
+		if level < len(b.sizes) {
+			width = int(b.sizes[level]) / base
+		}
+		if level == 1 {
 			most = (r.Nodes + base - 1) / base
 		}
 	} else if r.Segment <= 1 {

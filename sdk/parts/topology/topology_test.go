@@ -148,3 +148,18 @@ func FuzzFeed(f *testing.F) {
 		propose(t, c, `{}`).Starts(1)
 	})
 }
+
+func TestSegmentsAreSpreadOrConsolidated(t *testing.T) {
+	segments := func(option string) job {
+		return job{ID: 1, Nodes: 4, Hints: map[string]string{"segment": "2", option: "1"}}
+	}
+	idle := sdktest.New().Nodes(12, 1, 0).Data(new(abi.Data).PutFeed(Feed, []byte(blocks), sdktest.Now))
+	propose(t, idle.Queue(segments("spread-segments")), `{}`).Starts(1, 0, 1, 4, 5)
+	propose(t, fragmented(blocks).Queue(segments("neither")), `{}`).Starts(1)
+	propose(t, fragmented(blocks).Queue(segments("consolidate-segments")), `{}`).Reserves(1, time.Hour, 8, 9, 10, 11)
+}
+
+func TestAnEmptySwitchChangesNoPlacement(t *testing.T) {
+	text := "SwitchName=spare\n" + strings.Replace(tree, "s[0-2]", "s[0-2],spare", 1)
+	propose(t, fragmented(text).Queue(job{ID: 1, Nodes: 2}, job{ID: 2, Nodes: 4}), `{}`).Starts(1, 6, 7).Starts(2, 1, 2, 3, 9)
+}

@@ -14,17 +14,17 @@ type nodeNotes struct {
 	comment, extra, instanceIDs, instanceTypes, topology *string
 }
 
-// takeNodeNotes removes those keys from a list. Like Slurm, it removes a pair of quotes that no shell has.
+// takeNodeNotes removes those keys from a list.
 func takeNodeNotes(list *[]assignment) nodeNotes {
 	value := func(key string, shortest int) *string {
 		text, given := take(list, prefixes(key, shortest)...)
 		if !given {
 			return nil
 		}
-		return new(unquoted(text))
+		return &text
 	}
 	return nodeNotes{
-		comment:       value("comment", 3),
+		comment:       value("comment", 2),
 		extra:         value("extra", 1),
 		instanceIDs:   value("instanceid", 9),
 		instanceTypes: value("instancetype", 9),
@@ -32,6 +32,7 @@ func takeNodeNotes(list *[]assignment) nodeNotes {
 	}
 }
 
+// unquoted removes a pair of quotes that no shell has, as Slurm does for a reason.
 func unquoted(text string) string {
 	if len(text) >= 2 && strings.HasPrefix(text, `"`) && strings.HasSuffix(text, `"`) {
 		return text[1 : len(text)-1]
