@@ -166,3 +166,24 @@ func TestHybridCPUOffersAllItsCores(t *testing.T) {
 		{"-c4 --hint=nomultithread", "srun -c4 --cpu-bind=threads $masks", "0: 0xF"},
 	})
 }
+
+func TestJobsGetLinkedGPUs(t *testing.T) {
+	t.Parallel()
+	tree := testenv.NewTree(t, 1, 4, 1)
+	var list string
+	for minor := range 4 {
+		tree.NVIDIA(minor, 0)
+		list += fmt.Sprintf("GPU %d: NVIDIA A100 (UUID: GPU-%[1]d)\n", minor)
+	}
+	tree.Write("rowel-commands/nvidia-smi-L", list)
+	tree.Write("rowel-commands/nvidia-smitopo-m", "\t\x1b[4mGPU0\tGPU1\tGPU2\tGPU3\tCPU Affinity\x1b[0m\n"+
+		"GPU0\t X \tNV12\tSYS\tSYS\t0\nGPU1\tNV12\t X \tSYS\tSYS\t0\nGPU2\tSYS\tSYS\t X \tNV12\t0\nGPU3\tSYS\tSYS\tNV12\t X \t0\n")
+	// The outer job keeps a GPU while its script submits others.
+	const script = `$gpus; for n in 2 1; do $rowel submit --wait --gpus=$n --output=inner --wrap "echo $n: \$SLURM_JOB_GPUS" >/dev/null 2>&1; cat inner; done`
+	for setting, want := range map[string]string{
+		"": "0|1: 1|2: 2,3",
+		`gpu_links = ["-1,0,2,0", "0,-1,0,2", "2,0,-1,0", "0,2,0,-1"]`: "0|1: 2|2: 1,3",
+	} {
+		hardwareCluster(t, tree, setting).runHardwareCases([]hardwareCase{{"--gpus=1", script, want}})
+	}
+}

@@ -48,8 +48,9 @@ type Agent struct {
 	pace   pace
 
 	tmpDir string
-	groups bool     // jobs have control groups
-	lacks  []string // what jobs do without here, in words
+	mounts *wire.Mounts // nil: jobs have the agent's
+	groups bool         // jobs have control groups
+	lacks  []string     // what jobs do without here, in words
 
 	spool    *spool.Spool
 	shims    *pool
@@ -133,6 +134,9 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		return nil, err
 	}
 	if err := a.tryIsolation(); err != nil {
+		return nil, err
+	}
+	if err := a.tryMounts(); err != nil {
 		return nil, err
 	}
 	a.lacks = append(a.lacks, machine.lacks...)

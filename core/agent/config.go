@@ -50,6 +50,7 @@ type Config struct {
 
 	DirectLinks DirectLinks
 	Hardware    Hardware
+	Mounts      Mounts
 	Containers  *containerenv.Settings // nil: the defaults
 
 	Commands []checkup.Command // that health checks and automations can be granted

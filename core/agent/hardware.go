@@ -24,6 +24,8 @@ type Hardware struct {
 	GPUVendor         string // "nvidia", "amd" or "intel"; empty: detected
 	IsolateGPUs       bool   // block other jobs' GPUs with the devices cgroup
 	GPUUUIDs          bool   // name GPUs by UUID in the vendors' variables
+
+	GPULinks [][]int // the number of links from each GPU to each other; nil: detected
 }
 
 // machine is what the agent found and offers.
@@ -35,6 +37,7 @@ type machine struct {
 	threads   uint32        // per core, as the scheduler counts them
 	simulated bool          // cpus are not this machine's
 	devices   *gpu.Inventory
+	imexMajor uint32 // of the channels' devices; 0: jobs get none
 	lacks     []string
 
 	files        *sysfs.Root // used only during detection
@@ -56,6 +59,9 @@ func inspect(cfg Config) (*machine, error) {
 	}
 	if mib, known := tmpMiB(); known {
 		m.label(core.LabelTmp, mib)
+	}
+	if err := m.inspectIMEX(cfg.Mounts.IMEXChannels); err != nil {
+		return m, err
 	}
 	return m, m.inspectGPUs(cfg.NoGres)
 }
@@ -133,6 +139,9 @@ func (m *machine) inspectGPUs(offerNone bool) error {
 		m.capacity.Gres = gres.Plus(gpu.Gres(found))
 	}
 	m.devices = gpu.NewInventory(m.capacity.Gres, found, m.GPUVendor)
+	if !offerNone {
+		m.lacks = append(m.lacks, m.devices.Link(m.files, m.GPULinks)...)
+	}
 	if m.GPUUUIDs {
 		m.devices.NameByUUID()
 	}

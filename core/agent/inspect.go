@@ -23,15 +23,16 @@ type Inspection struct {
 
 // InspectedGPU is a card, a partition or a MIG instance.
 type InspectedGPU struct {
-	Index     *uint32  `json:"index"`      // as in SLURM_JOB_GPUS; null: not offered
-	Vendor    string   `json:"vendor"`     // nvidia, amd or intel; empty: unknown
-	Type      string   `json:"type"`       // as a generic resource
-	Address   string   `json:"address"`    // PCI address of its card; empty: not detected
-	UUID      string   `json:"uuid"`       // empty: unknown
-	VisibleID string   `json:"visible_id"` // in the vendor's variable, without isolation; empty: the index
-	NUMANodes []uint32 `json:"numa_nodes"` // that it is attached to
-	Shards    int      `json:"shards"`     // 0: it cannot be shared
-	Reason    string   `json:"reason"`     // why it is left out
+	Index     *uint32        `json:"index"`      // as in SLURM_JOB_GPUS; null: not offered
+	Vendor    string         `json:"vendor"`     // nvidia, amd or intel; empty: unknown
+	Type      string         `json:"type"`       // as a generic resource
+	Address   string         `json:"address"`    // PCI address of its card; empty: not detected
+	UUID      string         `json:"uuid"`       // empty: unknown
+	VisibleID string         `json:"visible_id"` // in the vendor's variable, without isolation; empty: the index
+	NUMANodes []uint32       `json:"numa_nodes"` // that it is attached to
+	Shards    int            `json:"shards"`     // 0: it cannot be shared
+	Links     map[uint32]int `json:"links"`      // number of NVLink or XGMI links to each other GPU that has any, by its index
+	Reason    string         `json:"reason"`     // why it is left out
 }
 
 // Inspect detects the hardware as New does, and creates and removes a cgroup to learn which limits work. It uses no
@@ -55,6 +56,7 @@ func Inspect(cfg Config) (in *Inspection, save func(dir string) error, err error
 	for g, reason := range m.devices.LeftOut(m.files, m.GPUVendor) {
 		in.LeftOut = append(in.LeftOut, InspectedGPU{
 			Vendor: g.Vendor, Type: g.Type, Address: g.Address, UUID: g.UUID, NUMANodes: append([]uint32{}, g.NUMA...), Reason: reason,
+			Links: map[uint32]int{},
 		})
 	}
 	return in, m.files.Save, nil
@@ -64,7 +66,12 @@ func (m *machine) describe(d *wire.Device) InspectedGPU {
 	found := m.devices.GPU(d)
 	g := InspectedGPU{
 		Index: &d.Index, Vendor: d.GetVendor(), Type: d.GetType(), Address: found.Address, UUID: found.UUID,
-		VisibleID: d.GetVisibleId(), NUMANodes: append([]uint32{}, d.GetNumaNodes()...),
+		VisibleID: d.GetVisibleId(), NUMANodes: append([]uint32{}, d.GetNumaNodes()...), Links: map[uint32]int{},
+	}
+	for _, other := range m.devices.Devices {
+		if count := m.devices.Links.Count(d.GetIndex(), other.GetIndex()); count > 0 && other.GetName() == core.GresGPU {
+			g.Links[other.GetIndex()] = count
+		}
 	}
 	layout := m.capacity.Shards.Items()
 	if i := slices.IndexFunc(layout, func(item core.ShardItem) bool { return item.Type == g.Type }); i >= 0 {

@@ -113,7 +113,7 @@ func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here demand)
 	here.strict = launch.GetSlurm().GetStrict()
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.takeShare(attempt, here),
-		TmpDir: a.tmpDir, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
+		TmpDir: a.tmpDir, Mounts: a.mounts, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),
 		HostCommand: a.cfg.Host, Slurm: cmp.Or(launch.GetSlurm(), a.slurm.Load()),
 		MaxOutput: a.cfg.MaxOutput, Container: a.cfg.Container, UnkillableTimeout: durationpb.New(a.cfg.UnkillableTimeout),
 	}

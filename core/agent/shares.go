@@ -80,7 +80,11 @@ func (s *shares) pickDevices(d demand) (chosen []*wire.Device) {
 		free := slices.DeleteFunc(slices.Clone(s.devices.Devices), func(device *wire.Device) bool {
 			return device.GetName() != item.Name || device.GetType() != item.Type || s.isHeld(device)
 		})
-		chosen = append(chosen, gpu.Pick(free, int(item.Count), d.layout.Sockets > 1)...)
+		links, spread := s.devices.Links, d.layout.Sockets > 1
+		if item.Name != core.GresGPU {
+			links, spread = nil, false
+		}
+		chosen = append(chosen, gpu.Pick(free, links, int(item.Count), spread)...)
 	}
 	slices.SortFunc(chosen, compareDevices)
 	return chosen

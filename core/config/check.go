@@ -45,6 +45,7 @@ func (c *Config) check(found Problems) Problems {
 	k.listeners()
 	k.raft()
 	k.agent()
+	k.mounts()
 	k.hooks()
 	k.containers()
 	k.commands()
@@ -203,6 +204,9 @@ func (k *checker) agent() {
 	}
 	if k.Agent.GPUVendor != "" {
 		k.oneOf("agent.gpu_vendor", k.Agent.GPUVendor, "nvidia", "amd", "intel")
+	}
+	if _, err := ParseGPULinks(k.Agent.GPULinks); err != nil {
+		k.addf("agent.gpu_links", "%v", err)
 	}
 	if k.Agent.IsolateGPUs && k.Agent.Groups == GroupsOff {
 		k.addf("agent.isolate_gpus", "requires cgroups, but agent.control_groups is off")

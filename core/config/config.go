@@ -152,6 +152,12 @@ type Agent struct {
 	GPUUUIDs       bool   `hcl:"gpu_uuids"`
 	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
 
+	PrivateDirs    []string `hcl:"private_dirs"`     // see ParsePrivateDir
+	PrivateBaseDir string   `hcl:"private_base_dir"` // empty: TmpDir
+	PrivateKeep    []string `hcl:"private_keep"`     // paths below PrivateDirs that stay the node's
+	IMEXChannels   int      `hcl:"imex_channels"`    // 0: jobs get none of their own
+
+	GPULinks         []string      `hcl:"gpu_links"`          // see ParseGPULinks; empty: detected
 	GPUUsage         []string      `hcl:"gpu_usage"`          // names of commands
 	GPUUsageInterval time.Duration `hcl:"gpu_usage_interval"` // 0: the agent's default
 

@@ -254,6 +254,7 @@ type RunJob struct {
 	HostCommand       []string               `protobuf:"bytes,13,rep,name=host_command,json=hostCommand,proto3" json:"host_command,omitempty"`                   // what start_host runs
 	Slurm             *SlurmSettings         `protobuf:"bytes,14,opt,name=slurm,proto3" json:"slurm,omitempty"`                                                  // also for a host, whose launch has none; not set: unknown
 	WholeJob          *Job                   `protobuf:"bytes,15,opt,name=whole_job,json=wholeJob,proto3" json:"whole_job,omitempty"`                            // for the hooks of a host, whose launch has only a part of the job
+	Mounts            *Mounts                `protobuf:"bytes,30,opt,name=mounts,proto3" json:"mounts,omitempty"`                                                // not set: the job has the node's mount namespace
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -400,6 +401,175 @@ func (x *RunJob) GetWholeJob() *Job {
 	return nil
 }
 
+func (x *RunJob) GetMounts() *Mounts {
+	if x != nil {
+		return x.Mounts
+	}
+	return nil
+}
+
+// The mount namespace of a job.
+type Mounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Dirs          []*PrivateDir          `protobuf:"bytes,1,rep,name=dirs,proto3" json:"dirs,omitempty"`
+	BaseDir       string                 `protobuf:"bytes,2,opt,name=base_dir,json=baseDir,proto3" json:"base_dir,omitempty"`                 // holds those of dirs that are on disk
+	Keep          []string               `protobuf:"bytes,3,rep,name=keep,proto3" json:"keep,omitempty"`                                      // paths that stay the node's, also within dirs
+	ImexMajor     uint32                 `protobuf:"varint,4,opt,name=imex_major,json=imexMajor,proto3" json:"imex_major,omitempty"`          // of the IMEX channels' devices
+	ImexChannels  uint32                 `protobuf:"varint,5,opt,name=imex_channels,json=imexChannels,proto3" json:"imex_channels,omitempty"` // their number; 0: the job gets none of its own
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Mounts) Reset() {
+	*x = Mounts{}
+	mi := &file_core_wire_shim_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Mounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Mounts) ProtoMessage() {}
+
+func (x *Mounts) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_shim_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Mounts.ProtoReflect.Descriptor instead.
+func (*Mounts) Descriptor() ([]byte, []int) {
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Mounts) GetDirs() []*PrivateDir {
+	if x != nil {
+		return x.Dirs
+	}
+	return nil
+}
+
+func (x *Mounts) GetBaseDir() string {
+	if x != nil {
+		return x.BaseDir
+	}
+	return ""
+}
+
+func (x *Mounts) GetKeep() []string {
+	if x != nil {
+		return x.Keep
+	}
+	return nil
+}
+
+func (x *Mounts) GetImexMajor() uint32 {
+	if x != nil {
+		return x.ImexMajor
+	}
+	return 0
+}
+
+func (x *Mounts) GetImexChannels() uint32 {
+	if x != nil {
+		return x.ImexChannels
+	}
+	return 0
+}
+
+// A directory of which each job has its own instance.
+type PrivateDir struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Tmpfs         bool                   `protobuf:"varint,2,opt,name=tmpfs,proto3" json:"tmpfs,omitempty"`
+	Size          string                 `protobuf:"bytes,3,opt,name=size,proto3" json:"size,omitempty"` // of a tmpfs, as mount takes it; empty: its default
+	NoExec        bool                   `protobuf:"varint,4,opt,name=no_exec,json=noExec,proto3" json:"no_exec,omitempty"`
+	NoSuid        bool                   `protobuf:"varint,5,opt,name=no_suid,json=noSuid,proto3" json:"no_suid,omitempty"`
+	NoDev         bool                   `protobuf:"varint,6,opt,name=no_dev,json=noDev,proto3" json:"no_dev,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrivateDir) Reset() {
+	*x = PrivateDir{}
+	mi := &file_core_wire_shim_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrivateDir) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrivateDir) ProtoMessage() {}
+
+func (x *PrivateDir) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_shim_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrivateDir.ProtoReflect.Descriptor instead.
+func (*PrivateDir) Descriptor() ([]byte, []int) {
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PrivateDir) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *PrivateDir) GetTmpfs() bool {
+	if x != nil {
+		return x.Tmpfs
+	}
+	return false
+}
+
+func (x *PrivateDir) GetSize() string {
+	if x != nil {
+		return x.Size
+	}
+	return ""
+}
+
+func (x *PrivateDir) GetNoExec() bool {
+	if x != nil {
+		return x.NoExec
+	}
+	return false
+}
+
+func (x *PrivateDir) GetNoSuid() bool {
+	if x != nil {
+		return x.NoSuid
+	}
+	return false
+}
+
+func (x *PrivateDir) GetNoDev() bool {
+	if x != nil {
+		return x.NoDev
+	}
+	return false
+}
+
 // The node's prolog and epilog programs. Each is a path, or empty. Prolog and epilog are lists; see hook.Programs.
 type Hooks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -415,7 +585,7 @@ type Hooks struct {
 
 func (x *Hooks) Reset() {
 	*x = Hooks{}
-	mi := &file_core_wire_shim_proto_msgTypes[2]
+	mi := &file_core_wire_shim_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +597,7 @@ func (x *Hooks) String() string {
 func (*Hooks) ProtoMessage() {}
 
 func (x *Hooks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[2]
+	mi := &file_core_wire_shim_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +610,7 @@ func (x *Hooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hooks.ProtoReflect.Descriptor instead.
 func (*Hooks) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Hooks) GetProlog() string {
@@ -512,7 +682,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_core_wire_shim_proto_msgTypes[3]
+	mi := &file_core_wire_shim_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +694,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[3]
+	mi := &file_core_wire_shim_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +707,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Share) GetCpus() []uint32 {
@@ -670,7 +840,7 @@ type MoveJob struct {
 
 func (x *MoveJob) Reset() {
 	*x = MoveJob{}
-	mi := &file_core_wire_shim_proto_msgTypes[4]
+	mi := &file_core_wire_shim_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +852,7 @@ func (x *MoveJob) String() string {
 func (*MoveJob) ProtoMessage() {}
 
 func (x *MoveJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[4]
+	mi := &file_core_wire_shim_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +865,7 @@ func (x *MoveJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveJob.ProtoReflect.Descriptor instead.
 func (*MoveJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MoveJob) GetJob() *RunningJob {
@@ -726,7 +896,7 @@ type Device struct {
 
 func (x *Device) Reset() {
 	*x = Device{}
-	mi := &file_core_wire_shim_proto_msgTypes[5]
+	mi := &file_core_wire_shim_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -738,7 +908,7 @@ func (x *Device) String() string {
 func (*Device) ProtoMessage() {}
 
 func (x *Device) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[5]
+	mi := &file_core_wire_shim_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -751,7 +921,7 @@ func (x *Device) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Device.ProtoReflect.Descriptor instead.
 func (*Device) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Device) GetName() string {
@@ -809,7 +979,7 @@ type EndJob struct {
 
 func (x *EndJob) Reset() {
 	*x = EndJob{}
-	mi := &file_core_wire_shim_proto_msgTypes[6]
+	mi := &file_core_wire_shim_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -821,7 +991,7 @@ func (x *EndJob) String() string {
 func (*EndJob) ProtoMessage() {}
 
 func (x *EndJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[6]
+	mi := &file_core_wire_shim_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -834,7 +1004,7 @@ func (x *EndJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJob.ProtoReflect.Descriptor instead.
 func (*EndJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *EndJob) GetReport() *JobReport {
@@ -876,7 +1046,7 @@ type ShimNews struct {
 
 func (x *ShimNews) Reset() {
 	*x = ShimNews{}
-	mi := &file_core_wire_shim_proto_msgTypes[7]
+	mi := &file_core_wire_shim_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -888,7 +1058,7 @@ func (x *ShimNews) String() string {
 func (*ShimNews) ProtoMessage() {}
 
 func (x *ShimNews) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[7]
+	mi := &file_core_wire_shim_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -901,7 +1071,7 @@ func (x *ShimNews) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShimNews.ProtoReflect.Descriptor instead.
 func (*ShimNews) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ShimNews) GetKind() isShimNews_Kind {
@@ -1023,7 +1193,7 @@ type SpoolFailure struct {
 
 func (x *SpoolFailure) Reset() {
 	*x = SpoolFailure{}
-	mi := &file_core_wire_shim_proto_msgTypes[8]
+	mi := &file_core_wire_shim_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1205,7 @@ func (x *SpoolFailure) String() string {
 func (*SpoolFailure) ProtoMessage() {}
 
 func (x *SpoolFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[8]
+	mi := &file_core_wire_shim_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1218,7 @@ func (x *SpoolFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpoolFailure.ProtoReflect.Descriptor instead.
 func (*SpoolFailure) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SpoolFailure) GetError() string {
@@ -1078,7 +1248,7 @@ type ShimHello struct {
 
 func (x *ShimHello) Reset() {
 	*x = ShimHello{}
-	mi := &file_core_wire_shim_proto_msgTypes[9]
+	mi := &file_core_wire_shim_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1260,7 @@ func (x *ShimHello) String() string {
 func (*ShimHello) ProtoMessage() {}
 
 func (x *ShimHello) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_shim_proto_msgTypes[9]
+	mi := &file_core_wire_shim_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1273,7 @@ func (x *ShimHello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShimHello.ProtoReflect.Descriptor instead.
 func (*ShimHello) Descriptor() ([]byte, []int) {
-	return file_core_wire_shim_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_shim_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ShimHello) GetRunning() *RunningJob {
@@ -1161,7 +1331,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x04move\x18\f \x01(\v2\x11.rowel.v1.MoveJobH\x00R\x04move\x122\n" +
 	"\n" +
 	"lost_nodes\x18\x14 \x01(\v2\x11.rowel.v1.StepJobH\x00R\tlostNodesB\x06\n" +
-	"\x04kind\"\xea\x04\n" +
+	"\x04kind\"\x94\x05\n" +
 	"\x06RunJob\x12(\n" +
 	"\x06launch\x18\x01 \x01(\v2\x10.rowel.v1.LaunchR\x06launch\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x126\n" +
@@ -1181,7 +1351,23 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x12unkillable_timeout\x18\f \x01(\v2\x19.google.protobuf.DurationR\x11unkillableTimeout\x12!\n" +
 	"\fhost_command\x18\r \x03(\tR\vhostCommand\x12-\n" +
 	"\x05slurm\x18\x0e \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x12*\n" +
-	"\twhole_job\x18\x0f \x01(\v2\r.rowel.v1.JobR\bwholeJob\"\xc6\x01\n" +
+	"\twhole_job\x18\x0f \x01(\v2\r.rowel.v1.JobR\bwholeJob\x12(\n" +
+	"\x06mounts\x18\x1e \x01(\v2\x10.rowel.v1.MountsR\x06mounts\"\xa5\x01\n" +
+	"\x06Mounts\x12(\n" +
+	"\x04dirs\x18\x01 \x03(\v2\x14.rowel.v1.PrivateDirR\x04dirs\x12\x19\n" +
+	"\bbase_dir\x18\x02 \x01(\tR\abaseDir\x12\x12\n" +
+	"\x04keep\x18\x03 \x03(\tR\x04keep\x12\x1d\n" +
+	"\n" +
+	"imex_major\x18\x04 \x01(\rR\timexMajor\x12#\n" +
+	"\rimex_channels\x18\x05 \x01(\rR\fimexChannels\"\x93\x01\n" +
+	"\n" +
+	"PrivateDir\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
+	"\x05tmpfs\x18\x02 \x01(\bR\x05tmpfs\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\tR\x04size\x12\x17\n" +
+	"\ano_exec\x18\x04 \x01(\bR\x06noExec\x12\x17\n" +
+	"\ano_suid\x18\x05 \x01(\bR\x06noSuid\x12\x15\n" +
+	"\x06no_dev\x18\x06 \x01(\bR\x05noDev\"\xc6\x01\n" +
 	"\x05Hooks\x12\x16\n" +
 	"\x06prolog\x18\x01 \x01(\tR\x06prolog\x12\x16\n" +
 	"\x06epilog\x18\x02 \x01(\tR\x06epilog\x12\x1f\n" +
@@ -1264,77 +1450,81 @@ func file_core_wire_shim_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_shim_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 	file_core_wire_shim_proto_goTypes  = []any{
 		(*ShimRequest)(nil),         // 0: rowel.v1.ShimRequest
 		(*RunJob)(nil),              // 1: rowel.v1.RunJob
-		(*Hooks)(nil),               // 2: rowel.v1.Hooks
-		(*Share)(nil),               // 3: rowel.v1.Share
-		(*MoveJob)(nil),             // 4: rowel.v1.MoveJob
-		(*Device)(nil),              // 5: rowel.v1.Device
-		(*EndJob)(nil),              // 6: rowel.v1.EndJob
-		(*ShimNews)(nil),            // 7: rowel.v1.ShimNews
-		(*SpoolFailure)(nil),        // 8: rowel.v1.SpoolFailure
-		(*ShimHello)(nil),           // 9: rowel.v1.ShimHello
-		(*SuspendJob)(nil),          // 10: rowel.v1.SuspendJob
-		(*SignalJob)(nil),           // 11: rowel.v1.SignalJob
-		(*SetTimeLimit)(nil),        // 12: rowel.v1.SetTimeLimit
-		(*StepMessage)(nil),         // 13: rowel.v1.StepMessage
-		(*StepQuery)(nil),           // 14: rowel.v1.StepQuery
-		(*RunningJob)(nil),          // 15: rowel.v1.RunningJob
-		(*StepJob)(nil),             // 16: rowel.v1.StepJob
-		(*Launch)(nil),              // 17: rowel.v1.Launch
-		(*durationpb.Duration)(nil), // 18: google.protobuf.Duration
-		(*SlurmSettings)(nil),       // 19: rowel.v1.SlurmSettings
-		(*Job)(nil),                 // 20: rowel.v1.Job
-		(*JobReport)(nil),           // 21: rowel.v1.JobReport
-		KillCause(0),                // 22: rowel.v1.KillCause
-		(*JobExit)(nil),             // 23: rowel.v1.JobExit
-		(*StepAnswer)(nil),          // 24: rowel.v1.StepAnswer
-		(*StepRecord)(nil),          // 25: rowel.v1.StepRecord
+		(*Mounts)(nil),              // 2: rowel.v1.Mounts
+		(*PrivateDir)(nil),          // 3: rowel.v1.PrivateDir
+		(*Hooks)(nil),               // 4: rowel.v1.Hooks
+		(*Share)(nil),               // 5: rowel.v1.Share
+		(*MoveJob)(nil),             // 6: rowel.v1.MoveJob
+		(*Device)(nil),              // 7: rowel.v1.Device
+		(*EndJob)(nil),              // 8: rowel.v1.EndJob
+		(*ShimNews)(nil),            // 9: rowel.v1.ShimNews
+		(*SpoolFailure)(nil),        // 10: rowel.v1.SpoolFailure
+		(*ShimHello)(nil),           // 11: rowel.v1.ShimHello
+		(*SuspendJob)(nil),          // 12: rowel.v1.SuspendJob
+		(*SignalJob)(nil),           // 13: rowel.v1.SignalJob
+		(*SetTimeLimit)(nil),        // 14: rowel.v1.SetTimeLimit
+		(*StepMessage)(nil),         // 15: rowel.v1.StepMessage
+		(*StepQuery)(nil),           // 16: rowel.v1.StepQuery
+		(*RunningJob)(nil),          // 17: rowel.v1.RunningJob
+		(*StepJob)(nil),             // 18: rowel.v1.StepJob
+		(*Launch)(nil),              // 19: rowel.v1.Launch
+		(*durationpb.Duration)(nil), // 20: google.protobuf.Duration
+		(*SlurmSettings)(nil),       // 21: rowel.v1.SlurmSettings
+		(*Job)(nil),                 // 22: rowel.v1.Job
+		(*JobReport)(nil),           // 23: rowel.v1.JobReport
+		KillCause(0),                // 24: rowel.v1.KillCause
+		(*JobExit)(nil),             // 25: rowel.v1.JobExit
+		(*StepAnswer)(nil),          // 26: rowel.v1.StepAnswer
+		(*StepRecord)(nil),          // 27: rowel.v1.StepRecord
 	}
 )
 
 var file_core_wire_shim_proto_depIdxs = []int32{
 	1,  // 0: rowel.v1.ShimRequest.run:type_name -> rowel.v1.RunJob
-	6,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
-	10, // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
-	11, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
-	12, // 4: rowel.v1.ShimRequest.time_limit:type_name -> rowel.v1.SetTimeLimit
-	13, // 5: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
-	14, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
-	15, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
-	4,  // 8: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
-	16, // 9: rowel.v1.ShimRequest.lost_nodes:type_name -> rowel.v1.StepJob
-	17, // 10: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
-	18, // 11: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
-	3,  // 12: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
-	2,  // 13: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
-	18, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
-	19, // 15: rowel.v1.RunJob.slurm:type_name -> rowel.v1.SlurmSettings
-	20, // 16: rowel.v1.RunJob.whole_job:type_name -> rowel.v1.Job
-	18, // 17: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
-	5,  // 18: rowel.v1.Share.devices:type_name -> rowel.v1.Device
-	15, // 19: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
-	3,  // 20: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
-	21, // 21: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
-	22, // 22: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
-	23, // 23: rowel.v1.EndJob.exit:type_name -> rowel.v1.JobExit
-	9,  // 24: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
-	21, // 25: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
-	13, // 26: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
-	24, // 27: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
-	21, // 28: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
-	8,  // 29: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
-	23, // 30: rowel.v1.ShimNews.status:type_name -> rowel.v1.JobExit
-	25, // 31: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
-	15, // 32: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	3,  // 33: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	8,  // 1: rowel.v1.ShimRequest.end:type_name -> rowel.v1.EndJob
+	12, // 2: rowel.v1.ShimRequest.suspend:type_name -> rowel.v1.SuspendJob
+	13, // 3: rowel.v1.ShimRequest.signal:type_name -> rowel.v1.SignalJob
+	14, // 4: rowel.v1.ShimRequest.time_limit:type_name -> rowel.v1.SetTimeLimit
+	15, // 5: rowel.v1.ShimRequest.step:type_name -> rowel.v1.StepMessage
+	16, // 6: rowel.v1.ShimRequest.step_query:type_name -> rowel.v1.StepQuery
+	17, // 7: rowel.v1.ShimRequest.start_host:type_name -> rowel.v1.RunningJob
+	6,  // 8: rowel.v1.ShimRequest.move:type_name -> rowel.v1.MoveJob
+	18, // 9: rowel.v1.ShimRequest.lost_nodes:type_name -> rowel.v1.StepJob
+	19, // 10: rowel.v1.RunJob.launch:type_name -> rowel.v1.Launch
+	20, // 11: rowel.v1.RunJob.kill_wait:type_name -> google.protobuf.Duration
+	5,  // 12: rowel.v1.RunJob.share:type_name -> rowel.v1.Share
+	4,  // 13: rowel.v1.RunJob.hooks:type_name -> rowel.v1.Hooks
+	20, // 14: rowel.v1.RunJob.unkillable_timeout:type_name -> google.protobuf.Duration
+	21, // 15: rowel.v1.RunJob.slurm:type_name -> rowel.v1.SlurmSettings
+	22, // 16: rowel.v1.RunJob.whole_job:type_name -> rowel.v1.Job
+	2,  // 17: rowel.v1.RunJob.mounts:type_name -> rowel.v1.Mounts
+	3,  // 18: rowel.v1.Mounts.dirs:type_name -> rowel.v1.PrivateDir
+	20, // 19: rowel.v1.Hooks.timeout:type_name -> google.protobuf.Duration
+	7,  // 20: rowel.v1.Share.devices:type_name -> rowel.v1.Device
+	17, // 21: rowel.v1.MoveJob.job:type_name -> rowel.v1.RunningJob
+	5,  // 22: rowel.v1.MoveJob.share:type_name -> rowel.v1.Share
+	23, // 23: rowel.v1.EndJob.report:type_name -> rowel.v1.JobReport
+	24, // 24: rowel.v1.EndJob.cause:type_name -> rowel.v1.KillCause
+	25, // 25: rowel.v1.EndJob.exit:type_name -> rowel.v1.JobExit
+	11, // 26: rowel.v1.ShimNews.hello:type_name -> rowel.v1.ShimHello
+	23, // 27: rowel.v1.ShimNews.ended:type_name -> rowel.v1.JobReport
+	15, // 28: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
+	26, // 29: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
+	23, // 30: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
+	10, // 31: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
+	25, // 32: rowel.v1.ShimNews.status:type_name -> rowel.v1.JobExit
+	27, // 33: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
+	17, // 34: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	5,  // 35: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	36, // [36:36] is the sub-list for method output_type
+	36, // [36:36] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1360,7 +1550,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimRequest_Move)(nil),
 		(*ShimRequest_LostNodes)(nil),
 	}
-	file_core_wire_shim_proto_msgTypes[7].OneofWrappers = []any{
+	file_core_wire_shim_proto_msgTypes[9].OneofWrappers = []any{
 		(*ShimNews_Hello)(nil),
 		(*ShimNews_Ended)(nil),
 		(*ShimNews_Step)(nil),
@@ -1374,7 +1564,7 @@ func file_core_wire_shim_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_shim_proto_rawDesc), len(file_core_wire_shim_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -159,6 +159,21 @@ func (g *Group) Start(attr *syscall.SysProcAttr, fork func() error) error {
 	return g.group.start(attr, fork)
 }
 
+// StartOnThread is Start for a fork that must run on the caller's thread, which is locked and not the main one.
+func (g *Group) StartOnThread(attr *syscall.SysProcAttr, fork func() error) error {
+	legacy, isLegacy := g.group.(*legacyGroup)
+	if !isLegacy {
+		return g.group.start(attr, fork)
+	}
+	thread := unix.Gettid()
+	err := legacy.dirs.join("tasks", thread)
+	if err == nil {
+		err = fork()
+	}
+	_ = legacy.parent.dirs("").join("tasks", thread) // otherwise the thread leaves the group when it ends
+	return err
+}
+
 // Add moves a running process into the group, without its present children.
 func (g *Group) Add(pid int) error { return g.group.add(pid) }
 

@@ -38,7 +38,8 @@ func (k *keeper) replyTo(t *task, s *step) (containerlink.Reply, error) {
 	})
 	maps.Copy(set, variablesOf(gpus.Process.Env))
 	maps.Copy(set, map[string]string{
-		"TMPDIR": s.instance.plan.tmpDirOf(t), "SLURM_TMPDIR": "/tmp", "ROWEL_TMPDIR": "/tmp", "PWD": s.dir, containerenv.Inside: "1",
+		"TMPDIR": s.instance.plan.tmpDirOf(t), "SLURM_TMPDIR": t.tmpInside(), "ROWEL_TMPDIR": t.tmpInside(),
+		"PWD": s.dir, containerenv.Inside: "1",
 	})
 	reply := containerlink.Reply{
 		Set: environ.List(set), Unset: []string{containerenv.Save, "PYXIS_CONTAINER_SAVE"}, Dir: s.dir, Script: s.instance.plan.Script,

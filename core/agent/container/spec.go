@@ -107,10 +107,15 @@ func nodeMounts(unshare []string) []specs.Mount {
 	return mounts
 }
 
-// jobMounts returns the job's temporary directory and the agent's socket.
+// jobMounts returns the job's private directories, its temporary directory and the agent's socket.
 func jobMounts(t *task) (mounts []specs.Mount) {
-	targets := []string{"/tmp"}
-	if !strings.HasPrefix(t.tmp, "/tmp/") { // PMIx names files by their paths on the node; see also linkTmp
+	for _, dir := range t.privateDirs {
+		if !within(dir, "/dev") { // see nodeMounts
+			mounts = append(mounts, bind(dir, dir))
+		}
+	}
+	targets := []string{t.tmpInside()}
+	if targets[0] != t.tmp && !strings.HasPrefix(t.tmp, "/tmp/") { // PMIx names files by their paths on the node; see also linkTmp
 		targets = append(targets, t.tmp)
 	}
 	for _, target := range targets { // neither "du /tmp" nor "rm -r /tmp" may reach the containers themselves
@@ -130,6 +135,9 @@ func jobMounts(t *task) (mounts []specs.Mount) {
 // linkTmp makes the node's path of a temporary directory below /tmp valid in the container, for a task with PMIx
 // or X11.
 func linkTmp(t *task) {
+	if t.tmpInside() == t.tmp {
+		return
+	}
 	below, found := strings.CutPrefix(t.tmp, "/tmp/")
 	if _, pmix := t.variables["PMIX_RANK"]; found && (pmix || within(t.variables["XAUTHORITY"], t.tmp)) {
 		link := filepath.Join(t.tmp, below)

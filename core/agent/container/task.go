@@ -6,29 +6,36 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 // task is a request for a container, with its options parsed.
 type task struct {
 	containerlink.Request
-	variables map[string]string
-	options   containerenv.Options
-	tmp       string // the job's temporary directory
-	name      string // empty: the container ends with the step
-	nameFlag  string
-	mounts    []containerenv.Mount
-	unshare   []string
-	notes     io.Writer // the task's standard error; only the keeper sets it
+	variables   map[string]string
+	options     containerenv.Options
+	tmp         string   // the job's temporary directory
+	privateDirs []string // see agent.private_dirs
+	name        string   // empty: the container ends with the step
+	nameFlag    string
+	mounts      []containerenv.Mount
+	unshare     []string
+	notes       io.Writer // the task's standard error; only the keeper sets it
 }
 
 func newTask(r containerlink.Request) (t *task, err error) {
 	t = &task{Request: r, variables: variablesOf(r.Environment), options: containerenv.Read(r.Environment)}
 	if t.tmp = t.variables["SLURM_TMPDIR"]; t.tmp == "" {
 		return nil, errors.New("SLURM_TMPDIR is not set: containers run within jobs")
+	}
+	if record := t.variables[localsock.RecordVariable]; record != "" {
+		t.privateDirs = tmpdir.ReadPrivate(record).Dirs
 	}
 	if name := t.options[containerenv.Name]; name != "" {
 		if t.name, t.nameFlag, err = containerenv.ParseName(name); err != nil {
@@ -40,6 +47,14 @@ func newTask(r containerlink.Request) (t *task, err error) {
 	}
 	t.unshare, err = containerenv.ParseUnshare(t.options[containerenv.Unshare])
 	return t, err
+}
+
+// tmpInside returns the path of the job's temporary directory in a container: /tmp, unless the job has a private one.
+func (t *task) tmpInside() string {
+	if slices.Contains(t.privateDirs, tmpdir.Shared) {
+		return t.tmp
+	}
+	return tmpdir.Shared
 }
 
 // stepKey is the same for the tasks of a step on this node that have the same options.

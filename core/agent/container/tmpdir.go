@@ -14,7 +14,7 @@ import (
 // tmpDirOf returns a task's TMPDIR: the one that its user has chosen if the container can write there, and otherwise /tmp.
 func (p *plan) tmpDirOf(t *task) string {
 	chosen := t.variables["TMPDIR"]
-	if dir := path.Clean(chosen); path.IsAbs(dir) && dir != t.tmp && p.makeWritable(dir) {
+	if dir := path.Clean(chosen); path.IsAbs(dir) && (dir != t.tmp || dir == t.tmpInside()) && p.makeWritable(dir) {
 		return chosen
 	}
 	return tmpdir.Shared

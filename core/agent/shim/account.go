@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
@@ -26,6 +27,8 @@ type account struct {
 	// credential is what the processes take on; nil when the agent runs as that user
 	// already.
 	credential *syscall.Credential
+
+	mounts *mountns.Namespace // in which do resolves paths; nil: the node's
 }
 
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid
@@ -100,7 +103,15 @@ func groupsOf(u *user.User) ([]uint32, error) {
 // f must not start goroutines or processes.
 func (a account) do(f func() error) error {
 	if a.credential == nil {
-		return f()
+		return a.mounts.Do(f)
+	}
+	if a.mounts != nil {
+		return a.mounts.Do(func() error { // its thread is not used again
+			if err := takeFileRights(a.credential); err != nil {
+				return fmt.Errorf("switch to uid %d: %w", a.credential.Uid, err)
+			}
+			return f()
+		})
 	}
 	result := make(chan error, 1)
 	go func() {

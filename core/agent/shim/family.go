@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -35,8 +36,9 @@ type command struct {
 	stdin          *os.File
 	stdout, stderr *os.File
 	credential     *syscall.Credential
-	group          *cgroup.Group // nil: the one of this process
-	slack          uintptr       // of its timers, in nanoseconds; 0: the usual one
+	group          *cgroup.Group      // nil: the one of this process
+	mounts         *mountns.Namespace // nil: those of this process
+	slack          uintptr            // of its timers, in nanoseconds; 0: the usual one
 }
 
 // newFamily makes this process the parent of orphans. It takes over the reaping of every
@@ -75,10 +77,13 @@ func (f *family) start(c command) (pid int, ended <-chan unix.WaitStatus, err er
 			return err
 		})
 	}
-	if c.group != nil {
+	switch {
+	case c.group == nil:
+		err = c.mounts.Do(fork)
+	case c.mounts == nil:
 		err = c.group.Start(attributes.Sys, fork)
-	} else {
-		err = fork()
+	default:
+		err = c.mounts.Do(func() error { return c.group.StartOnThread(attributes.Sys, fork) })
 	}
 	if handle == nil {
 		return 0, nil, err

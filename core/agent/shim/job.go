@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
@@ -45,6 +46,7 @@ type job struct {
 	clock    *limitClock
 	steps    *steps // nil: the job has no step manager here
 	agent    newsTransport
+	mounts   *mountns.Namespace // set before the first process starts; nil: the node's
 
 	exited  func(core.JobReport, *wire.JobExit) // tells the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
@@ -148,6 +150,12 @@ func (j *job) work(acc account) core.JobReport {
 	note := tmpDirNote(j.spool, j.attempt)
 	_ = os.Symlink(tmp, note) // without it, the directory is left only if this process is killed
 	defer j.clear("temporary directory", func() error { return removeTmpDir(tmp, note) })
+	if j.order.GetMounts() != nil {
+		defer j.clear("private directories", j.removeMounts)
+		if err := j.makeMounts(tmp); err != nil {
+			return NodeFault(j.node, err)
+		}
+	}
 	var group *cgroup.Group
 	if j.order.GetControlGroups() {
 		if group, err = j.makeGroup(); err != nil {

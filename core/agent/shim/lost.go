@@ -28,7 +28,7 @@ func ClearLost(s *spool.Spool, tmpDir string, lost map[spool.Attempt]spool.Recor
 	}
 	var problems []error
 	for attempt := range lost {
-		problems = append(problems, removeLostTmpDirs(s, tmpDir, attempt), adopt.Drop(s, attempt))
+		problems = append(problems, removeLostTmpDirs(s, tmpDir, attempt), removePrivateDirs(s, attempt), adopt.Drop(s, attempt))
 	}
 	if host, err := cgroup.Open(s.Dir()); err == nil {
 		living, err := s.Shims()

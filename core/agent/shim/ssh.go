@@ -47,6 +47,9 @@ func (j *job) adoptSession(server procfs.Stat) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := j.mounts.ShareWith(server.PID); err != nil {
+		return err
+	}
 	s.Shim, s.Boot, s.Mark = self, BootID(), recordVariable+"="+j.spool.RecordPath(j.attempt)
 	if c.group != nil {
 		s.Procs = c.group.ProcsFile()

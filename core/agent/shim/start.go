@@ -33,7 +33,7 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	submitted, noLogin := j.submittedEnvironment(acc, group)
 	c = command{
 		directory: cmp.Or(j.info.Spec.WorkDir, "/"), environment: jobEnvironment(j.info, submitted, at),
-		credential: acc.credential, group: group,
+		credential: acc.credential, group: group, mounts: j.mounts,
 	}
 	if c.environment, err = j.steps.open(c, at); err != nil {
 		return c, nodeError{err}
@@ -42,14 +42,19 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 		if err := checkWay(j.spool.Dir(), filepath.Dir(tmp)); err != nil {
 			return nodeError{fmt.Errorf("non-root users such as %s cannot run jobs on %s: %w", acc.name, j.node, err)}
 		}
-		return acc.checkDirectory(c.directory)
+		return nil
 	})
 	if err != nil {
 		return c, err
 	}
-	if err := j.openFiles(&c, acc); err != nil {
+	moved, err := j.checkWorkDir(&c, acc)
+	if err != nil {
 		return c, err
 	}
+	if err := j.openFiles(&c, acc); err != nil { // on the node, so that output outlasts a private directory
+		return c, err
+	}
+	acc.mounts = j.mounts
 	defer func() {
 		if err != nil {
 			c.closeFiles()
@@ -57,6 +62,9 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	}()
 	if noLogin != nil {
 		_, _ = fmt.Fprintf(c.stderr, "rowel: warning: %v\n", noLogin) // the job can run without
+	}
+	if moved != "" {
+		_, _ = fmt.Fprintf(c.stderr, "rowel: warning: %s\n", moved)
 	}
 	if err := j.runTaskProlog(&c); err != nil {
 		return c, err

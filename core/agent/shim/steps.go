@@ -81,7 +81,9 @@ func (s *steps) open(first command, at place) ([]string, error) {
 	s.listener, s.hostCommand = listener, func() command {
 		at.peers, at.script, at.host = nil, false, true
 		environment := append(jobEnvironment(s.job.info, nil, at), steplink.ManagerVariable+"="+address)
-		return command{directory: "/", environment: environment, credential: first.credential, group: first.group}
+		return command{
+			directory: "/", environment: environment, credential: first.credential, group: first.group, mounts: first.mounts,
+		}
 	}
 	go s.accept(listener)
 	return first.environment, nil

@@ -14,15 +14,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
 // tmpDirName returns the name of the attempt's temporary directory. It is the same on all nodes of the job and of its other
 // components, so a path that the script expands holds on each.
 func (j *job) tmpDirName() string {
-	id := cmp.Or(core.JobID(j.order.GetHetLeader()), j.info.HetLeader(), j.info.ID)
-	return shortHash(fmt.Sprint(id, j.info.Attempt, j.info.Spec.UID, j.info.SubmittedAt.UnixNano()))[:tmpNameBytes]
+	return shortHash(fmt.Sprint(j.leaderID(), j.info.Attempt, j.info.Spec.UID, j.info.SubmittedAt.UnixNano()))[:tmpNameBytes]
 }
 
 // tmpNameBytes is small, because programs create sockets below the directory: Ray's leave 39 bytes for its path.

@@ -161,6 +161,7 @@ func newAgent(
 		UnkillableTimeout: c.Agent.UnkillableTimeout,
 		DirectLinks:       agent.DirectLinks{Enabled: c.Agent.DirectLinks, Listen: c.Agent.Listen, Advertise: c.Agent.Advertise},
 		Hardware:          hardwareOf(c),
+		Mounts:            mountsOf(c),
 		Containers:        new(containerSettings(c.Containers)),
 	}, api.StandbyDialer(ctx, options...), logger.Named("agent"))
 	if err != nil {
@@ -175,10 +176,21 @@ func capacityOf(c *config.Config) (core.Resources, error) {
 }
 
 func hardwareOf(c *config.Config) agent.Hardware {
+	links, _ := config.ParseGPULinks(c.Agent.GPULinks) // the configuration was checked
 	return agent.Hardware{
 		Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs, GPUUUIDs: c.Agent.GPUUUIDs,
 		ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
+		GPULinks: links,
 	}
+}
+
+func mountsOf(c *config.Config) agent.Mounts {
+	mounts := agent.Mounts{BaseDir: c.Agent.PrivateBaseDir, Keep: c.Agent.PrivateKeep, IMEXChannels: uint32(c.Agent.IMEXChannels)}
+	for _, entry := range c.Agent.PrivateDirs {
+		dir, _ := config.ParsePrivateDir(entry) // the configuration was checked
+		mounts.PrivateDirs = append(mounts.PrivateDirs, agent.PrivateDir(dir))
+	}
+	return mounts
 }
 
 // leanShim returns the source of shim commands that use rowel-lite, or nil. The file stays open until the process

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -47,7 +49,7 @@ func inspectNode(c *cli.Context) error {
 	}
 	found, save, err := agent.Inspect(agent.Config{
 		Labels: loaded.Agent.Labels, Capacity: capacity, NoGres: loaded.Agent.Gres == "none",
-		Groups: agent.GroupUse(loaded.Agent.Groups), Hardware: hardwareOf(loaded),
+		Groups: agent.GroupUse(loaded.Agent.Groups), Hardware: hardwareOf(loaded), Mounts: mountsOf(loaded),
 	})
 	if dir := c.String("save"); dir != "" { // also after an error, which may be the bug to report
 		if err := save(dir); err != nil {
@@ -75,6 +77,15 @@ func printInspection(to io.Writer, in *agent.Inspection) error {
 		fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%d\t%s\t%s\n", *g.Index, cmp.Or(g.Vendor, "-"), cmp.Or(g.Type, "-"),
 			cmp.Or(g.Address, "not detected"), cmp.Or(strings.Trim(fmt.Sprint(g.NUMANodes), "[]"), "-"), g.Shards,
 			cmp.Or(g.VisibleID, fmt.Sprint(*g.Index)), cmp.Or(g.UUID, "-"))
+	}
+	for _, g := range in.GPUs {
+		var links []string
+		for _, other := range slices.Sorted(maps.Keys(g.Links)) {
+			links = append(links, fmt.Sprintf("%d to GPU %d", g.Links[other], other))
+		}
+		if links != nil {
+			fmt.Fprintf(w, "Links of GPU %d: %s\n", *g.Index, strings.Join(links, ", "))
+		}
 	}
 	for _, g := range in.LeftOut {
 		fmt.Fprintf(w, "Left out: %s at %s: %s\n", cmp.Or(g.Type, g.Vendor+" GPU"), g.Address, g.Reason)

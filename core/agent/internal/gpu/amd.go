@@ -53,7 +53,7 @@ func kfdDevices(root *sysfs.Root, cards []GPU) (devices []GPU, known bool) {
 			continue
 		}
 		gpu := kfdCard(cards, p["domain"], p["location_id"])
-		gpu.partition = partitions[gpu.Address]
+		gpu.kfdNode, gpu.partition = node, partitions[gpu.Address]
 		partitions[gpu.Address]++
 		gpu.integrated = gpu.Type == "" && (p["cpu_cores_count"] > 0 || slices.Contains(integratedTargets, p["gfx_target_version"]))
 		if id := p["unique_id"]; id != 0 {

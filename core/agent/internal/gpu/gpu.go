@@ -35,6 +35,8 @@ type GPU struct {
 	Optional string // why it is offered only if the configuration asks for it
 
 	minor      string // of NVIDIA's card
+	smiName    string // of NVIDIA's card in the matrix of nvidia-smi; empty: not listed
+	kfdNode    string // of AMD's GPU
 	partition  int    // within AMD's card
 	integrated bool
 }
@@ -49,6 +51,7 @@ func Find(root *sysfs.Root, vendor string) (gpus []GPU, warnings []string) {
 		}
 		gpus = scan(root, vendor) // nvidia-smi has initialised the cards
 		markUnlisted(gpus, list)
+		nameAsListed(gpus, list)
 		gpus = expandMIG(root, gpus, list)
 	}
 	discrete := slices.ContainsFunc(gpus, func(g GPU) bool { return !g.integrated })

@@ -2,11 +2,13 @@ package gpu
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -14,6 +16,7 @@ import (
 type Inventory struct {
 	Devices []*wire.Device // by name and index
 	Vendors []string       // of the offered GPUs
+	Links   Links          // between the GPUs
 	Faulty  core.Gres      // configured GPUs that cannot compute, and are not among Devices
 
 	found   []GPU
@@ -94,6 +97,23 @@ func (v *Inventory) match(devices []*wire.Device) []*wire.Device {
 	return pending
 }
 
+// Link sets the links between the GPUs to the configured ones, or else detects them. It returns warnings.
+func (v *Inventory) Link(root *sysfs.Root, configured Links) (warnings []string) {
+	uncovered := func(d *wire.Device) bool { return d.GetName() == "gpu" && int(d.GetIndex()) >= len(configured) }
+	if configured != nil && !slices.ContainsFunc(v.Devices, uncovered) {
+		v.Links = configured
+		return nil
+	}
+	if v.matched {
+		v.Links, warnings = FindLinks(root, v.found)
+	}
+	if configured != nil {
+		warnings = append(warnings, fmt.Sprintf("agent.gpu_links is not used: it has %d rows, and needs one for each of the "+
+			"node's GPU numbers", len(configured)))
+	}
+	return warnings
+}
+
 // GPU returns the detected GPU that a device stands for, or the zero value.
 func (v *Inventory) GPU(d *wire.Device) GPU {
 	if !v.matched || d.GetName() != "gpu" || int(d.GetIndex()) >= len(v.found) {
@@ -167,35 +187,4 @@ func (v *Inventory) Denied(own []*wire.Device) (files []string) {
 		}
 	}
 	return files
-}
-
-// Pick chooses count of the free devices: on the fullest NUMA node that has enough, or, with spread, from all NUMA
-// nodes in turn. It returns fewer if fewer are free.
-func Pick(free []*wire.Device, count int, spread bool) (chosen []*wire.Device) {
-	var nodes [][]*wire.Device
-	for _, d := range free {
-		i := slices.IndexFunc(nodes, func(n []*wire.Device) bool { return slices.Equal(n[0].NumaNodes, d.NumaNodes) })
-		if i < 0 {
-			i, nodes = len(nodes), append(nodes, nil)
-		}
-		nodes[i] = append(nodes[i], d)
-	}
-	for count = min(count, len(free)); len(chosen) < count; {
-		best, want := 0, count-len(chosen)
-		for i, node := range nodes {
-			if len(nodes[best]) < want || spread {
-				if len(node) > len(nodes[best]) {
-					best = i
-				}
-			} else if len(node) >= want && len(node) < len(nodes[best]) {
-				best = i
-			}
-		}
-		if spread {
-			want = 1
-		}
-		want = min(want, len(nodes[best]))
-		chosen, nodes[best] = append(chosen, nodes[best][:want]...), nodes[best][want:]
-	}
-	return chosen
 }

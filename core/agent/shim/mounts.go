@@ -1,0 +1,113 @@
+package shim
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/mountns"
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// TryMounts creates and removes a namespace like those of jobs.
+func TryMounts(mounts *wire.Mounts) error {
+	plan := planMounts(mounts, 1)
+	namespace, err := mountns.New(plan)
+	if err == nil {
+		err = namespace.Close()
+	}
+	return errors.Join(err, removeTree(plan.Store))
+}
+
+// planMounts names the store at random, because other users may be able to create files beside it.
+func planMounts(mounts *wire.Mounts, id core.JobID) mountns.Plan {
+	plan := mountns.Plan{
+		Dirs: mounts.GetDirs(), Keep: mounts.GetKeep(),
+		Store: filepath.Join(mounts.GetBaseDir(), fmt.Sprintf("rowel-private-%d-%s", id, rand.Text()[:tmpNameBytes])),
+	}
+	if mounts.GetImexChannels() > 1 {
+		plan.IMEXMajor, plan.IMEXChannel = mounts.GetImexMajor(), imexChannel(id, mounts.GetImexChannels())
+	}
+	return plan
+}
+
+// imexChannel returns a job's channel, which every node derives alike. Channel 0 is left to programs outside jobs.
+func imexChannel(id core.JobID, channels uint32) uint32 {
+	return 1 + uint32((uint64(id)-1)%uint64(channels-1))
+}
+
+// makeMounts gives the job its mount namespace. After an error too, the caller must call removeMounts.
+func (j *job) makeMounts(tmp string) error {
+	plan := planMounts(j.order.GetMounts(), j.leaderID())
+	if parent, err := filepath.EvalSymlinks(filepath.Dir(tmp)); err == nil { // as where /var/tmp leads to /tmp
+		plan.Keep = append([]string{tmp, filepath.Join(parent, filepath.Base(tmp))}, plan.Keep...)
+	}
+	private := tmpdir.Private{Store: plan.Store}
+	for _, dir := range plan.Dirs {
+		private.Dirs = append(private.Dirs, dir.GetPath())
+	}
+	note := tmpdir.PrivateNote(j.spool.RecordPath(j.attempt))
+	text, err := json.Marshal(private)
+	if err == nil {
+		err = j.spool.WithRoom(func() error { return os.WriteFile(note, text, 0o600) })
+	}
+	if err == nil {
+		j.mounts, err = mountns.New(plan)
+	}
+	if err == nil {
+		err = os.Chmod(note, 0o644) // only now, or another user could take the store's name
+	}
+	if err != nil {
+		return fmt.Errorf("private mounts: %w", err)
+	}
+	return nil
+}
+
+func (j *job) removeMounts() error {
+	if j.mounts != nil {
+		_ = j.mounts.Close() // nothing was written
+	}
+	return removePrivateDirs(j.spool, j.attempt)
+}
+
+// removePrivateDirs removes the files of an attempt's private directories. Outside the job's namespace, the paths that
+// it kept are empty mount points.
+func removePrivateDirs(s *spool.Spool, attempt spool.Attempt) error {
+	record := s.RecordPath(attempt)
+	if store := tmpdir.ReadPrivate(record).Store; store != "" {
+		if err := removeTree(store); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(tmpdir.PrivateNote(record))
+}
+
+// leaderID returns the ID that all components of a heterogeneous job share, or else the job's own.
+func (j *job) leaderID() core.JobID {
+	return cmp.Or(core.JobID(j.order.GetHetLeader()), j.info.HetLeader(), j.info.ID)
+}
+
+// checkWorkDir returns why the job cannot start in its directory. If a private directory hides that, the job starts in
+// the private one, as in Slurm, and gets a warning.
+func (j *job) checkWorkDir(c *command, acc account) (warning string, _ error) {
+	acc.mounts = j.mounts
+	err := acc.do(func() error { return acc.checkDirectory(c.directory) })
+	if err == nil || j.mounts == nil {
+		return "", err
+	}
+	private, hidden := j.mounts.Hides(c.directory)
+	if !hidden {
+		return "", err
+	}
+	warning = fmt.Sprintf("working directory %q is hidden by the job's private %s: starting in %[2]s, which is deleted with the job",
+		c.directory, private)
+	c.directory = private
+	return warning, nil
+}
