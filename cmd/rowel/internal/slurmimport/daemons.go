@@ -25,6 +25,8 @@ type daemons struct {
 	health               []string
 	reboot               []string
 	cgroups, isolateGPUs bool
+	imexChannels         uint64
+	dynamicPrivate       privateDirs          // of nodes that slurm.conf does not list
 	containers           map[string]cty.Value // the keys of that block; nil: the site has no pyxis
 }
 
@@ -34,6 +36,8 @@ func (im *importer) convertDaemons() {
 	im.convertHooks()
 	im.convertResourceLimits()
 	im.convertCgroups()
+	im.convertPrivateDirs()
+	im.convertIMEX()
 	d := &im.daemons
 	for key, to := range map[string]*time.Duration{
 		"minjobage": &d.retention, "slurmdtimeout": &d.downAfter, "unkillablesteptimeout": &d.unkillable,

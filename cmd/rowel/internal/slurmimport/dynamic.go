@@ -45,7 +45,7 @@ func (im *importer) dynamicFiles() (files []File) {
 		}
 		taken[name] = true
 		file := File{Name: "agent-" + name + ".hcl", Nodes: core.AllNodes}
-		h := hardware{feature: feature}
+		h := hardware{feature: feature, private: im.daemons.dynamicPrivate}
 		if label, _, _ := strings.Cut(feature, "="); feature != "" && core.ValidateNodeName(label) != nil {
 			h.feature = ""
 			im.note(Restriction, im.dynamic[feature], "is not valid as an agent's label: give the nodes this feature in a node block")

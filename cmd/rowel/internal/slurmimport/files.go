@@ -163,6 +163,9 @@ func (im *importer) agentConfig(h *hardware) []byte {
 	if d.isolateGPUs && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
 		agent.SetAttributeValue("isolate_gpus", cty.True)
 	}
+	if d.imexChannels > 0 && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
+		agent.SetAttributeValue("imex_channels", cty.NumberUIntVal(d.imexChannels))
+	}
 	if d.killWait != nil {
 		agent.text("kill_wait", core.Duration(*d.killWait).String())
 	}
@@ -192,6 +195,10 @@ func (h *hardware) write(agent body) {
 		agent.text("gres", cmp.Or(string(h.gres), "none")) // Slurm offers no GPU that slurm.conf does not list
 	}
 	agent.text("gpu_vendor", h.gpuVendor)
+	if h.gpuLinks != "" {
+		agent.list("gpu_links", strings.Fields(h.gpuLinks))
+	}
+	h.private.write(agent)
 	labels := map[string]cty.Value{}
 	for name, value := range h.labels() {
 		labels[name] = cty.StringVal(value)

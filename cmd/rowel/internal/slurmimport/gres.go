@@ -16,7 +16,7 @@ type device struct {
 	name, kind, vendor string
 	count              uint64
 	files              []string // without their directories
-	at, fileAt         *setting
+	at, fileAt, links  *setting
 }
 
 // convertGres adds the types and vendors of gres.conf to the nodes. As in Slurm, slurm.conf decides the counts.
@@ -88,6 +88,7 @@ func (im *importer) addDevice(record slurmconf.Record, line settings, nodes []*n
 	if flags := line["flags"]; flags != nil && vendorOf(lower(flags)) != "" && len(split(flags.Value)) == 1 {
 		d.vendor = vendorOf(lower(im.take(line, "flags")))
 	}
+	d.links = im.take(line, "links")
 	d.count = uint64(max(len(d.files), 1))
 	if s := im.take(line, "count"); s != nil {
 		var ok bool
@@ -127,6 +128,7 @@ func (im *importer) applyDevices(n *node) {
 	}
 	n.gres = gres
 	im.convertShards(n)
+	im.convertLinks(n)
 	im.checkDeviceFiles(n)
 }
 

@@ -34,6 +34,8 @@ type hardware struct {
 	reservedCPUs            string
 	gres                    core.Gres
 	gpuVendor               string
+	gpuLinks                string // the rows of agent.gpu_links, separated by spaces
+	private                 privateDirs
 }
 
 func (im *importer) convertNodes() {

@@ -13,8 +13,9 @@ import (
 // siblingRules explain the files beside slurm.conf that are not converted. The keys are file names.
 func siblingRules() []rule {
 	return []rule{
-		{Restriction, "job_container.conf namespace.conf namespace.yaml", "", "jobs share /tmp and /dev/shm; with " +
-			"slurm.private_tmpdir, each has its own TMPDIR below agent.tmp_dir"},
+		{Unneeded, "job_container.conf", "", "has no effect without JobContainerType=job_container/tmpfs"},
+		{Unneeded, "namespace.yaml", "", "has no effect without NamespaceType=namespace/linux"},
+		{Restriction, "namespace.conf", "", "not read: set agent.private_dirs for a private /tmp and /dev/shm (docs/jobs.md)"},
 		{Restriction, "cli_filter.lua", "", "not run: move its checks and defaults to job_submit.lua (docs/plugins/lua.md)"},
 		{Restriction, "resources.yaml", "", "not enforced: Rowel has licenses, but no hierarchical resources"},
 		{Restriction, "slurmdbd.conf", "", "accounting is built in: replace PrivateData with rights.others_jobs, and purging with " +
@@ -128,7 +129,7 @@ func spankRemedy(library string) string {
 	case strings.Contains(library, "x11") || strings.Contains(library, "tunnel"):
 		return "srun and salloc have --x11; forward ports with ssh to a node of the job; see docs/ssh.md"
 	case strings.Contains(library, "tmp"):
-		return "jobs share /tmp; with slurm.private_tmpdir, each has its own TMPDIR below agent.tmp_dir"
+		return "set agent.private_dirs for a private /tmp and /dev/shm; see docs/jobs.md"
 	}
 	return "declare its options in option blocks, and move its work to a prolog, a task prolog or an admission rule"
 }

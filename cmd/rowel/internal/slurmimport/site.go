@@ -92,13 +92,8 @@ func (im *importer) convertPrivacy(s *setting) {
 	}
 }
 
-// convertLaunch converts where salloc opens its shell, and where jobs keep temporary files.
+// convertLaunch converts where salloc opens its shell.
 func (im *importer) convertLaunch() {
-	for _, key := range []string{"jobcontainertype", "namespacetype"} { // a rule reports them
-		if s := im.global[key]; s != nil && s.Value != "" && !strings.HasSuffix(lower(s), "none") && s.Value != "(null)" {
-			im.spec.Slurm.PrivateTmpDir = new(true)
-		}
-	}
 	s := im.take(im.global, "launchparameters")
 	for _, flag := range split(lower(s)) {
 		if flag == "use_interactive_step" {
