@@ -51,6 +51,14 @@ var privateCases = []struct{ name, script, want string }{
 		"rowel: warning: working directory \"/tmp/work\" is hidden b\n/tmp\n/tmp\n",
 	},
 	{
+		"output of tasks outlasts the job", `for n in n0 n1; do echo old >"$HOME/$n.tmp/root.$n"; echo old >"$HOME/$n.tmp/again.$n"; done
+		chown ann "$HOME"/n?.tmp/again.*
+		as ann sbatch --wait -N2 -o out --wrap 'umask 077; srun -o /tmp/logs/task.%t -e /tmp/again.%N echo task
+			srun -o /tmp/root.%N true 2>&1 | grep -om1 "permission denied"; srun -N1 -o /tmp/all echo all; cat /tmp/all' >&2
+		cat out "$HOME"/n?.tmp/{logs/*,again.*,root.*,all}; stat -c %U:%a "$HOME"/n1.tmp/logs/*`,
+		"permission denied\nall\ntask\ntask\nold\nold\nann:600\n",
+	},
+	{
 		"a kept path is no link", `kept=$HOME/n0.tmp/kept; mkdir -p closed/open; chmod 700 closed; touch closed/open/file
 		ln -s "$PWD/closed/open" "$kept"; as ann srun -w n0 ls /tmp/kept || echo missing
 		rm "$kept"; mkdir -m 777 "$kept"; as ann srun -w n0 touch /tmp/kept/new; eventually cleared; ls "$kept"`, "missing\nnew\n",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -47,6 +48,7 @@ type job struct {
 	steps    *steps // nil: the job has no step manager here
 	agent    newsTransport
 	mounts   *mountns.Namespace // set before the first process starts; nil: the node's
+	outputs  *net.UnixListener  // see serveOutput
 
 	exited  func(core.JobReport, *wire.JobExit) // tells the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
@@ -152,7 +154,7 @@ func (j *job) work(acc account) core.JobReport {
 	defer j.clear("temporary directory", func() error { return removeTmpDir(tmp, note) })
 	if j.order.GetMounts() != nil {
 		defer j.clear("private directories", j.removeMounts)
-		if err := j.makeMounts(tmp); err != nil {
+		if err := j.makeMounts(tmp, acc); err != nil {
 			return NodeFault(j.node, err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -44,7 +45,7 @@ func imexChannel(id core.JobID, channels uint32) uint32 {
 }
 
 // makeMounts gives the job its mount namespace. After an error too, the caller must call removeMounts.
-func (j *job) makeMounts(tmp string) error {
+func (j *job) makeMounts(tmp string, acc account) error {
 	plan := planMounts(j.order.GetMounts(), j.leaderID())
 	if parent, err := filepath.EvalSymlinks(filepath.Dir(tmp)); err == nil { // as where /var/tmp leads to /tmp
 		plan.Keep = append([]string{tmp, filepath.Join(parent, filepath.Base(tmp))}, plan.Keep...)
@@ -64,13 +65,34 @@ func (j *job) makeMounts(tmp string) error {
 	if err == nil {
 		err = os.Chmod(note, 0o644) // only now, or another user could take the store's name
 	}
+	if err == nil && len(plan.Dirs) > 0 {
+		err = j.serveOutput(acc)
+	}
 	if err != nil {
 		return fmt.Errorf("private mounts: %w", err)
 	}
 	return nil
 }
 
+// serveOutput opens the output files of the job's tasks on the node.
+func (j *job) serveOutput(acc account) error {
+	err := j.spool.WithRoom(func() (err error) {
+		j.outputs, err = localsock.ListenPublic(tmpdir.OutputSocket(j.spool.RecordPath(j.attempt)))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	go tmpdir.ServeOutput(j.outputs, j.info.Spec.UID, func(path string, flags int, mode uint32) (*os.File, error) {
+		return openOutputAs(acc, path, flags, mode)
+	})
+	return nil
+}
+
 func (j *job) removeMounts() error {
+	if j.outputs != nil {
+		_ = j.outputs.Close()
+	}
 	if j.mounts != nil {
 		_ = j.mounts.Close() // nothing was written
 	}
@@ -86,7 +108,7 @@ func removePrivateDirs(s *spool.Spool, attempt spool.Attempt) error {
 			return err
 		}
 	}
-	return os.RemoveAll(tmpdir.PrivateNote(record))
+	return errors.Join(os.RemoveAll(tmpdir.OutputSocket(record)), os.RemoveAll(tmpdir.PrivateNote(record)))
 }
 
 // leaderID returns the ID that all components of a heterogeneous job share, or else the job's own.

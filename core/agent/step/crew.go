@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
 	"github.com/rowelhq/rowel/core/agent/internal/x11"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -55,6 +56,7 @@ func newCrew(order *wire.StartTasks, tell func(*wire.StepBody)) *crew {
 		over: make(chan struct{}), terminated: make(chan struct{}), killed: make(chan struct{}),
 	}
 	c.files, c.peers = newTaskFiles(order), newPeers(tell)
+	c.files.record = os.Getenv(localsock.RecordVariable)
 	c.input = &inputFeed{tell: tell, over: c.over, readers: map[uint32]chan *piece{}}
 	return c
 }

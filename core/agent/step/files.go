@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
 	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
@@ -21,7 +22,8 @@ type taskFiles struct {
 	values    pattern.Values
 	directory string
 	append    bool
-	umask     *int // of srun; nil: unknown
+	umask     *int   // of srun; nil: unknown
+	record    string // of the job, whose shim opens files that a private directory hides; empty: srun's own files
 	open      map[string]*os.File
 }
 
@@ -62,10 +64,10 @@ func (f *taskFiles) create(name string, rank uint32) (*os.File, error) {
 	if f.umask != nil {
 		mode &^= fs.FileMode(*f.umask)
 	}
-	file, err := os.OpenFile(path, flags|os.O_EXCL, mode)
+	file, err := tmpdir.OpenOutput(f.record, path, flags|os.O_EXCL, mode)
 	if directory, _ := filepath.Split(path); errors.Is(err, fs.ErrNotExist) && directory != "" {
 		if err = os.MkdirAll(directory, mode&0o644|mode&0o444>>2); err == nil {
-			file, err = os.OpenFile(path, flags|os.O_EXCL, mode)
+			file, err = tmpdir.OpenOutput(f.record, path, flags|os.O_EXCL, mode)
 		}
 	}
 	if err == nil && f.umask != nil {
@@ -74,7 +76,7 @@ func (f *taskFiles) create(name string, rank uint32) (*os.File, error) {
 		if !f.append {
 			flags |= os.O_TRUNC
 		}
-		file, err = os.OpenFile(path, flags, mode)
+		file, err = tmpdir.OpenOutput(f.record, path, flags, mode)
 	}
 	if err == nil {
 		f.open[path] = file
