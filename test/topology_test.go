@@ -12,6 +12,7 @@ import (
 
 const topologySlurmConf = `ClusterName=site
 SlurmctldHost=localhost
+SelectTypeParameters=CR_CPU
 TopologyPlugin=topology/tree
 TopologyParam=SwitchAsNodeRank
 NodeName=n[1-4] CPUs=2

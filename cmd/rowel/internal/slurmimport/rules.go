@@ -26,7 +26,6 @@ func globalRules() []rule {
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
 		{Restriction, "clifilter*", "", admissionReason},
-		{Restriction, "jobcontainertype namespacetype", "job_container/none", "jobs share /tmp; with slurm.private_tmpdir, each has its own TMPDIR"},
 		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
 		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
@@ -106,7 +105,6 @@ func associationRules() []rule {
 func gresRules() []rule {
 	return []rule{
 		{Unneeded, "cores cpus", "", "an agent reads the CPUs near a GPU from sysfs"},
-		{Unsupported, "links", "", "Rowel chooses GPUs by NUMA node, not by their links"},
 		{Unsupported, "multiplefiles", "", "an agent finds the device files of a GPU itself"},
 		{Unsupported, "flags", "countonly", "Rowel has no such flags: an agent finds the vendor of its GPUs itself, and an " +
 			"exclusive job gets all generic resources of its nodes; see docs/gpus.md"},
