@@ -5,10 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 )
 
 func takePartition(list *[]assignment) (string, bool) {
@@ -116,15 +114,3 @@ func nameList(field *[]string, fold func(*string)) func(assignment) error {
 func (v *inventory) foldAccount(name *string) { v.rules.FoldNames(name, nil) }
 
 func (v *inventory) foldQOS(name *string) { v.rules.FoldNames(nil, name) }
-
-// reconfigure has the leader read its configuration file again.
-func reconfigure(s *session, args []string) error {
-	if len(args) > 0 {
-		return usagef("too many arguments for reconfigure")
-	}
-	return s.connect(func(to *client.Client, _ string) error {
-		notes, err := to.Reload(s.ctx())
-		command.WarnAll(s.App.ErrWriter, notes)
-		return err
-	})
-}
