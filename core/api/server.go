@@ -113,6 +113,8 @@ type Config struct {
 	Attend func(ctx context.Context, job core.JobID, beat func(notice string) error) error
 	// Reload reads the configuration file again, and returns warnings; nil: there is none.
 	Reload func() ([]string, error)
+	// SlurmConf returns what applies slurm.conf after Reload. It and its result may be nil.
+	SlurmConf func() SlurmConf
 	// LiveJobs serves LiveJobService; nil: no job can be reached.
 	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.

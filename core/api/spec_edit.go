@@ -15,15 +15,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// reload has the leader read its configuration file again.
-func (s specEditService) reload(context.Context, identity, *wire.ReloadRequest) (*wire.ReloadResponse, error) {
-	if s.server.config.Reload == nil {
-		return &wire.ReloadResponse{Notes: []string{"the controller has no configuration file to reload"}}, nil
-	}
-	notes, err := s.server.config.Reload()
-	return &wire.ReloadResponse{Notes: notes}, err
-}
-
 // resetUsage clears fair-share usage.
 func (s specEditService) resetUsage(ctx context.Context, _ identity, q *wire.ResetUsageRequest) (*wire.ResetUsageResponse, error) {
 	if q.GetImported() != nil {

@@ -265,6 +265,9 @@ func (k *checker) limits() {
 		k.addf("mail.program", "%.80q is not an absolute path", k.Mail.Program)
 	}
 	k.atLeast("mail.timeout", k.Mail.Timeout, time.Second)
+	if path := k.Reconfigure.SlurmConf; path != "" && !filepath.IsAbs(path) {
+		k.addf("reconfigure.slurm_conf", "%.80q is not an absolute path", path)
+	}
 }
 
 // seeds checks what can be known of seeds without reading them: their files are needed

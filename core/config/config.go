@@ -42,6 +42,8 @@ type Config struct {
 	Web        Web        `hcl:"web"`
 	Containers Containers `hcl:"containers"`
 
+	Reconfigure Reconfigure `hcl:"reconfigure"`
+
 	Seeds    []Seed    `hcl:"plugin"`
 	Commands []Command `hcl:"command"`
 
@@ -228,6 +230,11 @@ func (p Plugins) Keys() ([]minisign.PublicKey, error) {
 // Bootstrap holds the settings that a new cluster starts with. They have no effect on an existing one.
 type Bootstrap struct {
 	Strict bool `hcl:"strict"` // the first value of slurm.strict in the specification
+}
+
+// Reconfigure says what "scontrol reconfigure" reads besides the leader's configuration file.
+type Reconfigure struct {
+	SlurmConf string `hcl:"slurm_conf"` // an absolute path; empty: the specification follows no slurm.conf
 }
 
 // Seed is a plugin that a new cluster starts with. In the file it is a block of its

@@ -36,6 +36,8 @@ const heartbeatEvery = 5 * time.Second
 type Controller struct {
 	// Reload serves "scontrol reconfigure", and returns warnings. Set it before Run.
 	Reload func() ([]string, error)
+	// SlurmConf applies slurm.conf after Reload; nil: this controller cannot. Set it before Run.
+	SlurmConf api.SlurmConf
 
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)

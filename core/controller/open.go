@@ -216,6 +216,7 @@ func (c *Controller) openRooms(context.Context) error {
 
 		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
 		Reload:          func() ([]string, error) { return c.Reload() },
+		SlurmConf:       func() api.SlurmConf { return c.SlurmConf },
 		LiveJobs:        c.dispatch,
 		AgentSettings:   c.dispatch.AgentSettings,
 		ResetStatistics: c.resetStatistics,

@@ -1,0 +1,134 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// slurmConfTimeout bounds the wait for another controller's description of its slurm.conf.
+const slurmConfTimeout = 10 * time.Second
+
+const noSlurmConf = "no slurm.conf was read, and the specification is unchanged: to keep that file as the source, " +
+	"set reconfigure.slurm_conf on the controllers; see docs/reconfigure.md"
+
+// SlurmConf is a controller's access to its own copy of slurm.conf. The leader collects the descriptions of all copies,
+// chooses one, and has its controller apply it.
+type SlurmConf interface {
+	// Describe leaves the controller's name to the caller.
+	Describe() *wire.SlurmConfCopy
+	// Choose returns the one of the copies that is current. At least one of them has a path.
+	Choose(ctx context.Context, copies []*wire.SlurmConfCopy) (*wire.SlurmConfCopy, error)
+	// Apply gives the cluster the settings of this controller's copy, and returns warnings.
+	Apply(ctx context.Context, copies []*wire.SlurmConfCopy) ([]string, error)
+}
+
+// reload has the leader read its configuration file again, and then applies slurm.conf.
+func (s specEditService) reload(ctx context.Context, _ identity, _ *wire.ReloadRequest) (*wire.ReloadResponse, error) {
+	notes := []string{"the controller has no configuration file to reload"}
+	if reload := s.server.config.Reload; reload != nil {
+		var err error
+		if notes, err = reload(); err != nil {
+			return nil, err
+		}
+	}
+	more, err := s.server.followSlurmConf(ctx)
+	return &wire.ReloadResponse{Notes: append(notes, more...)}, err
+}
+
+func (s *Server) slurmConf() SlurmConf {
+	if s.config.SlurmConf == nil {
+		return nil
+	}
+	return s.config.SlurmConf()
+}
+
+func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
+	own := s.slurmConf()
+	if own == nil {
+		return []string{noSlurmConf}, nil
+	}
+	members := s.config.Members.Members()
+	slices.SortFunc(members, func(a, b *wire.MemberStatus) int { return strings.Compare(a.GetName(), b.GetName()) })
+	copies := make([]*wire.SlurmConfCopy, len(members))
+	var asking sync.WaitGroup
+	for i, member := range members {
+		asking.Go(func() {
+			copies[i] = s.slurmConfOf(ctx, member)
+			copies[i].Controller = member.GetName()
+		})
+	}
+	asking.Wait()
+	if !slices.ContainsFunc(copies, func(c *wire.SlurmConfCopy) bool { return c.GetPath() != "" }) {
+		return []string{noSlurmConf}, nil
+	}
+	chosen, err := own.Choose(ctx, copies)
+	if err != nil {
+		return nil, err
+	}
+	if chosen.GetController() == s.config.Name {
+		return own.Apply(ctx, copies)
+	}
+	peer, err := s.specEditPeer(members[slices.Index(copies, chosen)])
+	if err != nil {
+		return nil, err
+	}
+	response, err := peer.ApplySlurmConf(ctx, connect.NewRequest(&wire.ApplySlurmConfRequest{Copies: copies}))
+	if err != nil {
+		return nil, rpc.FromStatus(err)
+	}
+	return response.Msg.GetNotes(), nil
+}
+
+// slurmConfOf asks a controller for its copy. One of an earlier release names none.
+func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wire.SlurmConfCopy {
+	if member.GetName() == s.config.Name {
+		return s.slurmConf().Describe()
+	}
+	peer, err := s.specEditPeer(member)
+	if err != nil {
+		return &wire.SlurmConfCopy{Unreachable: true}
+	}
+	ctx, cancel := context.WithTimeout(ctx, slurmConfTimeout)
+	defer cancel()
+	response, err := peer.GetSlurmConf(ctx, connect.NewRequest(&wire.GetSlurmConfRequest{}))
+	if err != nil {
+		return &wire.SlurmConfCopy{Unreachable: unlessOlder(err) != nil}
+	}
+	return response.Msg
+}
+
+func (s *Server) specEditPeer(member *wire.MemberStatus) (wireconnect.SpecEditServiceClient, error) {
+	link, err := s.peers.To(member.GetApiAddress(), s.config.Credentials)
+	if err != nil {
+		return nil, err
+	}
+	return link.(*rpc.Conn).SpecEditService(), nil
+}
+
+// getSlurmConf describes this controller's copy of slurm.conf.
+func (s specEditService) getSlurmConf(context.Context, *wire.GetSlurmConfRequest) (*wire.SlurmConfCopy, error) {
+	if own := s.server.slurmConf(); own != nil {
+		return own.Describe(), nil
+	}
+	return &wire.SlurmConfCopy{}, nil
+}
+
+// applySlurmConf applies this controller's copy of slurm.conf.
+func (s specEditService) applySlurmConf(ctx context.Context, q *wire.ApplySlurmConfRequest) (*wire.ReloadResponse, error) {
+	own := s.server.slurmConf()
+	if own == nil {
+		return nil, connect.NewError(connect.CodeUnimplemented, errors.New("this controller reads no slurm.conf"))
+	}
+	notes, err := own.Apply(ctx, q.GetCopies())
+	return &wire.ReloadResponse{Notes: notes}, err
+}
