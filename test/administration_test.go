@@ -25,7 +25,7 @@ func TestReconfigureReloadsTheLeadersFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for added, want := range map[string]string{"mail { timeout = \"7s\" }": "restart ctl-1 to apply mail.timeout", "colour = 1": "keeps its previous"} {
+	for added, want := range map[string]string{"mail { timeout = \"7s\" }": "restart ctl-1 to apply mail.timeout", "colour = 1": "keeps its previous", "": "no slurm.conf was read"} {
 		writeFile(t, filepath.Dir(path), filepath.Base(path), string(text)+"\n"+added+"\n", 0o600)
 		if _, stderr, _ := cli(t, c, "", "scontrol", "reconfigure"); !strings.Contains(stderr, want) {
 			t.Errorf("with %s: %q", added, stderr)

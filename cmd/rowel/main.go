@@ -119,7 +119,7 @@ func newApp(now command.Clock) *cli.App {
 		authcmd.Audit(now),
 
 		daemoncmd.Dev(web.StartDev),
-		daemoncmd.Controller(),
+		daemoncmd.Controller(importcmd.SlurmConf),
 		daemoncmd.Agent(),
 		web.Command(),
 		daemoncmd.Operator(),

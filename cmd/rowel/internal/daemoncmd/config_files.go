@@ -60,6 +60,7 @@ func accessWarnings(c *config.Config, file, role string) (warnings []string) {
 		check("containers.ca_files", unix.R_OK, c.Containers.CAFiles...)
 	case "controller":
 		check("mail.program", unix.X_OK, c.Mail.Program)
+		check("reconfigure.slurm_conf", unix.R_OK, c.Reconfigure.SlurmConf)
 		for _, seed := range c.Seeds {
 			check("plugin "+seed.Name, unix.R_OK, seed.File)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/pki"
@@ -17,8 +18,12 @@ import (
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
+// SlurmConf returns a controller's import of slurm.conf. running is the configuration that it started with, and current
+// returns that of its file.
+type SlurmConf func(running *config.Config, current func() *config.Config, logger hclog.Logger) api.SlurmConf
+
 // Controller returns the command "rowel controller".
-func Controller() *cli.Command {
+func Controller(slurmConf SlurmConf) *cli.Command {
 	return &cli.Command{
 		Name:     "controller",
 		Category: command.CategoryDaemons,
@@ -34,11 +39,11 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 			"78 invalid configuration"),
 		Flags:  []cli.Flag{ConfigFlag()},
 		Before: command.Args(0, 0),
-		Action: runController,
+		Action: func(c *cli.Context) error { return runController(c, slurmConf) },
 	}
 }
 
-func runController(c *cli.Context) error {
+func runController(c *cli.Context, slurmConf SlurmConf) error {
 	loaded, err := loadConfig(c, (*config.Config).CheckController)
 	if err != nil {
 		return err
@@ -54,7 +59,8 @@ func runController(c *cli.Context) error {
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	reloader := reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckController, logger)
+	reloader := newReloader(c, loaded, (*config.Config).CheckController, logger)
+	onSIGHUP(ctx, func() { reloader.reconfigure(ctx) })
 	loaded.Probes.Enabled = false // the parent owns the probe port
 	var replica *controller.Controller
 	err = pki.AwaitClock(ctx, logger, func() (err error) {
@@ -72,6 +78,7 @@ func runController(c *cli.Context) error {
 		return err
 	}
 	replica.Exit, replica.Reports, replica.Reload = guarded.Exit, guarded.Reports, reloader.Reload
+	replica.SlurmConf = slurmConf(&reloader.started, reloader.current, logger.Named("reconfigure"))
 	replica.CompileInChild(compilePluginName)
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,7 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/controller"
 )
 
 // reloader reloads the --config file. Certificates are reloaded separately.
@@ -31,18 +34,50 @@ func (r *reloader) Reload() (notes []string, err error) {
 	}
 	r.logger.SetLevel(hclog.LevelFromString(loaded.Log.Level))
 	r.logger.Info("configuration reloaded", "log_level", loaded.Log.Level)
-	if later := slices.DeleteFunc(r.started.Changes(loaded), func(key string) bool { return key == "log.level" }); len(later) > 0 {
+	applied := func(key string) bool { return key == "log.level" || key == "reconfigure.slurm_conf" }
+	if later := slices.DeleteFunc(r.started.Changes(loaded), applied); len(later) > 0 {
 		r.logger.Warn("changed keys take effect only after a restart", "keys", later)
 		notes = append(notes, "restart "+r.started.Name+" to apply "+strings.Join(later, ", "))
 	}
 	return notes, nil
 }
 
+// current returns the configuration that the file has now, or the one of the start while the file is invalid.
+func (r *reloader) current() *config.Config {
+	if loaded, err := r.load(); err == nil {
+		return loaded
+	}
+	return &r.started
+}
+
+// reconfigure is a controller's reload. If it names a slurm.conf, it then calls "scontrol reconfigure" on itself.
+func (r *reloader) reconfigure(ctx context.Context) {
+	if _, err := r.Reload(); err != nil || r.current().Reconfigure.SlurmConf == "" {
+		return
+	}
+	local, err := client.New([]string{config.SocketPrefix + filepath.Join(r.started.DataDir, controller.SocketName)})
+	if err == nil {
+		defer local.Close()
+		_, err = local.Reload(ctx) // the controller that reads the file logs the notes
+	}
+	if err != nil {
+		r.logger.Error("reconfiguration failed", "error", err)
+	}
+}
+
+func newReloader(c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger) *reloader {
+	return &reloader{load: func() (*config.Config, error) { return loadConfig(c, check) }, started: *running, logger: logger}
+}
+
 // reloadOnSIGHUP reloads on each SIGHUP until ctx is done.
 func reloadOnSIGHUP(
 	ctx context.Context, c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger,
-) *reloader {
-	r := &reloader{func() (*config.Config, error) { return loadConfig(c, check) }, *running, logger}
+) {
+	r := newReloader(c, running, check, logger)
+	onSIGHUP(ctx, func() { _, _ = r.Reload() }) // it logs both
+}
+
+func onSIGHUP(ctx context.Context, do func()) {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, unix.SIGHUP)
 	go func() {
@@ -52,9 +87,8 @@ func reloadOnSIGHUP(
 			case <-ctx.Done():
 				return
 			case <-hangups:
-				_, _ = r.Reload() // it logs both
+				do()
 			}
 		}
 	}()
-	return r
 }

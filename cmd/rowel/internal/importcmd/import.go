@@ -31,7 +31,8 @@ func Import() *cli.Command {
 included files, and the gres.conf, cgroup.conf and topology files beside it. Writes spec.hcl, controller.hcl and one
 agent-NODE.hcl for each group of equal nodes. Every setting that is not carried over unchanged is printed and saved in
 report.txt, with its file, line and reason. A partition whose users cannot be determined is imported as inactive.
-Without --live, no cluster is contacted.
+Without --live, no cluster is contacted. With --keep-source, "scontrol reconfigure" later applies the changes of
+slurm.conf; see docs/reconfigure.md.
 
 With --live, it reads the running Slurm through Slurm's own commands, writes the same files, and updates the Rowel
 cluster in these parts: files (needs no Rowel cluster), config, usage, nodes, reservations, history, dependencies and,
@@ -65,6 +66,7 @@ reservations and queue.`,
 					Usage: "`PORT` API port of the controllers (default: 6817, which slurmctld also uses)",
 				},
 				&cli.StringFlag{Name: "login-nodes", Usage: "`NODES` on which users submit jobs, such as login[1-2] (default: none)"},
+				&cli.BoolFlag{Name: "keep-source", Usage: "name slurm.conf in controller.hcl, so that \"scontrol reconfigure\" applies it again"},
 				&cli.BoolFlag{Name: "force", Usage: "replace existing output files"},
 				&cli.BoolFlag{Name: "live", Usage: "read the running Slurm, and update the Rowel cluster"},
 				&cli.BoolFlag{Name: "verify", Usage: "compare the running Slurm with the Rowel cluster, and print the differences"},
@@ -137,6 +139,8 @@ func checkFlags(c *cli.Context) error {
 	}{
 		{c.Bool("verify"), "queue queue-assume queue-back cut-over back shared-nodes follow dry-run yes force accounts qos", "conflicts with --verify"},
 		{!c.Bool("live") && !c.Bool("verify"), "slurm-bin only except queue follow dry-run yes", "requires --live"},
+		{c.Bool("keep-source"), "gres topology cgroup enroot", "conflicts with --keep-source: the controllers read that file beside slurm.conf"},
+		{c.Bool("live") || c.Bool("verify"), "keep-source", "conflicts with --live and --verify: set reconfigure.slurm_conf after the move"},
 		{c.Bool("live"), "accounts qos", "conflicts with --live, which asks Slurm"},
 		{!c.Bool("live"), "queue-assume queue-back cut-over back shared-nodes history-since history-rescan lease", "requires --live"},
 		{c.Bool("queue-back"), "only except queue queue-assume follow", "conflicts with --queue-back"},
@@ -166,8 +170,8 @@ func confPath(c *cli.Context) string {
 func inputOf(c *cli.Context) slurmimport.Input {
 	return slurmimport.Input{
 		SlurmConf: confPath(c), GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
-		EnrootConf: c.String("enroot"),
-		Dump:       c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), LoginNodes: c.String("login-nodes"),
+		EnrootConf: c.String("enroot"), KeepSource: c.Bool("keep-source"),
+		Dump: c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), LoginNodes: c.String("login-nodes"),
 	}
 }
 
@@ -182,6 +186,9 @@ func importSlurm(c *cli.Context) error {
 		return importLive(c)
 	}
 	result, err := slurmimport.Import(inputOf(c))
+	if err == nil && c.Bool("keep-source") { // the controllers would refuse the file
+		err = result.Source.Faults
+	}
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}

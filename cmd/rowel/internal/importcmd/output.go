@@ -52,11 +52,7 @@ func formatNotes(notes []slurmimport.Note) string {
 		if i == 0 || n.Kind != notes[i-1].Kind {
 			fmt.Fprintf(&b, "%s:\n", n.Kind.Heading())
 		}
-		setting := fmt.Sprintf("%s:%d: %s=%.200s", n.File, n.Line, n.Key, n.Value)
-		if n.Line == 0 {
-			setting = fmt.Sprintf("%s: %s=%s (Slurm's default)", n.File, n.Key, n.Value)
-		}
-		b.WriteString(view.Printable(setting+": "+n.Reason) + "\n")
+		b.WriteString(view.Printable(n.String()) + "\n")
 		if i == len(notes)-1 || n.Kind != notes[i+1].Kind {
 			b.WriteString("\n")
 		}

@@ -44,7 +44,7 @@ func (im *importer) files() ([]File, error) {
 			"their accounts", cmp.Or(im.Dump, im.SlurmConf), err)
 	}
 	spec := config.FormatSpec(&im.spec)
-	if _, err := config.ParseSpec(SpecFile, spec); err != nil {
+	if _, err := config.ParseSpec(SpecFile, spec); err != nil && im.Cluster == nil { // only that has the accounts
 		return nil, fmt.Errorf("%s exceeds what Rowel accepts:\n%w", im.SlurmConf, err)
 	}
 	configs := []File{{Name: ControllerFile, Contents: im.controllerConfig()}}
@@ -143,6 +143,9 @@ func (im *importer) controllerConfig() []byte {
 	}
 	if d.mail != "" {
 		top.block("mail").text("program", d.mail)
+	}
+	if im.KeepSource {
+		top.block("reconfigure").text("slurm_conf", absolute(im.SlurmConf))
 	}
 	for _, c := range d.commands {
 		top.command(c)

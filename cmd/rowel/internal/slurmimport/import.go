@@ -35,6 +35,11 @@ type Input struct {
 	LoginNodes string // the host list for rights.login_nodes
 
 	Live *Live // nil: only the files are read
+
+	KeepSource bool // the controllers' file names SlurmConf for "scontrol reconfigure"
+
+	// Cluster has the accounts, users and QOS to which SlurmConf refers, in place of Dump and QOS. It may be nil.
+	Cluster *core.ClusterSpec
 }
 
 // Result is a converted cluster.
@@ -44,6 +49,7 @@ type Result struct {
 	Notes []Note // by kind, then in the order of the input
 
 	Scheduling Scheduling
+	Source     Source
 }
 
 // File is a file to write.
@@ -61,6 +67,9 @@ type importer struct {
 	records map[string][]slurmconf.Record
 	spec    core.ClusterSpec
 	read    map[string]bool // files, by absolute path
+
+	confFiles []string   // slurm.conf and those that it includes
+	relocated []*setting // Include lines for which another file was read
 
 	nodes       []*node
 	nodeNamed   map[string]*node
@@ -92,6 +101,9 @@ func Import(in Input) (*Result, error) {
 	im.convertDaemons()
 	im.reportSPANK()
 	im.convertEnroot()
+	if in.Cluster != nil {
+		im.useClusterAccounting()
+	}
 	im.convertAccounting()
 	if in.Live != nil {
 		im.useLivePartitions()
@@ -115,7 +127,9 @@ func Import(in Input) (*Result, error) {
 		return nil, err
 	}
 	notes := im.finish()
-	return &Result{Spec: &im.spec, Files: files, Notes: notes, Scheduling: schedulingOf(given, &im.spec, notes)}, nil
+	return &Result{
+		Spec: &im.spec, Files: files, Notes: notes, Scheduling: schedulingOf(given, &im.spec, notes), Source: im.source(given, notes),
+	}, nil
 }
 
 // Node is a compute node's name and the resources that it offers. A memory of 0 means that slurm.conf gives none.
@@ -214,6 +228,10 @@ func (im *importer) registerConf(conf *slurmconf.Conf, path string) {
 	for _, file := range conf.Files {
 		im.read[absolute(file)] = true
 	}
+	if path == im.SlurmConf {
+		im.confFiles = conf.Files
+	}
+	im.relocated = append(im.relocated, conf.Relocated...)
 	im.register(conf.Records...)
 	im.register(conf.Relocated, conf.Unmatched)
 	for _, s := range conf.Relocated {

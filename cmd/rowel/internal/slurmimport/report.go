@@ -47,6 +47,14 @@ type Note struct {
 	Reason string `json:"reason"` // explanation
 }
 
+// String returns the note as a line of the report.
+func (n Note) String() string {
+	if n.Line == 0 {
+		return fmt.Sprintf("%s: %s=%s (Slurm's default): %s", n.File, n.Key, n.Value, n.Reason)
+	}
+	return fmt.Sprintf("%s:%d: %s=%.200s: %s", n.File, n.Line, n.Key, n.Value, n.Reason)
+}
+
 type setting = slurmconf.Setting
 
 // settings holds the effective settings of one object by lower-case key.
@@ -59,6 +67,9 @@ type report struct {
 	notes    map[*setting][]Note
 	problems []error
 }
+
+// unknownKey is the reason for a key that no converter takes and no rule names.
+const unknownKey = "unknown key"
 
 // maxProblems bounds the errors that are printed at once.
 const maxProblems = 50
@@ -112,7 +123,7 @@ func (r *report) rest(of settings, rules []rule, unknown Kind) {
 		at := slices.IndexFunc(rules, func(rule rule) bool { return inList(rule.keys, key) })
 		switch {
 		case at < 0:
-			r.note(unknown, s, "unknown key")
+			r.note(unknown, s, unknownKey)
 		case s.Value == "" || inList(rules[at].neutral, strings.ToLower(s.Value)):
 			r.handled[s] = true
 		default:

@@ -58,7 +58,7 @@ func changeRoutes() []route {
 		post(controller+"partitions/", "openapi_partitions_mod_req", "Create or update partitions", postPartitions,
 			parameter{"partitions", kind{schema: arrayOf(reference("partition_info"))}}).since(45),
 		deletion(controller+"partition/{partition_name}", "Delete a partition", deleteBy((*scontrol.Editor).DeletePartition)).since(45),
-		read(controller+"reconfigure/", "", "", "Have the leader read its configuration file again", reconfigure),
+		read(controller+"reconfigure/", "", "", "Reload the leader's configuration, and apply slurm.conf if it is the source", reconfigure),
 		read(controller+"conf", "slurm_conf", "openapi_conf_resp", "Get the settings of scontrol show config", getConf,
 			parameter{"update_time", point}).since(45),
 		unsupported(http.MethodPost, controller+"job/allocate", "an allocation needs a client that stays connected; use job/submit or salloc"),

@@ -5,7 +5,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// reconfigure has the leader read its configuration file again.
+// reconfigure has the leader read its configuration file again, and applies slurm.conf if the controllers name one.
 func reconfigure(s *session, args []string) error {
 	if len(args) > 0 {
 		return usagef("too many arguments for reconfigure")

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/nodes"
@@ -17,7 +19,7 @@ import (
 const part = "config"
 
 // maxAttempts bounds how often the merge starts again because the specification has changed meanwhile.
-const maxAttempts = 5
+const maxAttempts = 20
 
 // Import gives Rowel's specification the changes that Slurm's configuration has had since the last import.
 func Import(ctx context.Context, run *move.Run) error {
@@ -25,7 +27,7 @@ func Import(ctx context.Context, run *move.Run) error {
 	if err != nil {
 		return err
 	}
-	if findPlugin(result.Spec, "power") != nil && run.SharedNodes && !run.DryRun { // it would take Slurm's nodes for idle
+	if FindPlugin(result.Spec, "power") != nil && run.SharedNodes && !run.DryRun { // it would take Slurm's nodes for idle
 		if err := nodes.Import(ctx, run); err != nil {
 			return err
 		}
@@ -75,6 +77,16 @@ func keepOpen(run *move.Run, base *core.ClusterSpec, partitions []core.Partition
 }
 
 func apply(ctx context.Context, run *move.Run, base, theirs *core.ClusterSpec, keepBlocks bool) error {
+	return Apply(ctx, run, func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
+		return Merge(base, ours, theirs, keepBlocks, installed)
+	})
+}
+
+// Plan returns the specification that is to replace the present one.
+type Plan func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error)
+
+// Apply replaces the specification in one log entry, and reports the changes. It plans again if another change came first.
+func Apply(ctx context.Context, run *move.Run, plan Plan) error {
 	for attempt := 1; ; attempt++ {
 		ours, seen, err := run.Rowel.Spec(ctx)
 		if err != nil {
@@ -84,7 +96,7 @@ func apply(ctx context.Context, run *move.Run, base, theirs *core.ClusterSpec, k
 		if err != nil {
 			return err
 		}
-		next, err := merge(base, ours, theirs, keepBlocks, installed.Plugins)
+		next, err := plan(ours, installed.Plugins)
 		if err != nil {
 			return err
 		}
@@ -93,18 +105,26 @@ func apply(ctx context.Context, run *move.Run, base, theirs *core.ClusterSpec, k
 			return nil
 		}
 		err = replace(ctx, run, next, seen, installed.Plugins)
-		if err != nil && core.MessageOf(err).Code() == "specification_changed" && attempt < maxAttempts {
-			continue
-		} else if err != nil {
+		if err == nil {
+			report(run, changes)
+			return nil
+		}
+		if core.MessageOf(err).Code() != "diff_outdated" {
 			return err
 		}
-		report(run, changes)
-		return nil
+		if attempt == maxAttempts {
+			return core.Errorf(core.Conflict, "the specification keeps changing: repeat the command later")
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(rand.N(time.Duration(attempt) * 20 * time.Millisecond)):
+		}
 	}
 }
 
-// merge is spectree.Merge, with the rules that span several keys.
-func merge(base, ours, theirs *core.ClusterSpec, keepBlocks bool, installed []*core.Plugin) (*core.ClusterSpec, error) {
+// Merge is spectree.Merge, with the rules that span several keys.
+func Merge(base, ours, theirs *core.ClusterSpec, keepBlocks bool, installed []*core.Plugin) (*core.ClusterSpec, error) {
 	next, err := spectree.Merge(base, ours, theirs, keepBlocks)
 	if err != nil {
 		return nil, err
@@ -120,16 +140,17 @@ func merge(base, ours, theirs *core.ClusterSpec, keepBlocks bool, installed []*c
 	}
 	// The cluster has one policy. One that the site has chosen takes precedence.
 	ownPolicy := slices.ContainsFunc(next.Plugins, func(use core.PluginUse) bool {
-		return findPlugin(theirs, use.Name) == nil && findPlugin(base, use.Name) == nil &&
+		return FindPlugin(theirs, use.Name) == nil && FindPlugin(base, use.Name) == nil &&
 			slices.ContainsFunc(installed, func(p *core.Plugin) bool { return p.Name == use.Name && p.Kind == core.PluginPolicy })
 	})
 	next.Plugins = slices.DeleteFunc(next.Plugins, func(use core.PluginUse) bool {
-		return ownPolicy && findPlugin(ours, use.Name) == nil && (use.Name == "backfill" || use.Name == "topology")
+		return ownPolicy && FindPlugin(ours, use.Name) == nil && (use.Name == "backfill" || use.Name == "topology")
 	})
 	return next, nil
 }
 
-func findPlugin(spec *core.ClusterSpec, name string) *core.PluginUse {
+// FindPlugin returns a cluster-wide plugin of a specification, or nil.
+func FindPlugin(spec *core.ClusterSpec, name string) *core.PluginUse {
 	if at := slices.IndexFunc(spec.Plugins, func(use core.PluginUse) bool { return use.Name == name }); at >= 0 {
 		return &spec.Plugins[at]
 	}

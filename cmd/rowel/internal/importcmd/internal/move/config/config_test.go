@@ -19,7 +19,7 @@ func TestMergeKeepsOneDefaultOnePolicyAndTheFirstJobID(t *testing.T) {
 	base.Normalize()
 	ours := &core.ClusterSpec{Partitions: []core.Partition{{Name: "own", Default: true}}, Plugins: []core.PluginUse{{Name: "mine"}}, FirstJobID: 9}
 	theirs := &core.ClusterSpec{Partitions: []core.Partition{{Name: "p", Default: true}}, Plugins: []core.PluginUse{{Name: "backfill"}}, FirstJobID: 5}
-	next, err := merge(base, ours, theirs, false, []*core.Plugin{{Name: "mine", Kind: core.PluginPolicy}})
+	next, err := Merge(base, ours, theirs, false, []*core.Plugin{{Name: "mine", Kind: core.PluginPolicy}})
 	if err != nil || next.Partitions[0].Default || !next.Partitions[1].Default || len(next.Plugins) != 1 || next.FirstJobID != 9 {
 		t.Errorf("got %+v, %v", next, err)
 	}

@@ -130,7 +130,11 @@ func (n *node) MarshalJSON() ([]byte, error) {
 // Merge returns ours with the changes that lead from base to theirs. Where both have changed a key, theirs wins.
 // With keepBlocks, no block is removed.
 func Merge(base, ours, theirs *core.ClusterSpec, keepBlocks bool) (*core.ClusterSpec, error) {
-	text, err := json.Marshal(merge(treeOf(base), treeOf(ours), treeOf(theirs), keepBlocks))
+	return decodeTree(merge(treeOf(base), treeOf(ours), treeOf(theirs), keepBlocks))
+}
+
+func decodeTree(tree *node) (*core.ClusterSpec, error) {
+	text, err := json.Marshal(tree)
 	if err != nil {
 		return nil, err
 	}
@@ -167,6 +171,41 @@ func merge(base, ours, theirs *node, keepBlocks bool) *node {
 		return nil
 	}
 	return merged
+}
+
+// Keep returns next with the values that ours has for some dotted keys. In a key, * stands for each block that both have.
+func Keep(next, ours *core.ClusterSpec, keys []string) (*core.ClusterSpec, error) {
+	to, from := treeOf(next), treeOf(ours)
+	for _, key := range keys {
+		to = keep(to, from, strings.Split(key, "."))
+	}
+	return decodeTree(to)
+}
+
+func keep(to, from *node, path []string) *node {
+	switch {
+	case from == nil:
+		return to
+	case len(path) == 0:
+		return from
+	case path[0] == "*":
+		for _, name := range to.order() {
+			to.children[name] = keep(to.child(name), from.child(name), path[1:])
+		}
+		return to
+	}
+	child := keep(to.child(path[0]), from.child(path[0]), path[1:])
+	if child == nil {
+		return to
+	}
+	if to == nil {
+		to = &node{children: map[string]*node{}}
+	}
+	if to.child(path[0]) == nil {
+		to.keys = append(to.keys, path[0])
+	}
+	to.children[path[0]] = child
+	return to
 }
 
 // Difference is a key that two specifications give different values, or a block that one of them lacks.

@@ -1,0 +1,82 @@
+package slurmimport
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// laterKeys are the keys of nodes and partitions that Slurm knows after 24.11, and the import does not.
+const laterKeys = "gresconf parameters suspendtime tresweights exclusive"
+
+// Source is what "scontrol reconfigure" needs to know about the files, besides their conversion.
+type Source struct {
+	Files  []string // that were looked for, by absolute path; sorted
+	Nodes  []string // of the NodeName lines
+	Closed []string // the partitions that are inactive because one of their rules cannot be expressed
+
+	KeepPartInfo, KeepPartState, KeepPowerSaveSettings bool // of ReconfigFlags
+
+	Faults error // that stop Slurm, although an import gets past them; it may be nil
+}
+
+func (im *importer) source(given settings, notes []Note) Source {
+	flags := split(lower(given["reconfigflags"]))
+	source := Source{
+		Files:                 slices.Sorted(maps.Keys(im.read)),
+		KeepPartInfo:          slices.Contains(flags, "keeppartinfo"),
+		KeepPartState:         slices.Contains(flags, "keeppartstate"),
+		KeepPowerSaveSettings: slices.Contains(flags, "keeppowersavesettings"),
+	}
+	for _, n := range im.nodes {
+		source.Nodes = append(source.Nodes, n.name)
+	}
+	var faults report
+	for _, s := range im.relocated {
+		faults.fail(s.Errorf("Include: file not found: %s", s.Value))
+	}
+	for _, n := range notes {
+		var closed string
+		if _, err := fmt.Sscanf(n.Reason, "partition %s is imported as inactive:", &closed); err == nil {
+			source.Closed = append(source.Closed, closed)
+		}
+		mistyped := n.Reason == unknownKey && !inList(laterKeys, strings.ToLower(n.Key))
+		if mistyped && slices.Contains(im.confFiles, n.File) {
+			faults.fail(fmt.Errorf("%s:%d: unknown key %.80s: correct or remove it", n.File, n.Line, n.Key))
+		}
+	}
+	source.Faults = faults.err()
+	return source
+}
+
+// useClusterAccounting makes the cluster's accounts, users and QOS known to the converters of slurm.conf.
+func (im *importer) useClusterAccounting() {
+	for _, q := range im.Cluster.QOS {
+		im.qos[q.Name] = &qos{QOS: q}
+	}
+	for _, u := range im.Cluster.Users {
+		im.users[u.Name] = &user{}
+	}
+	for _, a := range im.Cluster.Accounts {
+		im.accounts[a.Name] = &account{association: association{name: a.Name}}
+	}
+	if len(im.accounts) == 0 { // so that the first "sacctmgr add user" locks nobody out
+		enforced := lower(im.global["accountingstorageenforce"])
+		im.spec.Slurm.OptionalAssociations = enforced == "" || inList(unset, enforced)
+		return
+	}
+	enforce := im.unwritten(im.SlurmConf, "AccountingStorageEnforce", "none")
+	im.handled[enforce] = true
+	im.accounts[rootAccount] = &account{association: association{name: rootAccount, at: enforce}}
+}
+
+// Reword returns the reason of a note for a cluster that has its own accounts, and so imports no dump.
+func Reword(reason string) string {
+	const remedy = "add them with sacctmgr, and reconfigure again"
+	return strings.NewReplacer(
+		needsDump, remedy,
+		"it is not in the dump", "it does not exist",
+		`give the output of "sacctmgr -P show qos" with --qos`, "set them with sacctmgr",
+	).Replace(reason)
+}
