@@ -82,22 +82,57 @@ func (d draft) removeBlocks(kinds ...string) {
 	}
 }
 
-// merge adds the blocks of an imported file, except for addresses and certificates. It returns the keys that keep another value.
-func (d draft) merge(from draft) (kept []string) {
+// setUpKeys are the addresses and certificates, which no imported file changes.
+const setUpKeys = "tls.ca tls.cert tls.key api.listen raft.peers agent.controllers"
+
+func pathOf(block *hclwrite.Block, key string) string {
+	return strings.Join(slices.Concat([]string{block.Type()}, block.Labels(), []string{key}), ".")
+}
+
+func sameValue(a, b *hclwrite.Attribute) bool {
 	text := func(a *hclwrite.Attribute) string {
 		return strings.Join(strings.Fields(string(a.Expr().BuildTokens(nil).Bytes())), "")
 	}
+	return a != nil && b != nil && text(a) == text(b)
+}
+
+// withdraw removes the keys that still have the value of an earlier imported file, and that the next one changes or lacks.
+func (d draft) withdraw(earlier, next draft) {
+	for _, block := range earlier.Body().Blocks() {
+		own := d.Body().FirstMatchingBlock(block.Type(), block.Labels())
+		if own == nil {
+			continue
+		}
+		var given map[string]*hclwrite.Attribute
+		successor := next.Body().FirstMatchingBlock(block.Type(), block.Labels())
+		if successor != nil {
+			given = successor.Body().Attributes()
+		}
+		for key, was := range block.Body().Attributes() {
+			untouched := sameValue(was, own.Body().GetAttribute(key)) && !slices.Contains(strings.Fields(setUpKeys), pathOf(block, key))
+			if untouched && !sameValue(was, given[key]) {
+				own.Body().RemoveAttribute(key)
+			}
+		}
+		if successor == nil && len(own.Body().Attributes())+len(own.Body().Blocks()) == 0 {
+			d.Body().RemoveBlock(own)
+		}
+	}
+}
+
+// merge adds the blocks of an imported file, except for addresses and certificates. It returns the keys that keep another value.
+func (d draft) merge(from draft) (kept []string) {
 	for _, block := range from.Body().Blocks() {
 		keys := block.Body().Attributes()
 		for _, key := range slices.Sorted(maps.Keys(keys)) {
-			path := strings.Join(slices.Concat([]string{block.Type()}, block.Labels(), []string{key}), ".")
-			if slices.Contains(strings.Fields("tls.ca tls.cert tls.key api.listen raft.peers agent.controllers"), path) {
+			path := pathOf(block, key)
+			if slices.Contains(strings.Fields(setUpKeys), path) {
 				continue
 			}
 			body := d.block(block.Type(), block.Labels()...)
 			if own := body.GetAttribute(key); own == nil {
 				body.SetAttributeRaw(key, keys[key].Expr().BuildTokens(nil))
-			} else if text(own) != text(keys[key]) {
+			} else if !sameValue(own, keys[key]) {
 				kept = append(kept, path)
 			}
 		}

@@ -26,6 +26,7 @@ const (
 	configFile = "/etc/rowel/config.hcl"
 	tlsDir     = "/etc/rowel/tls/"
 	joinDir    = "/etc/rowel/join"
+	mergedDir  = "/etc/rowel/imported" // the imported files that configFile has last received, by role
 )
 
 // The roles of a machine.
@@ -50,6 +51,7 @@ type Machine struct {
 
 	config  *config.Config // as last saved
 	draft   draft
+	merged  []mergedFile
 	cluster Cluster
 	names   []string // that it may have
 	hasData bool     // a controller has run here

@@ -34,7 +34,7 @@ func (m *Machine) Reset(ctx context.Context, killJobs bool) (kept []string, _ er
 	}
 	_ = systemctl(ctx, append([]string{"reset-failed"}, units...)...) // it fails for a unit that is not loaded
 	name := "reset-" + time.Now().UTC().Format("2006-01-02T150405Z")
-	own := []string{filepath.Base(tlsDir), filepath.Base(joinDir), filepath.Base(configFile)} // last: it names the others
+	own := []string{filepath.Base(tlsDir), filepath.Base(joinDir), filepath.Base(mergedDir), filepath.Base(configFile)} // last: it names the others
 	for _, place := range []struct {
 		dir   string
 		names []string // nil: all

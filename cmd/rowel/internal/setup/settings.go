@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -126,27 +127,55 @@ func (m *Machine) configure(s settings, controllers []string, port string) error
 	files, err := s.byNode()
 	if m.has(Controller) {
 		d.set("api", "listen", ":"+port, port != portOf(m.config.ListenAPI()))
-		err = cmp.Or(err, m.merge(s, slurmimport.ControllerFile))
+		err = cmp.Or(err, m.merge(s, slurmimport.ControllerFile, Controller))
 	}
 	if m.has(Node) && len(files) > 0 {
 		file := cmp.Or(files[m.Holder.Name], files[""])
 		if file == "" {
 			m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, configFile))
 		}
-		err = cmp.Or(err, m.merge(s, file))
+		err = cmp.Or(err, m.merge(s, file, Node))
 	}
 	return err
 }
 
-func (m *Machine) merge(s settings, file string) error {
+// mergedFile is a new imported file in the draft, with the path at which it is remembered.
+type mergedFile struct {
+	path string
+	text []byte
+}
+
+// merge drafts the settings of an imported file in place of those that the last one has given a role.
+func (m *Machine) merge(s settings, file, role string) error {
 	from, _, err := parseDraft(file, s[file])
-	if err != nil {
+	if err != nil || s[file] == nil {
 		return err
+	}
+	path := filepath.Join(mergedDir, role+".hcl")
+	text, _ := inputfile.ReadSmall(path) // without it, every present key counts as the administrator's
+	if earlier, _, err := parseDraft(path, text); err == nil {
+		m.draft.withdraw(earlier, from)
+	}
+	if !bytes.Equal(text, s[file]) {
+		m.merged = append(m.merged, mergedFile{path, s[file]})
 	}
 	if kept := m.draft.merge(from); len(kept) > 0 {
 		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", configFile, strings.Join(kept, ", "), file))
 	}
 	return nil
+}
+
+// rememberMerged first saves the configuration, because a key that has changed only to or from its default is not saved yet.
+func (m *Machine) rememberMerged(configuration []byte) (err error) {
+	if len(m.merged) > 0 {
+		err = m.writeConfig(configuration)
+	}
+	for _, file := range m.merged {
+		if err == nil {
+			err = m.write(file.path, file.text, 0o600)
+		}
+	}
+	return err
 }
 
 func portOf(address string) string {

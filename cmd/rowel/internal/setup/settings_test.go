@@ -68,6 +68,29 @@ func TestAnAdministratorsSettingsAndCommentsStay(t *testing.T) {
 	}
 }
 
+func TestALaterImportReplacesOnlyWhatTheEarlierOneWrote(t *testing.T) {
+	parse := func(text string) draft {
+		d, _, err := parseDraft("", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return d
+	}
+	const blocks = "agent {\n cpus = 4\n memory = %q\n controllers = [\"a:1\"]\n}\nhooks { prolog = \"/p\" }\ncommand \"x\" { argv = [\"/x\"] }\n"
+	earlier, own := parse(fmt.Sprintf(blocks, "1GiB")), parse(fmt.Sprintf(blocks, "2GiB"))
+	next := parse("agent {\n cpus = 8\n memory = \"3GiB\"\n controllers = [\"b:1\"]\n}\nhooks { epilog = \"/e\" }")
+	own.withdraw(earlier, next)
+	kept := own.merge(next)
+	c, err := config.Parse("", own.Bytes())
+	if err != nil {
+		t.Fatalf("%v in:\n%s", err, own.Bytes())
+	}
+	got := fmt.Sprintf("%d %v %v %q %q %d %v", c.Agent.CPUs, c.Agent.Memory, c.Agent.Controllers, c.Hooks.Prolog, c.Hooks.Epilog, len(c.Commands), kept)
+	if want := `8 2GiB [a:1] "" "/e" 0 [agent.memory]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestTwoFilesForOneNodeAreRefused(t *testing.T) {
 	if _, err := (settings{"agent-a.hcl": imported["agent-n1.hcl"], "agent-b.hcl": []byte("# For the nodes n2")}).byNode(); err == nil {
 		t.Error("n2 gets one of them")

@@ -62,6 +62,9 @@ func (m *Machine) start(ctx context.Context) error {
 	if m.unread || len(m.config.Changes(next)) > 0 {
 		err = cmp.Or(systemctl(ctx, append([]string{"stop"}, units...)...), m.writeConfig(text))
 	}
+	if err == nil {
+		err = m.rememberMerged(text)
+	}
 	m.config, m.unread = next, false
 	m.hasData = m.hasData || m.has(Controller)
 	return cmp.Or(err, systemctl(ctx, append([]string{"enable", "--now", "--no-block"}, units...)...))
