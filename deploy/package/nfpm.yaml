@@ -52,6 +52,8 @@ contents:
   - {src: deploy/prometheus/alerts.yaml, dst: /usr/share/doc/rowel/examples/alerts.yaml, file_info: *file}
   - {src: deploy/grafana/rowel.json, dst: /usr/share/doc/rowel/examples/dashboard.json, file_info: *file}
   - {src: deploy/ansible/rowel.yaml, dst: /usr/share/doc/rowel/examples/ansible.yaml, file_info: *file}
+  - {src: deploy/ansible/roles/rowel/defaults/*, dst: /usr/share/doc/rowel/examples/roles/rowel/defaults/, file_info: *file}
+  - {src: deploy/ansible/roles/rowel/tasks/*, dst: /usr/share/doc/rowel/examples/roles/rowel/tasks/, file_info: *file}
   # Help texts and the manual's links name these by their paths in the source tree.
   - {src: bin/share/docs, dst: /usr/share/doc/rowel/docs, type: tree}
   - {src: CHANGELOG.md, dst: /usr/share/doc/rowel/CHANGELOG.md, file_info: *file}
