@@ -92,7 +92,7 @@ func (k *kit) run(commands ...string) {
 	}
 }
 
-func pluginsOf(spec *core.ClusterSpec) string {
+func configsOf(spec *core.ClusterSpec) string {
 	var all []string
 	for _, use := range spec.Plugins {
 		all = append(all, use.Name, string(use.Config))
@@ -130,7 +130,7 @@ func TestGeneratorRewritesSlurmConfWhileJobsRun(t *testing.T) {
 	k.wantLines(kitPartitions, "batch*,up,1:30:00,n[1-2],dynamic cloud,up,infinite,c[1-2] short,drain,1:00:00,n2")
 	k.wantLines(kitNodes, "dynamic,own,9,none n1,new,5,disk n2,new,5,none")
 	spec, index := k.spec()
-	kept := fmt.Sprintf("%d %s %s %s", len(spec.Reservations), spec.Partitions[1].Allow.Accounts, spec.Licenses, pluginsOf(spec))
+	kept := fmt.Sprintf("%d %s %s %s", len(spec.Reservations), spec.Partitions[1].Allow.Accounts, spec.Licenses, configsOf(spec))
 	if want := `1 [lab] ansys:2 [limits {"max":{"array_elements":50,"nodes":7}}]`; kept != want || strings.Contains(first, "EpilogMsgTime") {
 		t.Errorf("got %s, want %s, after:\n%s", kept, want, first)
 	}
@@ -175,7 +175,7 @@ func TestGeneratorRewritesSlurmConfWhileJobsRun(t *testing.T) {
 		spec, _ = k.spec()
 		return len(spec.Partitions) == 1
 	})
-	if got := pluginsOf(spec); got != `[limits {"max":{"nodes":7}}]` {
+	if got := configsOf(spec); got != `[limits {"max":{"nodes":7}}]` {
 		t.Errorf("without MaxArraySize, the plugins are %s", got)
 	}
 }
