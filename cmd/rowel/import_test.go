@@ -54,3 +54,16 @@ func TestSimulateNeedsNodesForSacctOutput(t *testing.T) {
 	rowel(t, "simulate", "--trace", trace).fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
 	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "are mutually exclusive")
 }
+
+func TestImportKeepsOnlyASourceThatTheControllersWouldRead(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	conf, out := writeFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
+	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source", "--gres", conf).fails(t, core.ExitUsage, "--gres conflicts with --keep-source")
+	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source").ok(t)
+	if loaded, err := config.Load(filepath.Join(out, "controller.hcl")); err != nil || loaded.Reconfigure.SlurmConf != conf {
+		t.Errorf("controller.hcl has %+v: %v", loaded, err)
+	}
+	writeFile(t, conf, "Colour=red\n"+smallSlurmConf)
+	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source", "--force").fails(t, core.ExitBadInput, conf+":1: unknown key Colour")
+}

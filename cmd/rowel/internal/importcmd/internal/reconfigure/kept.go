@@ -28,7 +28,7 @@ const keptJobKeys = `max_requeue_delay exclusive_memory zero_means_all_memory pr
 const (
 	clusterJobKeys = `requeue whole_cores count_memory min_run_time reclaim_licenses yield_to_tiers max_failed_starts
 		default_memory.all store_scripts store_environments`
-	partitionJobKeys = `oversubscribe grace_time exclusive_user`
+	partitionJobKeys = `oversubscribe grace_time exclusive_user exclusive_topology`
 )
 
 func allKeptKeys() []string {

@@ -101,6 +101,9 @@ func (p *pass) keepPartitions(next, ours *core.ClusterSpec) {
 		if findPartition(next, partition.Alternate) == nil {
 			partition.Alternate = ""
 		}
+		if !slices.ContainsFunc(next.Topologies, func(t core.Topology) bool { return t.Name == partition.Topology }) {
+			partition.Topology = "" // a kept partition has lost it
+		}
 	}
 }
 

@@ -135,6 +135,22 @@ reservation "r" {
 	s.want(s.partitions(), "[p//0s*]")
 }
 
+func TestTopologyFollowsItsFile(t *testing.T) {
+	s := newSite(t)
+	const keeping = "ReconfigFlags=KeepPartInfo\nPartitionName=p Nodes=ALL"
+	s.spec.Plugins = []core.PluginUse{{Name: "backfill", Version: "1.0.0"}}
+	for _, name := range []string{"first", "second"} {
+		s.write("topology.conf", "SwitchName="+name+" Nodes=n[1-2]\n")
+		s.reconfigure(keeping+" Topology=default", "TopologyPlugin=topology/tree")
+		s.want([]any{strings.Contains(fmt.Sprint(s.spec.Topologies), name), len(s.spec.Plugins), s.spec.Plugins[0].Name}, "[true 1 topology]")
+	}
+	if err := os.Remove(filepath.Join(s.dir, "topology.conf")); err != nil {
+		t.Fatal(err)
+	}
+	s.reconfigure(keeping)
+	s.want([]any{s.spec.Topologies, s.spec.Plugins}, "[[] []]")
+}
+
 const powerSaving = "PartitionName=p Nodes=ALL\nSuspendTime=60\nSuspendProgram=/s\nResumeProgram=/r"
 
 func TestPowerExceptionsAreResetUnlessKept(t *testing.T) {
@@ -240,7 +256,7 @@ SlurmdParameters=config_overrides SlurmctldParameters=node_reg_mem_percent=90 Pr
 TopologyPlugin=topology/tree
 NodeName=m Weight=2
 PartitionName=DEFAULT Nodes=n1 State=DOWN MaxTime=9 DefaultTime=1 MinNodes=1 MaxNodes=2 PriorityTier=2 PriorityJobFactor=2 QOS=q
-PartitionName=DEFAULT Hidden=YES ReqResv=YES MaxCPUsPerNode=1 GraceTime=1 ExclusiveUser=YES OverTimeLimit=2 Alternate=z
+PartitionName=DEFAULT Hidden=YES ReqResv=YES MaxCPUsPerNode=1 GraceTime=1 ExclusiveUser=YES ExclusiveTopo=YES Topology=default OverTimeLimit=2 Alternate=z
 PartitionName=DEFAULT DefCpuPerGPU=1 DefMemPerGPU=1 TRESBillingWeights=CPU=1,Mem=1G,GRES/gpu=1,GRES/shard=1,GRES/gpu:a=1
 PartitionName=a AllowAccounts=lab AllowQos=q AllowGroups=g RootOnly=YES MaxMemPerCPU=2
 PartitionName=b DenyAccounts=lab DenyQos=q DisableRootJobs=YES OverSubscribe=EXCLUSIVE DefMemPerNode=1 MaxMemPerNode=2
