@@ -29,9 +29,9 @@ import (
 )
 
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
-// them and whose receivers deduplicate.
+// them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers.
 var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
-	`Limits|Shares|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents)$|HistoryService/`)
+	`Limits|Shares|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents|ApplySlurmConf)$|HistoryService/`)
 
 // What populate creates.
 const (

@@ -152,7 +152,8 @@ func TestEditIsProposedOnlyIfCurrentValidAndPermitted(t *testing.T) {
 	f.refuse = func(core.Command) error { f.respecify(shares); return conflict }
 	same(t, "overtaken by another edit", valueOf(f.edit(asAdmin, shares)).Outdated, true)
 	ofKind(t, "an invalid usage", errOf(ask(asAdmin, s.ResetUsage, &wire.ResetUsageRequest{Seconds: "="})), core.Invalid)
-	same(t, "notes of a reload without a file", len(valueOf(ask(asAdmin, s.Reload, &wire.ReloadRequest{})).Notes), 1)
+	same(t, "notes of a reload without a file", valueOf(ask(asAdmin, s.Reload, &wire.ReloadRequest{})).Notes,
+		[]string{"the controller has no configuration file to reload", noSlurmConf})
 }
 
 func TestOnlyTheFirstAndTheLastUserAreNoted(t *testing.T) {
