@@ -23,6 +23,7 @@ type router struct {
 	restored uint64                  // when the state in it was restored from a backup
 	joined   map[string]*session     // by node; possibly over
 	holders  map[core.JobID]*session // whose ledger has the job; possibly over
+	waiting  map[core.JobID]bool     // jobs whose launch is held
 	rules    *cluster.Rules          // of the last view
 	topology *core.Topology          // the default, as the joined agents know it
 	checks   checkNews
@@ -33,7 +34,9 @@ type router struct {
 }
 
 func newRouter(t *tenure) *router {
-	return &router{tenure: t, joined: make(map[string]*session), holders: make(map[core.JobID]*session)}
+	return &router{
+		tenure: t, joined: make(map[string]*session), holders: make(map[core.JobID]*session), waiting: make(map[core.JobID]bool),
+	}
 }
 
 // run follows the state until ctx is done.
@@ -72,6 +75,7 @@ func (r *router) follow(view *state.View) {
 		for job := range view.JobsModifiedSince(r.index) {
 			r.observe(view, job)
 		}
+		r.followHeldLaunches(view)
 		if r.rules != view.Rules() { // over_time_limit may have changed
 			for job := range view.Allocated() {
 				if s := r.joined[job.BatchHost()]; s != nil {
@@ -119,7 +123,9 @@ func (r *router) reconcile(join joining) {
 	}
 	for job := range view.JobsOn(s.node) {
 		r.observe(view, job)
-		r.startHost(s, job)
+		if !r.tenure.launches.has(view, job) {
+			r.startHost(s, job)
+		}
 	}
 }
 
@@ -144,6 +150,7 @@ func (r *router) observe(view *state.View, job *core.Job) {
 			State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node",
 			EndedAt: view.SavedAt(),
 		})
+	case job.State != core.JobCompleting && standing == 0 && r.holdLaunch(view, job):
 	case job.State != core.JobCompleting && standing == 0:
 		r.launch(s, view, job)
 		if job.State == core.JobSuspended {

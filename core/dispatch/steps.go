@@ -144,6 +144,9 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	case from != "" && !holdsNode(job, from):
 		return "node " + from + " is not allocated to job " + job.DisplayID()
 	}
+	if job.State != core.JobCompleting && s.tenure.launches.has(view, job) {
+		return "" // it is said again until the job is launched
+	}
 	to := recipient(view, job, m)
 	if job = componentOn(view, job, to); !runs(job, m.GetAttempt()) {
 		return "job " + job.DisplayID() + " is no longer running"

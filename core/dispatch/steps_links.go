@@ -20,6 +20,9 @@ func (d *Dispatch) OpenStepLinks(
 	if n := len(q.GetKey()); n != 0 && n != ed25519.PublicKeySize {
 		return nil, core.Refuse(core.Invalid, "link_key_invalid", n, ed25519.PublicKeySize)
 	}
+	if err := t.awaitLaunch(ctx, core.JobID(q.GetJob())); err != nil {
+		return nil, err
+	}
 	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
 		return nil, err
 	}

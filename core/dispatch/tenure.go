@@ -28,6 +28,7 @@ type tenure struct {
 	clients      *clients
 	users        users
 	endings      endings
+	launches     heldLaunches
 	refusals     loglimit.Refusals
 	refusedNodes refusedNodes
 	began        time.Time

@@ -45,7 +45,7 @@ func validateAutomationGrant(grant string) error {
 	prefix, name, _ := strings.Cut(grant, ":")
 	switch prefix + ":" {
 	case abi.GrantActionPrefix:
-		if !slices.Contains(abi.GrantedActions(), name) {
+		if !slices.Contains(abi.GrantedActions(), name) && grant != abi.GrantHoldStart {
 			return fmt.Errorf("which names none of the actions %s", strings.Join(abi.GrantedActions(), ", "))
 		}
 	case abi.GrantCommandPrefix, abi.GrantNodeCommandPrefix:

@@ -15,10 +15,12 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 const (
 	maxLocalRuns = 4    // of one command on the leader, at a time
+	maxStartRuns = 64   // likewise, if launches wait for them
 	maxNodeRuns  = 1024 // of one command on all nodes
 	maxRetry     = time.Minute
 
@@ -72,8 +74,14 @@ type run struct {
 
 // queue names the runs that share a limit.
 type queue struct {
-	command string
-	onNode  bool
+	command    string
+	onNode     bool
+	holdsStart bool
+}
+
+func queueOf(call *core.CommandCall) queue {
+	_, _, holdsStart := abi.ParseStartTag(call.Tag)
+	return queue{command: call.Command, onNode: call.OnNode, holdsStart: holdsStart}
 }
 
 func (q queue) limit() int {
@@ -82,6 +90,9 @@ func (q queue) limit() int {
 	}
 	if q.onNode || q.command == core.SignalCommand { // these can wait for an agent
 		return maxNodeRuns
+	}
+	if q.holdsStart {
+		return maxStartRuns
 	}
 	return maxLocalRuns
 }
@@ -206,7 +217,7 @@ func (x *Executor) follow(view *state.View, now time.Time) (listed []*run) {
 	for call := range view.CommandCalls() {
 		r := x.runs[call.ID]
 		if r == nil {
-			r = &run{queue: queue{call.Command, call.OnNode}, backoff: retry.New(time.Second, maxRetry, retry.QuarterJitter)}
+			r = &run{queue: queueOf(call), backoff: retry.New(time.Second, maxRetry, retry.QuarterJitter)}
 			if call.Command != core.CheckCommand { // it waits for no other run
 				r.nodes, _ = core.ExpandHosts(call.Nodes) // FoldHosts has made the list
 			}

@@ -61,7 +61,12 @@ func newStepTransport(ctx context.Context, c *cli.Context, job core.JobID, attem
 		return nil, err
 	}
 	grant := func(ctx context.Context, key []byte) (*wire.OpenStepLinksResponse, error) {
-		return client.OpenStepLinks(ctx, job, attempt, key)
+		for {
+			response, err := client.OpenStepLinks(ctx, job, attempt, key)
+			if core.CodeOf(err) != "job_launch_held" { // the leader has waited before this answer
+				return response, err
+			}
+		}
 	}
 	links, err := step.OpenDirectLinks(ctx, job, attempt, grant)
 	// An old controller (Invalid) has only the relay, which also reports a finished job or another user's.
