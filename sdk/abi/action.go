@@ -98,7 +98,7 @@ type Action struct {
 	KeepSeconds uint32 `json:"keep_seconds,omitempty"` // for so long, no other job starts on its healthy nodes
 
 	Nodes []string `json:"nodes,omitempty"`
-	Power string   `json:"power,omitempty"` // PoweringDown, PoweredDown or PoweringUp
+	Power string   `json:"power,omitempty"` // PoweringDown, PoweredDown or PoweringUp; since ABI 1.7 also PowerDown, an order as an operator's
 
 	Command string `json:"command,omitempty"` // a name; the host list of Nodes is its last argument
 	Stdin   string `json:"stdin,omitempty"`

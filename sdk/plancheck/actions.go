@@ -56,6 +56,8 @@ func checkAction(a *abi.Action) error {
 		return errors.New("it names no command")
 	case a.Command != "" && a.Kind != abi.ActionRun && a.Kind != abi.ActionPower:
 		return errors.New("only run and power take a command")
+	case a.Command != "" && a.Power == abi.PowerDown:
+		return errors.New("the order down takes no command")
 	case a.Split && !a.Retry:
 		return errors.New("split requires retry")
 	case a.Undrain && a.Power != abi.PoweringDown:

@@ -205,6 +205,10 @@ func (c *cluster) onNode(a *abi.Action, node *abi.NodeInfo) (refusal string) {
 		}
 		node.RebootDue = true
 	case abi.ActionPower:
+		if a.Power == abi.PowerDown {
+			node.PowerRequest = abi.PowerDown
+			break
+		}
 		if !mayStep(node, a.Power) {
 			return fmt.Sprintf("node %s cannot become %s now", node.Name, a.Power)
 		}

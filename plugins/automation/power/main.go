@@ -27,6 +27,9 @@ var settings struct {
 	undrain               bool   // powering down ends a drain
 	spare                 int    // idle nodes that stay up
 	onFailure             string // a command
+
+	downOnIdle              []string // partitions
+	resumeRate, suspendRate rate
 }
 
 const (
@@ -41,7 +44,7 @@ var automation = sdk.Automation{
 		Name: "power", Version: "0.2.2", ConfigSchema: schema,
 		Description: "Powers idle nodes down, and powers nodes up for waiting jobs.",
 	},
-	Inputs:    []string{abi.InputNodes, abi.InputNodeEvents},
+	Inputs:    []string{abi.InputNodes, abi.InputNodeEvents, abi.InputJobStarts, abi.InputState},
 	Grants:    []string{"action:power", "action:drain", "action:resume", "command:suspend", "command:resume"},
 	Configure: configure, React: react,
 }
@@ -58,6 +61,12 @@ func configure(v json.Value) error {
 	for partition, seconds := range v.Get("partition_idle_seconds").Fields() {
 		s.idleIn[partition] = 1000 * seconds.Int(0)
 	}
+	for _, partition := range v.Get("exclude_partitions").Texts() {
+		s.idleIn[partition] = -1
+	}
+	s.downOnIdle = v.Get("power_down_on_idle").Texts()
+	s.resumeRate = rate{key: "resume", perMinute: v.Get("resume_per_minute").Int(0)}
+	s.suspendRate = rate{key: "suspend", perMinute: v.Get("suspend_per_minute").Int(0)}
 	states := v.Get("exclude_states").Texts()
 	s.keepDown, s.keepDrained = slices.Contains(states, "down"), slices.Contains(states, "drained")
 	s.undrain, s.retry = v.Get("idle_on_suspend").Bool(false), 1000*v.Get("retry_seconds").Int(600)
@@ -76,18 +85,22 @@ func configure(v json.Value) error {
 // round collects the nodes for each step of one call.
 type round struct {
 	*abi.AutomationAnswer
-	now int64
+	now  int64
+	data *abi.Data
 
 	idle, lost, ordered []string // to power down
 	off, resume         []string
 	failed, drain       []string // that did not come up, and those of them that are in service
 	retry               []string
+	used                []string // to power down once they are idle
 }
 
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
-	c := round{AutomationAnswer: answer, now: r.Now}
+	c := round{AutomationAnswer: answer, now: r.Now, data: r.Data}
 	for _, e := range r.Events {
 		switch n := e.Node; {
+		case e.Kind == abi.EventStarted && slices.Contains(settings.downOnIdle, e.Job.Partition):
+			c.used = append(c.used, e.Job.Nodes...)
 		case n == nil:
 		case e.Kind == abi.EventNodeUp && n.DrainedBy == self:
 			answer.Do(abi.Action{Kind: abi.ActionResume, Nodes: []string{n.Name}, Reason: "it has come up after all"})
@@ -117,6 +130,7 @@ func (c *round) review(nodes []abi.NodeInfo) {
 		warnings = append(warnings, "many nodes are down at once, so they are not powered down; look for a shared cause: "+some(outage))
 	}
 	spare := settings.spare
+	staggered := settings.resumeRate.perMinute > 0 && slices.ContainsFunc(nodes, awaited)
 	for i := range nodes {
 		n := &nodes[i]
 		if n.DrainedBy == self {
@@ -138,6 +152,8 @@ func (c *round) review(nodes []abi.NodeInfo) {
 		case len(n.Jobs) > 0:
 		case n.Down && n.Cloud: // its machine is gone, or of no use
 			c.lost = append(c.lost, n.Name)
+		case n.Wanted && staggered && !n.Down: // the rate may delay its job's other nodes for any time
+			c.Wake(c.now + recheck)
 		case spare > 0 && n.Reason == "" && n.DrainedBy == "" && !n.Down:
 			spare--
 		case c.after(n.IdleSince, limit):
@@ -148,6 +164,11 @@ func (c *round) review(nodes []abi.NodeInfo) {
 		warnings = append(warnings, "nodes did not come up, and are drained; check the command resume: "+some(failed))
 	}
 	c.Do(abi.Action{Kind: abi.ActionWarn, Reason: strings.Join(warnings, ". Also, ")})
+}
+
+// awaited reports whether a node is on its way up, or waits for its turn.
+func awaited(n abi.NodeInfo) bool {
+	return n.Power == abi.PoweringUp || (n.Power == abi.PoweredDown && n.Wanted && n.DrainedBy == "")
 }
 
 // staysOn reports whether a node is never powered down in its present state. Health checks cannot clear a node that is
@@ -232,15 +253,16 @@ func (c *round) act() {
 	suspend := func(nodes []string, reason string) {
 		action := power(abi.PoweringDown, "suspend", reason)
 		action.Undrain = settings.undrain
-		do(nodes, action, settings.suspend)
+		do(c.allowed(settings.suspendRate, nodes), action, settings.suspend)
 	}
 	const late = "it did not come up in time"
 	do(c.off, power(abi.PoweredDown, "", "its time to power down has passed"), shortestLimit())
-	do(c.resume, power(abi.PoweringUp, "resume", "a job or an operator has asked for it"), settings.resume)
+	do(c.allowed(settings.resumeRate, c.resume), power(abi.PoweringUp, "resume", "a job or an operator has asked for it"), settings.resume)
 	do(c.retry, abi.Action{Kind: abi.ActionResume, Reason: "the cloud may have capacity again"}, 0)
 	suspend(c.idle, "it is idle")
 	suspend(c.lost, "it is down")
-	suspend(c.ordered, "an operator has asked for it")
+	suspend(c.ordered, "an operator or its job's partition has asked for it")
+	do(c.used, power(abi.PowerDown, "", "its job's partition powers nodes down after use"), shortestLimit())
 	do(c.drain, abi.Action{Kind: abi.ActionDrain, Reason: late}, 0)
 	do(c.failed, power(abi.PoweringDown, "suspend", late), settings.suspend)
 	if settings.onFailure != "" {

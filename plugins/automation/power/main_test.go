@@ -28,3 +28,20 @@ func TestOnlyIdleNodesThatAreNotExcludedPowerDown(t *testing.T) {
 		t.Errorf("it suspends %v, want c3", suspended)
 	}
 }
+
+func TestNodesOfAnExcludedPartitionStayUp(t *testing.T) {
+	run := sdktest.Automate(t, automation, `{"partition_idle_seconds": {"a": 1, "b": 1}, "exclude_partitions": ["b"]}`)
+	run.Nodes = []abi.NodeInfo{{Name: "c1", Partitions: []string{"a"}, IdleSince: 1}, {Name: "c2", Partitions: []string{"a", "b"}, IdleSince: 1}}
+	if take(run, run.Timer(), "suspend"); run.Nodes[0].Power != abi.PoweringDown || run.Nodes[1].Power != "" {
+		t.Errorf("the nodes are %+v", run.Nodes)
+	}
+}
+
+func TestJobOfAPartitionOrdersItsNodesDown(t *testing.T) {
+	run := sdktest.Automate(t, automation, `{"power_down_on_idle": ["once"]}`)
+	run.Send(
+		abi.Event{Kind: abi.EventSubmitted, Job: &abi.JobInfo{ID: 1, Partition: "once"}},
+		abi.Event{Kind: abi.EventStarted, Job: &abi.JobInfo{ID: 1, Partition: "once", Nodes: []string{"c1", "c2"}}},
+		abi.Event{Kind: abi.EventStarted, Job: &abi.JobInfo{ID: 2, Partition: "main", Nodes: []string{"c3"}}},
+	).Does(abi.Action{Kind: abi.ActionPower, Power: abi.PowerDown, Nodes: []string{"c1", "c2"}})
+}
