@@ -152,6 +152,7 @@ func newApp(now command.Clock) *cli.App {
 		runcmd.Sattach(),
 		slurmcmd.SlurmLinks(),
 		jobcomp.Command(),
+		jobcomp.HookCommand(),
 		imagecmd.Enroot(daemoncmd.LoadContainerSettings),
 
 		command.Completion(),

@@ -1,8 +1,10 @@
-// Package jobcomp runs the script of Slurm's jobcomp/script for the automation export.
+// Package jobcomp runs the programs that slurmctld runs for a job, with Slurm's variables: jobcomp/script for the
+// automation export, and PrologSlurmctld and EpilogSlurmctld for the automations prolog and epilog.
 package jobcomp
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -30,7 +32,7 @@ const (
 	historyLag  = 10 * time.Minute // a job that is still missing from the history after it has been pruned
 )
 
-// exported is the part of export's JSON that names an attempt.
+// exported is the part of an automation's JSON that names an attempt.
 type exported struct {
 	ID      core.JobID `json:"id"`
 	Attempt uint32     `json:"attempt"`
@@ -68,30 +70,34 @@ func run(c *cli.Context, from *client.Client, wanted exported) error {
 	if err != nil {
 		return err
 	}
-	records, _, err := from.History(c.Context, client.HistoryFilter{IDs: []core.JobID{wanted.ID}, Attempts: true})
-	if err != nil {
-		return err
-	}
-	at := slices.IndexFunc(records, func(j *core.Job) bool { return j.ID == wanted.ID && j.Attempt == wanted.Attempt && !j.EndedAt.IsZero() })
-	if at < 0 {
-		err := core.Errorf(core.NotFound, "job %d not found in the history", wanted.ID)
-		if time.Since(time.UnixMilli(wanted.End)) < historyLag {
-			return err
-		}
+	job, err := endedAttempt(c.Context, from, wanted, settings.Name())
+	if core.KindOf(err) == core.NotFound && time.Since(time.UnixMilli(wanted.End)) >= historyLag {
 		command.Warn(c.App.ErrWriter, err.Error())
 		return nil
-	}
-	job := slurmjob.Wrap(records[at:at+1], settings.Name())
-	if err := slurmjob.LoadDerived(c.Context, from, job); err != nil {
+	} else if err != nil {
 		return err
 	}
 	script := exec.CommandContext(c.Context, c.Args().First())
-	script.Env, script.Stdout, script.Stderr = append(os.Environ(), variables(job[0])...), c.App.Writer, c.App.ErrWriter
+	script.Env, script.Stdout, script.Stderr = append(os.Environ(), variables(job)...), c.App.Writer, c.App.ErrWriter
 	err = script.Run()
 	if _, exited := errors.AsType[*exec.ExitError](err); exited {
 		return nil
 	}
 	return err
+}
+
+// endedAttempt returns the history's record of an attempt, or a NotFound error.
+func endedAttempt(ctx context.Context, from *client.Client, wanted exported, cluster string) (*slurmjob.Job, error) {
+	records, _, err := from.History(ctx, client.HistoryFilter{IDs: []core.JobID{wanted.ID}, Attempts: true})
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(records, func(j *core.Job) bool { return j.ID == wanted.ID && j.Attempt == wanted.Attempt && !j.EndedAt.IsZero() })
+	if at < 0 {
+		return nil, core.Errorf(core.NotFound, "job %d not found in the history", wanted.ID)
+	}
+	jobs := slurmjob.Wrap(records[at:at+1], cluster)
+	return jobs[0], slurmjob.LoadDerived(ctx, from, jobs)
 }
 
 func variables(j *slurmjob.Job) (list []string) {
