@@ -10,8 +10,10 @@ import (
 // The versions of the shipped automations that an imported specification can name.
 const (
 	budgetVersion   = "0.3.1"
+	epilogVersion   = "0.1.0"
 	exportVersion   = "0.1.3"
 	powerVersion    = "0.2.2"
+	prologVersion   = "0.1.0"
 	scrontabVersion = "0.2.0"
 )
 
@@ -33,6 +35,7 @@ func (im *importer) convertAutomations() {
 	im.convertPower()
 	im.convertBudgets()
 	im.convertJobCompletion()
+	im.convertControllerHooks()
 	im.convertScrontab()
 }
 
@@ -48,7 +51,11 @@ func (im *importer) useIfSmall(plugin core.PluginUse, config any) bool {
 // addCommand gives the controllers a program that slurmctld runs as SlurmUser, and without a time limit. It names no user,
 // because the packaged controller cannot change its own.
 func (im *importer) addCommand(name string, s *setting, atLeast time.Duration, argv ...string) {
-	c := command{name: name, argv: argv, timeout: max(atLeast, defaultHookTimeout)}
+	im.addLimitedCommand(name, s, max(atLeast, defaultHookTimeout), argv)
+}
+
+func (im *importer) addLimitedCommand(name string, s *setting, timeout time.Duration, argv []string) {
+	c := command{name: name, argv: argv, timeout: timeout}
 	im.daemons.commands = append(im.daemons.commands, c)
 	im.note(Changed, s, "the command %q runs as the controller's user instead of SlurmUser, for up to %v and with a minimal "+
 		"environment; see docs/deployment.md#systemd-sandbox-and-commands", name, core.Duration(c.timeout))

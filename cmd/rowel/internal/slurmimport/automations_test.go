@@ -24,7 +24,7 @@ func TestAutomationsAreSetUp(t *testing.T) {
 		{
 			conf: programs + "SuspendTime=300 SlurmUser=slurm ResumeFailProgram=/s/fail" + partition,
 			want: []string{
-				`failure_command = "resume-fail" idle_seconds = 300 resume_seconds = 60 suspend_seconds = 30`, `"command:resume-fail"`,
+				`failure_command = "resume-fail" idle_seconds = 300 resume_per_minute = 300 resume_seconds = 60 suspend_per_minute = 60 suspend_seconds = 30`, `"command:resume-fail"`,
 				`command "suspend" { argv = ["/s/off"] timeout = "1h" }`, `command "resume-fail"`,
 			},
 		},
@@ -32,7 +32,8 @@ func TestAutomationsAreSetUp(t *testing.T) {
 			conf: programs + "SuspendExcParts=p SuspendExcNodes=n[1-2]:1,n3 ResumeTimeout=90" + partition +
 				"\nPartitionName=q Nodes=n4 SuspendTime=0 ResumeTimeout=7200",
 			want: []string{
-				`exclude_nodes = ["n3"] idle_seconds = -1 partition_idle_seconds = { p = -1 q = 0 } resume_seconds = 7200 spare_nodes = 1`,
+				`exclude_nodes = ["n3"] exclude_partitions = ["p"] idle_seconds = -1 partition_idle_seconds = { q = 0 }`,
+				`resume_seconds = 7200 spare_nodes = 1`,
 				`timeout = "2h"`, `reboot_timeout = "2h"`, "changed ResumeTimeout: the longest",
 			},
 		},
@@ -45,6 +46,20 @@ func TestAutomationsAreSetUp(t *testing.T) {
 			},
 			without: "SLURM_RESUME_FILE",
 		},
+		{
+			conf: programs + "SuspendTime=9 ResumeRate=0 SuspendRate=7" + partition +
+				"\nPartitionName=q Nodes=n4 PowerDownOnIdle=YES\nPartitionName=r Nodes=n4 PowerDownOnIdle=NO",
+			want:    []string{`power_down_on_idle = ["q"] resume_seconds = 60 suspend_per_minute = 7`},
+			without: "PowerDownOnIdle",
+		},
+		{
+			conf: "PrologSlurmctld=/a\nPrologSlurmctld=/b\nEpilogSlurmctld=/c PrologTimeout=20" + partition,
+			want: []string{
+				`plugin "prolog"`, `"action:hold_start"`, `"slurmctld-hook", "prolog", "/a", "/b"] timeout = "20s"`,
+				`plugin "epilog"`, `"slurmctld-hook", "epilog", "/c"] timeout = "1h"`,
+			},
+		},
+		{conf: "PrologSlurmctld=/etc/prolog.d/*" + partition, want: []string{"restriction PrologSlurmctld"}, without: `plugin "prolog"`},
 		{conf: programs + partition, want: []string{"unneeded SuspendProgram: has no effect"}, without: "plugin"},
 		{conf: programs + "SuspendTime=soon" + partition, want: []string{"unsupported SuspendTime: left out"}, without: "plugin"},
 		{conf: "SuspendProgram=off ResumeProgram=/on SuspendTime=1" + partition, want: []string{"absolute path"}, without: "plugin"},

@@ -45,8 +45,6 @@ func (im *importer) addDefaults() {
 			lower(im.global["schedulertype"]) != "sched/builtin", Changed, "SchedulerParameters", "bf_interval=30,bf_window=1440",
 			"Rowel backfills in every cycle; see docs/reference/differences.md",
 		},
-		{written("ResumeProgram"), Unsupported, "ResumeRate", "300", powerRateReason},
-		{written("SuspendProgram"), Unsupported, "SuspendRate", "60", powerRateReason},
 	} {
 		if d.applies && !written(d.key) {
 			im.note(d.kind, im.unwritten(im.SlurmConf, d.key, d.value), "%s", d.reason)

@@ -10,6 +10,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // defaultHookTimeout stands for Slurm's default, which is to wait for a prolog or epilog without limit.
@@ -19,15 +20,18 @@ const defaultHookTimeout = time.Hour
 type hooks struct {
 	programs             map[string][]string // by the key in config.hcl
 	timeout              time.Duration
+	limits               map[string]time.Duration // of "prolog" and "epilog"
 	atAllocation, serial bool
 }
 
 func (im *importer) convertHooks() {
 	h := &im.daemons.hooks
-	h.programs = map[string][]string{}
+	h.programs, h.limits = map[string][]string{}, map[string]time.Duration{}
 	both := im.take(im.global, "prologepilogtimeout")
-	for _, key := range []string{"prologtimeout", "epilogtimeout"} {
-		s := im.take(im.global, key)
+	general := both
+	for _, key := range []string{"prolog", "epilog"} {
+		s := im.take(im.global, key+"timeout")
+		h.limits[key] = cmp.Or(im.seconds(cmp.Or(s, general)), defaultHookTimeout)
 		if h.timeout = max(h.timeout, cmp.Or(im.seconds(cmp.Or(s, both)), defaultHookTimeout)); s != nil {
 			im.note(Changed, s, "hooks.timeout applies to all hooks, and is the longer of PrologTimeout and EpilogTimeout")
 			both = cmp.Or(both, s)
@@ -57,6 +61,41 @@ func (im *importer) convertHooks() {
 			}
 		}
 	}
+}
+
+// convertControllerHooks converts PrologSlurmctld and EpilogSlurmctld, of which each line adds a program.
+func (im *importer) convertControllerHooks() {
+	prolog := core.PluginUse{
+		Name: "prolog", Version: prologVersion, Grants: []string{abi.GrantHoldStart, "action:requeue", "action:cancel", "command:prolog"},
+	}
+	epilog := core.PluginUse{Name: "epilog", Version: epilogVersion, Grants: []string{"command:epilog"}}
+	im.convertControllerHook(prolog, "the automation prolog runs it on the leader, and again after a failover. "+
+		"The job is RUNNING meanwhile, not CONFIGURING")
+	im.convertControllerHook(epilog, "the automation epilog runs it on the leader, and again after a failover. "+
+		"The job's end and its dependent jobs do not wait for it")
+}
+
+func (im *importer) convertControllerHook(automation core.PluginUse, difference string) {
+	name := automation.Name
+	var programs []string
+	var first *setting
+	for _, s := range slices.Concat(im.records[name+"slurmctld"]...) {
+		im.handled[s] = true
+		switch {
+		case s.Value == "":
+		case im.program(s) != "":
+			programs, first = append(programs, s.Value), cmp.Or(first, s)
+		case name == "prolog":
+			im.note(Restriction, s, "not run, so it stops no job")
+		}
+	}
+	if first == nil {
+		return
+	}
+	im.spec.Plugins = append(im.spec.Plugins, automation)
+	argv := append([]string{"/usr/bin/env", "rowel", "slurmctld-hook", name}, programs...)
+	im.addLimitedCommand(name, first, im.daemons.hooks.limits[name], argv)
+	im.note(Changed, first, "%s", difference)
 }
 
 func (im *importer) convertPrologFlags() {

@@ -193,13 +193,11 @@ func (im *importer) sort(record slurmconf.Record) {
 		case "nodename", "partitionname", "nodeset", "downnodes", "frontendname":
 			im.records[name] = append(im.records[name], record[i:])
 			return
-		case "slurmctldhost", "prolog", "epilog":
+		case "slurmctldhost", "prolog", "epilog", "prologslurmctld", "epilogslurmctld":
 			im.records[name] = append(im.records[name], record[i:i+1])
 		case "poweraction":
 			im.noteAll(Unsupported, record[i:], "write the program's path in SuspendProgram, ResumeProgram or RebootProgram")
 			return
-		case "prologslurmctld", "epilogslurmctld": // each line adds a program
-			im.rest(settings{name: s}, globalRules(), Unsupported)
 		default:
 			if inList(recordKeys, name) {
 				im.fail(s.Errorf("%s is outside a NodeName or PartitionName line: end the line before it with \\", s.Key))

@@ -18,6 +18,13 @@ const (
 	defaultResumeTimeout  = 60
 )
 
+// Slurm's defaults and its limit, in nodes a minute.
+const (
+	defaultSuspendRate = 60
+	defaultResumeRate  = 300
+	maxPowerRate       = 60_000
+)
+
 const (
 	never           = -1          // as a SuspendTime
 	maxPowerSeconds = 365 * 86400 // of the schema of "power"
@@ -28,25 +35,44 @@ const (
 
 // powerConfig is the configuration of the automation "power".
 type powerConfig struct {
-	Idle      int64            `json:"idle_seconds"`
-	IdleIn    map[string]int64 `json:"partition_idle_seconds,omitempty"`
-	Suspend   int64            `json:"suspend_seconds"`
-	Resume    int64            `json:"resume_seconds"`
-	Exclude   []string         `json:"exclude_nodes,omitempty"`
-	States    []string         `json:"exclude_states,omitempty"`
-	Undrain   bool             `json:"idle_on_suspend,omitempty"`
-	Spare     int64            `json:"spare_nodes,omitempty"`
-	OnFailure string           `json:"failure_command,omitempty"`
+	Idle        int64            `json:"idle_seconds"`
+	IdleIn      map[string]int64 `json:"partition_idle_seconds,omitempty"`
+	Suspend     int64            `json:"suspend_seconds"`
+	Resume      int64            `json:"resume_seconds"`
+	Exclude     []string         `json:"exclude_nodes,omitempty"`
+	ExcludeIn   []string         `json:"exclude_partitions,omitempty"`
+	DownOnIdle  []string         `json:"power_down_on_idle,omitempty"`
+	SuspendRate uint32           `json:"suspend_per_minute,omitempty"`
+	ResumeRate  uint32           `json:"resume_per_minute,omitempty"`
+	States      []string         `json:"exclude_states,omitempty"`
+	Undrain     bool             `json:"idle_on_suspend,omitempty"`
+	Spare       int64            `json:"spare_nodes,omitempty"`
+	OnFailure   string           `json:"failure_command,omitempty"`
 }
 
-// powerTimes are the times of the cluster or of a partition.
+// powerTimes are the settings of the cluster or of a partition.
 type powerTimes struct {
 	partition             string
 	idle, suspend, resume *setting
+	downOnIdle            *setting
 }
 
 func (im *importer) takePowerTimes(partition string, line settings) powerTimes {
-	return powerTimes{partition, im.take(line, "suspendtime"), im.take(line, "suspendtimeout"), im.take(line, "resumetimeout")}
+	times := powerTimes{
+		partition: partition, idle: im.take(line, "suspendtime"),
+		suspend: im.take(line, "suspendtimeout"), resume: im.take(line, "resumetimeout"),
+	}
+	if partition != "" {
+		times.downOnIdle = im.take(line, "powerdownonidle")
+	}
+	return times
+}
+
+func (im *importer) powerRate(s *setting, fallback uint32) uint32 {
+	if s == nil {
+		return fallback
+	}
+	return min(im.number(s), maxPowerRate)
 }
 
 // powerSeconds returns a time, or never. Slurm accepts any text as a SuspendTime, so none stops the import.
@@ -100,8 +126,13 @@ func (im *importer) convertPower() {
 	failure := im.take(im.global, "resumefailprogram")
 	nodes, partitions := im.take(im.global, "suspendexcnodes"), im.take(im.global, "suspendexcparts")
 	states := im.take(im.global, "suspendexcstates")
-	all, enabled := []*setting{suspend, resume, failure, nodes, partitions, states, times.suspend}, false
+	suspendRate, resumeRate := im.take(im.global, "suspendrate"), im.take(im.global, "resumerate")
+	config.SuspendRate, config.ResumeRate = im.powerRate(suspendRate, defaultSuspendRate), im.powerRate(resumeRate, defaultResumeRate)
+	all, enabled := []*setting{suspend, resume, failure, nodes, partitions, states, times.suspend, suspendRate, resumeRate}, false
 	for _, p := range append(im.partitionPower, times) {
+		if inList("yes up true 1", lower(p.downOnIdle)) {
+			all, config.DownOnIdle = append(all, p.downOnIdle), append(config.DownOnIdle, p.partition)
+		}
 		if im.powerSeconds(p.idle, never) != never {
 			all, enabled = append(all, p.idle), true
 		}
@@ -170,7 +201,7 @@ func (im *importer) excludePartitions(config *powerConfig, s *setting) {
 	}
 	for _, name := range split(s.Value) {
 		if slices.ContainsFunc(im.partitionPower, func(p powerTimes) bool { return p.partition == name }) {
-			config.IdleIn[name] = never
+			config.ExcludeIn = append(config.ExcludeIn, name)
 		} else {
 			im.note(Unneeded, s, "%s is not an imported partition", name)
 		}
