@@ -175,7 +175,7 @@ func (v *values) nodeFields() []definition {
 		{"G", "Gres", "GRES", equal, of("(null)", func(n *node) string { return string(n.Capacity.Gres) })},
 		{"", "GresUsed", "GRES_USED", equal, of("(null)", gresUsed)},
 		{"", "AllocMem", "ALLOCMEM", equal, of("", func(n *node) string { return fmt.Sprint(n.Allocated.MemoryMiB) })},
-		{"E", "Reason", "REASON", equal, of("none", (*node).Why)},
+		{"E", "Reason", "REASON", equal, of("none", reason)},
 		{"u", "User", "USER", equal, of("Unknown", func(n *node) string { return n.DrainedBy })},
 		{"U", "UserLong", "USER", equal, of("Unknown", func(n *node) string {
 			if n.DrainedBy == "" {
@@ -197,9 +197,11 @@ func hostname(n *node) string { return slurmfmt.NodeHostname(n.Node) }
 
 func address(n *node) string { return slurmfmt.NodeAddress(n.Node) }
 
+func reason(n *node) string { return slurmfmt.NodeReason(n.Node) }
+
 // reasonTime returns when an unavailable node became so, and zero for other nodes.
 func reasonTime(n *node) time.Time {
-	if n.Schedulable() {
+	if !slurmfmt.OutOfService(n.Node) {
 		return time.Time{}
 	}
 	return n.ChangedAt

@@ -55,7 +55,7 @@ func lineJSON(l *Line) object {
 		"features": object{"total": first.features, "active": first.features},
 		"gres":     object{"total": first.Capacity.Gres, "used": gresUsed(first)},
 		"reason": object{
-			"description": first.Why(), "time": slurmfmt.Timestamp(reasonTime(first)).Number, "user": first.DrainedBy,
+			"description": reason(first), "time": slurmfmt.Timestamp(reasonTime(first)).Number, "user": first.DrainedBy,
 		},
 		"reservation": first.reservation, "port": 0, "comment": first.Notes.Comment, "extra": first.Notes.Extra,
 		"resource_spec": object{"cpus": "", "memory": 0},

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
@@ -122,9 +123,9 @@ func (r *request) selection(c *cli.Context, s *site) func(*node) bool {
 	dead, responding, unavailable := c.Bool("dead"), c.Bool("responding"), c.Bool("list-reasons")
 	return func(n *node) bool {
 		switch {
-		case r.nodes != nil && !named[n.Name], dead && !n.Down, responding && n.Down:
+		case r.nodes != nil && !named[n.Name], dead && !slurmfmt.NotResponding(n.Node), responding && slurmfmt.NotResponding(n.Node):
 			return false
-		case unavailable && n.Schedulable():
+		case unavailable && !slurmfmt.OutOfService(n.Node):
 			return false
 		}
 		return len(r.states) == 0 ||

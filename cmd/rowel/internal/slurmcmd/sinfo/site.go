@@ -106,10 +106,11 @@ func newSite(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *site {
 		spec.Partitions[i].Jobs = spec.JobRulesOf(&spec.Partitions[i])
 	}
 	s := &site{spec: spec, rules: cluster.New(spec)}
+	created := slurmfmt.DynamicNodes(spec)
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return compareNames(a.Name, b.Name) })
 	for i, n := range nodes {
 		s.nodes = append(s.nodes, &node{
-			Node: n, rank: i, state: stateOf(n, s.rules.IsCloud(n.Name)),
+			Node: n, rank: i, state: stateOf(n, slurmfmt.NodeOrigin{Cloud: s.rules.IsCloud(n.Name), Dynamic: created[n.Name]}),
 			features: strings.Join(slurmfmt.Features(s.rules.Features(n)), ","), weight: s.rules.Weight(n.Name),
 		})
 	}

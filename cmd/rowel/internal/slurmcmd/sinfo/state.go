@@ -33,6 +33,7 @@ const (
 	powerDown // an operator's order
 	powerUp
 	cloud
+	dynamic
 )
 
 // completeNames has the names of StateComplete, in the order in which it prints them.
@@ -48,6 +49,7 @@ var completeNames = [...]struct {
 	{cloud, "cloud"},
 	{completing, "completing"},
 	{drain, "drain"},
+	{dynamic, "dynamic_norm"},
 	{maintenance, "maintenance"},
 	{powerDown, "power_down"},
 	{powerUp, "power_up"},
@@ -61,9 +63,9 @@ var completeNames = [...]struct {
 }
 
 // stateOf returns the state of a node without the flags of reservations.
-func stateOf(n *core.Node, isCloud bool) state {
+func stateOf(n *core.Node, origin slurmfmt.NodeOrigin) state {
 	var s state
-	for _, name := range slurmfmt.NodeStates(n, isCloud, &core.Reservation{}) {
+	for _, name := range slurmfmt.NodeStatesOf(n, origin, &core.Reservation{}) {
 		for _, known := range &completeNames {
 			if strings.EqualFold(name, known.name) {
 				s |= known.state
@@ -163,6 +165,7 @@ var selectors = [...]selector{
 	{names: "power_up pow_up", include: powerUp | poweringUp},
 	{names: "power_down pow_dn", include: powerDown},
 	{names: "cloud", include: cloud},
+	{names: "dynamic_norm dynamic", include: dynamic},
 	{names: "reboot_requested reboot", include: rebootRequested},
 	{names: "reboot_issued reboot^", include: rebootIssued},
 	{names: "future futr", include: future},
@@ -170,7 +173,7 @@ var selectors = [...]selector{
 }
 
 // unusedStates are Slurm's node states that no node has in Rowel.
-const unusedStates = `blocked dynamic dynamic_future dynamic_norm external fail failg failing inval
+const unusedStates = `blocked dynamic_future external fail failg failing inval
 	invalid invalid_reg npc perfctrs planned plnd unk unknown`
 
 func stateNames() []string {

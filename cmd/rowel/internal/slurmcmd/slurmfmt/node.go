@@ -49,8 +49,59 @@ func Features(all []string) []string {
 	})
 }
 
-// NodeStates returns the node's base state, followed by its flags.
+// NodeReason returns why a node is out of service. In Slurm, to be off or on the way is no reason, nor is to be a future node.
+func NodeReason(n *core.Node) string {
+	if n.Future {
+		return ""
+	}
+	return asIfOn(n).Why()
+}
+
+// OutOfService reports whether a node would accept no jobs even if it were on.
+func OutOfService(n *core.Node) bool { return !n.Future && !asIfOn(n).Schedulable() }
+
+func asIfOn(n *core.Node) *core.Node {
+	if n.Power.State == core.Rebooting || (n.Power.State == "" && n.Power.Request == "") {
+		return n
+	}
+	on := *n
+	on.Power.State, on.Power.Request = "", ""
+	return &on
+}
+
+// NotResponding reports whether a node is down, or has not come up yet.
+func NotResponding(n *core.Node) bool {
+	return !n.Future && (n.Down || n.Power.State == core.PoweringUp)
+}
+
+// NodeOrigin says how a node has come into the specification.
+type NodeOrigin struct {
+	Cloud   bool // it has a cloud block
+	Dynamic bool // a command has created it
+}
+
+// DynamicNodes returns the nodes that commands have created.
+func DynamicNodes(spec *core.ClusterSpec) map[string]bool {
+	dynamic := map[string]bool{}
+	for _, block := range spec.Nodes {
+		if !block.Cloud.Dynamic {
+			continue
+		}
+		names, _ := core.ExpandHosts(block.Nodes) // the controller has validated it
+		for _, name := range names {
+			dynamic[name] = true
+		}
+	}
+	return dynamic
+}
+
+// NodeStates is NodeStatesOf for a node that no command has created.
 func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []string {
+	return NodeStatesOf(n, NodeOrigin{Cloud: cloud}, reservation)
+}
+
+// NodeStatesOf returns the node's base state, followed by its flags.
+func NodeStatesOf(n *core.Node, origin NodeOrigin, reservation *core.Reservation) []string {
 	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
 	states := []string{string(bare.State())}
 	if n.Future {
@@ -60,18 +111,19 @@ func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []strin
 		name string
 		set  bool
 	}{
-		{"CLOUD", cloud},
+		{"CLOUD", origin.Cloud && !n.Future},
 		{"DRAIN", n.Drain && !n.SetDown && !n.Future || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
+		{"DYNAMIC_NORM", origin.Dynamic},
 		{"MAINTENANCE", reservation.Maintenance},
 		{"POWER_DOWN", n.Power.Request == core.PowerDown},
 		{"POWER_UP", n.Power.Request == core.PowerUp},
-		{"POWERED_DOWN", n.Power.State == core.PoweredDown},
+		{"POWERED_DOWN", n.Power.State == core.PoweredDown && !n.Future},
 		{"REBOOT_REQUESTED", n.Power.Reboot.By != "" && n.Power.State == ""},
 		{"REBOOT_ISSUED", n.Power.State == core.Rebooting},
-		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
-		{"POWERING_UP", n.Power.State == core.PoweringUp},
 		{"RESERVED", reservation.Name != ""},
-		{"NOT_RESPONDING", n.Down && !n.Future},
+		{"NOT_RESPONDING", NotResponding(n)},
+		{"POWERING_UP", n.Power.State == core.PoweringUp},
+		{"POWERING_DOWN", n.Power.State == core.PoweringDown},
 	} {
 		if flag.set {
 			states = append(states, flag.name)
