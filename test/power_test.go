@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -48,7 +49,9 @@ func TestCloudNodeLifeCycle(t *testing.T) {
 	resumed := func(times int) {
 		t.Helper()
 		eventually(t, hangTimeout, "resume has run", func() bool { return len(logged("resume")) == times })
-		state("IDLE+CLOUD+POWERING_UP")
+		state("IDLE+CLOUD+NOT_RESPONDING+POWERING_UP")
+		c.wantLines("sinfo -h -N --responding -o %N:%E", "c2:none")
+		c.wantLines("sinfo -h -R", "")
 	}
 	resumed(1)
 	want := fmt.Sprintf(`{"all_nodes_resume":"c1","jobs":[{"job_id":%d,"partition":"main","nodes_alloc":"c1","nodes_resume":"c1",`+
@@ -92,4 +95,61 @@ func TestCloudNodeLifeCycle(t *testing.T) {
 	if got := strings.Join(logged("suspend"), " "); got != "c1 c1" {
 		t.Errorf("suspend has run for %q", got)
 	}
+}
+
+func TestCreatedNodesJoinPartitionsByFeatureAndCanBeKeptUp(t *testing.T) {
+	t.Parallel()
+	logs := t.TempDir()
+	c := newCluster(t, 1, logCommand(logs, "suspend")+logCommand(logs, "resume"))
+	run := func(line string) string { t.Helper(); return c.rowel(strings.Fields(line)...) }
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "partition \"dyn\" {\ndefault = true\nselect = \"dyn\"\n}", 0o644))
+	c.automate(t, "power", `{"idle_seconds": 1, "suspend_seconds": 0}`)
+	run("scontrol create NodeName=d[1-4] CPUs=1 RealMemory=8192 Feature=dyn State=CLOUD")
+	run("scontrol create NodeName=other State=CLOUD NodeAddr=vm7")
+	run("scontrol create NodeName=later Feature=dyn State=FUTURE")
+	c.wantLines("sinfo -h -F -t future -O nodelist,statecomplete:40", "later future+dynamic_norm")
+	c.wantLines("sinfo -h -p dyn -o %N:%t:%m", "d[1-4]:idle~:8192")
+
+	var group sync.WaitGroup
+	for _, name := range []string{"d1", "d3", "d4"} {
+		group.Go(func() { cli(t, c, "", "scontrol", "update", "SuspendExcNodes+="+name) })
+	}
+	group.Wait()
+	c.wantLines("scontrol show config SuspendExcNodes", "SuspendExcNodes = d[1,3-4]")
+	state := func(want string) {
+		t.Helper()
+		eventually(t, hangTimeout, "the nodes are "+want, func() bool { return run("sinfo -h -N -n d[1-2] -o %t") == want })
+	}
+	agents := []*process{c.addAgent("d1", 1), c.addAgent("d2", 1)}
+	eventually(t, hangTimeout, "a node is suspended", func() bool { return readLog(logs, "suspend") != "" })
+	agents[1].kill()
+	state("idle\nidle~\n")
+	run("scontrol update SuspendExcNodes-=d1")
+	eventually(t, hangTimeout, "d1 is suspended", func() bool { return strings.Contains(readLog(logs, "suspend"), "d1") })
+	agents[0].kill()
+	state("idle~\nidle~\n")
+
+	run("scontrol delete NodeName=d[1,3]") // only the first has registered
+	c.wantLines("sinfo -h -p dyn -o %N", "d[2,4]")
+}
+
+func TestNodeOfAPowerDownOnIdlePartitionGetsNoSecondJob(t *testing.T) {
+	t.Parallel()
+	logs := t.TempDir()
+	c := newCluster(t, 1, logCommand(logs, "suspend")+logCommand(logs, "resume"))
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", `partition "once" { default = true }`, 0o644))
+	c.addAgent("n1", 1)
+	c.automate(t, "power", `{"idle_seconds": -1, "suspend_seconds": 3600, "power_down_on_idle": ["once"]}`)
+	for range 2 {
+		c.rowel("submit", "-o/dev/null", "-D", c.dir, "--wrap", awaitFile("go"))
+	}
+	eventually(t, hangTimeout, "the node has its order", func() bool { return c.rowel("sinfo", "-h", "-o%t") == "alloc!\n" })
+	writeFile(t, c.dir, "go", "", 0o644)
+	eventually(t, hangTimeout, "the node is suspended", func() bool { return readLog(logs, "suspend") == "n1\n" })
+	c.wantLines("squeue -h -o %i:%t", "2:PD")
+}
+
+func readLog(dir, name string) string {
+	text, _ := os.ReadFile(filepath.Join(dir, name))
+	return string(text)
 }

@@ -42,7 +42,7 @@ func changeRoutes() []route {
 	return []route{
 		post(controller+"node/{node_name}", "update_node_msg", "Update a node", updateNodes, nodeForm().fields()...),
 		post(controller+"nodes/", "update_node_msg", "Update nodes", updateNodes, nodeForm().fields()...),
-		deletion(controller+"node/{node_name}", "Delete a node", deleteBy((*scontrol.Editor).DeleteNodes)),
+		deletion(controller+"node/{node_name}", "Delete a node", deleteBy((*scontrol.Editor).RemoveNodes)),
 		cancel.returning("status", "openapi_kill_jobs_resp"),
 		read(controller+"job/{job_id}/requeue", "status", "openapi_job_requeue_resp", "Requeue a job", requeueJob,
 			parameters(boolean, requeueFlags)...).since(45),
@@ -62,7 +62,7 @@ func changeRoutes() []route {
 		read(controller+"conf", "slurm_conf", "openapi_conf_resp", "Get the settings of scontrol show config", getConf,
 			parameter{"update_time", point}).since(45),
 		unsupported(http.MethodPost, controller+"job/allocate", "an allocation needs a client that stays connected; use job/submit or salloc"),
-		unsupported(http.MethodPost, controller+"new/node/", "a node registers when its agent starts").since(44),
+		post(controller+"new/node/", "openapi_create_node_req", "Create cloud nodes", createNodes, parameters(text, "node_conf")...).since(44),
 		unsupported(http.MethodGet, controller+"resources/{job_id}", "use job_resources in the job's record").since(44),
 	}
 }
@@ -98,6 +98,18 @@ func deleteBy(remove func(*scontrol.Editor, context.Context, string) error) func
 	return func(c *call) (any, error) {
 		return nil, c.control(func(e *scontrol.Editor) error { return remove(e, c.Context(), c.name) })
 	}
+}
+
+func createNodes(c *call) (any, error) {
+	body, err := c.readBody()
+	if err != nil {
+		return nil, err
+	}
+	given, err := parseValues(body, parameters(text, "node_conf"), "field")
+	if err != nil {
+		return nil, invalidf("%w", err)
+	}
+	return nil, c.control(func(e *scontrol.Editor) error { return e.CreateNodes(c.Context(), given.text("node_conf")) })
 }
 
 func reconfigure(c *call) (any, error) {

@@ -78,7 +78,11 @@ func changeNodes(s site) {
 	s.post(node, `{"state": ["FUTURE"]}`).fails(500, 2028)
 	s.post(newest+"node/x", `{"state": ["RESUME"]}`).fails(500, 2018)
 	s.send("DELETE", newest+"node/x", "").fails(500, 2018)
-	s.post(newest+"new/node", `{"node_conf": "NodeName=x"}`).fails(500, 2036)
+	s.post(newest+"new/node", `{"node_conf": "NodeName=x"}`).fails(500, 2028)
+	s.post(newest+"new/node", `{"node_conf": "NodeName=x CPUs=3 Feature=\"a,b\" State=CLOUD"}`).want(200)
+	s.get(newest+"node/x").want(200, "nodes.0.cpus=3")
+	s.send("DELETE", newest+"node/x", "").want(200)
+	s.send("DELETE", newest+"node/x", "").fails(500, 2018)
 	s.get(newest+"reconfigure").want(200, "errors=[]")
 }
 

@@ -17,7 +17,7 @@ func takeReservation(list *[]assignment) (string, bool) {
 	return take(list, prefixes("reservationname", 3)...)
 }
 
-// create adds a partition or a reservation. The kind may also stand alone, as in "create reservation Users=ann".
+// create adds nodes, a partition or a reservation. The kind may also stand alone, as in "create reservation Users=ann".
 func create(s *session, args []string) error {
 	reserves := false
 	list, err := parseAssignments(slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
@@ -34,7 +34,10 @@ func create(s *session, args []string) error {
 	if name, found := takePartition(&list); found {
 		return s.setPartition(name, list, true)
 	}
-	return usagef("invalid entity to create: give PartitionName=NAME or reservation; nodes register when their agent starts")
+	if names, found := take(&list, prefixes("nodename", len("noden"))...); found {
+		return s.edit(func(e *Editor) error { return e.createNodes(s.ctx(), names, list) })
+	}
+	return usagef("invalid entity to create: give NodeName=NAMES, PartitionName=NAME or reservation")
 }
 
 // remove handles "delete".
@@ -50,7 +53,7 @@ func remove(s *session, args []string) error {
 			return s.edit(func(e *Editor) error { return e.DeletePartition(s.ctx(), name) })
 		}
 		if names, found := take(&list, "nodename", "node", "nodes"); found {
-			return s.edit(func(e *Editor) error { return e.DeleteNodes(s.ctx(), names) })
+			return s.edit(func(e *Editor) error { return e.RemoveNodes(s.ctx(), names) })
 		}
 	}
 	return usagef("delete takes one of PartitionName=NAME, ReservationName=NAME and NodeName=NAMES")

@@ -114,6 +114,9 @@ func listPIDs(s *session, args []string) error {
 
 // listJobs handles "listjobs [NODE]".
 func listJobs(s *session, args []string) error {
+	if len(args) <= 1 && slurmcli.WantsDocument(s.Context) {
+		return listJobsDocument(s, strings.Join(args, ""))
+	}
 	return s.listOnNode(args, "JOBID\n", func(p process) string { return p.job + "\n" })
 }
 
@@ -126,7 +129,7 @@ func listSteps(s *session, args []string) error {
 // listOnNode prints the distinct rows of the job processes on this machine.
 func (s *session) listOnNode(args []string, header string, row func(process) string) error {
 	if len(args) > 1 || slurmcli.WantsDocument(s.Context) {
-		return usagef("listjobs and liststeps take at most a node's name: for JSON, use squeue --json --nodelist")
+		return usagef("listjobs and liststeps take at most a node's name, and only listjobs takes --json")
 	}
 	processes, err := jobProcesses(os.DirFS("/proc"))
 	if err != nil {

@@ -79,7 +79,9 @@ func hosts(args []string) (names []string, _ error) {
 		return r == ',' && !inSet || unicode.IsSpace(r)
 	}) {
 		some, err := core.ExpandHosts(item) // one item at a time, because repeated names are kept
-		if err != nil {
+		if item == null {                   // scripts pass on what "show config" prints for an empty list
+			some = []string{null}
+		} else if err != nil {
 			return nil, usagef("%w", err)
 		}
 		if len(names)+len(some) > maxListedHosts {

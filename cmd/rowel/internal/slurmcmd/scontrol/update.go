@@ -33,7 +33,10 @@ func update(s *session, args []string) error {
 	if id, found := take(&list, "stepid", "step"); found {
 		return updateSteps(s, id, list)
 	}
-	return usagef("no valid entity in update command: give JobId, JobName, NodeName, PartitionName or ReservationName")
+	if len(list) > 0 && exclusionOf(list[0]) != nil {
+		return s.edit(func(e *Editor) error { return e.updateExclusions(s.ctx(), list) })
+	}
+	return usagef("no valid entity in update command: give JobId, JobName, NodeName, PartitionName, ReservationName or SuspendExcNodes")
 }
 
 // jobKeys lists the keys of "update JobId=...", each with its flag of rowel update. An abbreviation means the first
