@@ -319,6 +319,7 @@ func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
 func TestPluginVersionsAreTheShippedOnes(t *testing.T) {
 	for dir, version := range map[string]string{
 		"policy/backfill": backfillVersion, "policy/topology": topologyVersion, "admission/limits": limitsVersion,
+		"automation/prolog": prologVersion, "automation/epilog": epilogVersion,
 		"check/command": commandVersion, "automation/budget": budgetVersion, "automation/export": exportVersion,
 		"automation/power": powerVersion, "automation/scrontab": scrontabVersion,
 	} {
