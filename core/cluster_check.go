@@ -123,6 +123,13 @@ func (c *specChecker) known(at, kind string, in map[string]bool, refs ...string)
 	}
 }
 
+// knownUsers requires a block for each user, unless users need none to submit.
+func (c *specChecker) knownUsers(at string, users ...string) {
+	if !c.Slurm.OptionalAssociations {
+		c.known(at, "user", c.users, users...)
+	}
+}
+
 func (c *specChecker) duration(at string, d Duration) {
 	if d < 0 || time.Duration(d) > MaxTimeLimit || time.Duration(d)%time.Second != 0 {
 		c.add(at, "spec_duration_invalid", d)

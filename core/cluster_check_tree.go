@@ -49,7 +49,7 @@ func (c *specChecker) checkPartition(p *Partition, at string) {
 		list *Access
 	}{{".allow", &p.Allow}, {".deny", &p.Deny}} {
 		c.known(at+access.key+".accounts", "account", c.accounts, access.list.Accounts...)
-		c.known(at+access.key+".users", "user", c.users, access.list.Users...)
+		c.knownUsers(at+access.key+".users", access.list.Users...)
 		c.known(at+access.key+".qos", "qos", c.qos, access.list.QOS...)
 		c.checkGroups(at+access.key+".groups", access.list.Groups)
 	}
@@ -186,7 +186,7 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	c.checkReservedResources(r, at)
 	c.checkReservedCalendar(r, at)
 	c.checkGroups(at+".groups", r.Groups)
-	c.known(at+".deny_users", "user", c.users, r.DenyUsers...)
+	c.knownUsers(at+".deny_users", r.DenyUsers...)
 	c.known(at+".deny_accounts", "account", c.accounts, r.DenyAccounts...)
 	switch {
 	case r.Start.IsZero() || r.End.IsZero():
@@ -200,7 +200,7 @@ func (c *specChecker) checkReservation(r *Reservation, at string) {
 	}
 	for _, user := range r.Users {
 		if user != "root" || c.level < feature.MaintenanceUsers { // Slurm's habit for a reservation that nobody uses
-			c.known(at+".users", "user", c.users, user)
+			c.knownUsers(at+".users", user)
 		}
 	}
 	c.known(at+".accounts", "account", c.accounts, r.Accounts...)

@@ -36,6 +36,8 @@ var rights = map[string]right{
 	wireconnect.SpecServiceSharesProcedure:              {does: "list shares", takes: core.RoleViewer, scope: shown},
 	wireconnect.SpecEditServiceEditProcedure:            {does: "edit the specification", takes: core.RoleUser, recorded: true},
 	wireconnect.SpecEditServiceReloadProcedure:          {does: "reload the leader's configuration", takes: core.RoleAdmin, aside: true},
+	wireconnect.SpecEditServiceGetSlurmConfProcedure:    {does: "compare the copies of slurm.conf", controllers: true},
+	wireconnect.SpecEditServiceApplySlurmConfProcedure:  {does: "apply slurm.conf for the leader", controllers: true},
 	wireconnect.SpecEditServiceResetUsageProcedure:      {does: "reset fair-share usage", takes: core.RoleOperator},
 	wireconnect.StepLinkServiceOpenProcedure:            {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.AttachedJobServiceAttendProcedure:       {does: "run tasks in their own jobs", takes: core.RoleUser},
@@ -280,6 +282,14 @@ func (s specEditService) Edit(ctx context.Context, request *connect.Request[wire
 
 func (s specEditService) Reload(ctx context.Context, request *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Reload, s.reload)
+}
+
+func (s specEditService) GetSlurmConf(ctx context.Context, request *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+	return respond(s.getSlurmConf(ctx, request.Msg))
+}
+
+func (s specEditService) ApplySlurmConf(ctx context.Context, request *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return respond(s.applySlurmConf(ctx, request.Msg))
 }
 
 func (s specEditService) ResetUsage(ctx context.Context, request *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {

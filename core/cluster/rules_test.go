@@ -198,6 +198,21 @@ func TestPartitionCoversOneWithTheSameDefinitionOrHasAllNodes(t *testing.T) {
 	}
 }
 
+func TestOptionalAssociationsLetAccessListsNameAnyUser(t *testing.T) {
+	for _, optional := range []bool{false, true} {
+		spec := &core.ClusterSpec{
+			Partitions: []core.Partition{{Name: "p", Default: true, Allow: core.Access{Users: []string{"slurm"}}}},
+			Accounts:   []core.Account{{Name: "a"}},
+			Users:      []core.User{{Name: "ann", Accounts: []core.Membership{{Account: "a"}}}},
+		}
+		spec.Slurm.OptionalAssociations = optional
+		spec.Normalize()
+		if err := spec.Validate(); (err == nil) != optional {
+			t.Errorf("optional_associations = %v: got %v", optional, err)
+		}
+	}
+}
+
 func TestOptionalAssociationsLetEveryUserSubmit(t *testing.T) {
 	spec := *site(t).Spec()
 	for _, optional := range []bool{false, true} {

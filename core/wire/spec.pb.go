@@ -355,7 +355,7 @@ func (*ReloadRequest) Descriptor() ([]byte, []int) {
 
 type ReloadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // the changes that require a restart
+	Notes         []string               `protobuf:"bytes,1,rep,name=notes,proto3" json:"notes,omitempty"` // the changes that require a restart, and what did not carry over from slurm.conf
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,6 +397,163 @@ func (x *ReloadResponse) GetNotes() []string {
 	return nil
 }
 
+type GetSlurmConfRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSlurmConfRequest) Reset() {
+	*x = GetSlurmConfRequest{}
+	mi := &file_core_wire_spec_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSlurmConfRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSlurmConfRequest) ProtoMessage() {}
+
+func (x *GetSlurmConfRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSlurmConfRequest.ProtoReflect.Descriptor instead.
+func (*GetSlurmConfRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
+}
+
+// SlurmConfCopy describes slurm.conf and the files that belong to it, as one controller sees them.
+type SlurmConfCopy struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Controller    string                 `protobuf:"bytes,1,opt,name=controller,proto3" json:"controller,omitempty"`
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`                // empty: its configuration names none
+	Digest        string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`            // equal for equal copies; empty: there is no such file
+	Commands      []string               `protobuf:"bytes,4,rep,name=commands,proto3" json:"commands,omitempty"`        // the names of the command blocks that it runs with
+	Unreachable   bool                   `protobuf:"varint,5,opt,name=unreachable,proto3" json:"unreachable,omitempty"` // it did not answer, so only its name is known
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SlurmConfCopy) Reset() {
+	*x = SlurmConfCopy{}
+	mi := &file_core_wire_spec_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SlurmConfCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SlurmConfCopy) ProtoMessage() {}
+
+func (x *SlurmConfCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SlurmConfCopy.ProtoReflect.Descriptor instead.
+func (*SlurmConfCopy) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SlurmConfCopy) GetController() string {
+	if x != nil {
+		return x.Controller
+	}
+	return ""
+}
+
+func (x *SlurmConfCopy) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *SlurmConfCopy) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *SlurmConfCopy) GetCommands() []string {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
+func (x *SlurmConfCopy) GetUnreachable() bool {
+	if x != nil {
+		return x.Unreachable
+	}
+	return false
+}
+
+type ApplySlurmConfRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Copies        []*SlurmConfCopy       `protobuf:"bytes,1,rep,name=copies,proto3" json:"copies,omitempty"` // of all controllers
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApplySlurmConfRequest) Reset() {
+	*x = ApplySlurmConfRequest{}
+	mi := &file_core_wire_spec_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApplySlurmConfRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApplySlurmConfRequest) ProtoMessage() {}
+
+func (x *ApplySlurmConfRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_spec_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApplySlurmConfRequest.ProtoReflect.Descriptor instead.
+func (*ApplySlurmConfRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ApplySlurmConfRequest) GetCopies() []*SlurmConfCopy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
 type BlockKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"` // account, partition, qos, reservation or user; without a name: fallback_qos, first_job_id, node, optional_accounts, rights or slurm
@@ -407,7 +564,7 @@ type BlockKey struct {
 
 func (x *BlockKey) Reset() {
 	*x = BlockKey{}
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +576,7 @@ func (x *BlockKey) String() string {
 func (*BlockKey) ProtoMessage() {}
 
 func (x *BlockKey) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[7]
+	mi := &file_core_wire_spec_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,7 +589,7 @@ func (x *BlockKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockKey.ProtoReflect.Descriptor instead.
 func (*BlockKey) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BlockKey) GetKind() string {
@@ -459,7 +616,7 @@ type SpecEdit struct {
 
 func (x *SpecEdit) Reset() {
 	*x = SpecEdit{}
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -471,7 +628,7 @@ func (x *SpecEdit) String() string {
 func (*SpecEdit) ProtoMessage() {}
 
 func (x *SpecEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[8]
+	mi := &file_core_wire_spec_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -484,7 +641,7 @@ func (x *SpecEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpecEdit.ProtoReflect.Descriptor instead.
 func (*SpecEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SpecEdit) GetKeys() []*BlockKey {
@@ -512,7 +669,7 @@ type EditSpecRequest struct {
 
 func (x *EditSpecRequest) Reset() {
 	*x = EditSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +681,7 @@ func (x *EditSpecRequest) String() string {
 func (*EditSpecRequest) ProtoMessage() {}
 
 func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[9]
+	mi := &file_core_wire_spec_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +694,7 @@ func (x *EditSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecRequest.ProtoReflect.Descriptor instead.
 func (*EditSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EditSpecRequest) GetEdit() *SpecEdit {
@@ -571,7 +728,7 @@ type EditSpecResponse struct {
 
 func (x *EditSpecResponse) Reset() {
 	*x = EditSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +740,7 @@ func (x *EditSpecResponse) String() string {
 func (*EditSpecResponse) ProtoMessage() {}
 
 func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[10]
+	mi := &file_core_wire_spec_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +753,7 @@ func (x *EditSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpecResponse.ProtoReflect.Descriptor instead.
 func (*EditSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EditSpecResponse) GetOutdated() bool {
@@ -625,7 +782,7 @@ type EditedBlock struct {
 
 func (x *EditedBlock) Reset() {
 	*x = EditedBlock{}
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -637,7 +794,7 @@ func (x *EditedBlock) String() string {
 func (*EditedBlock) ProtoMessage() {}
 
 func (x *EditedBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[11]
+	mi := &file_core_wire_spec_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -650,7 +807,7 @@ func (x *EditedBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditedBlock.ProtoReflect.Descriptor instead.
 func (*EditedBlock) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EditedBlock) GetKey() *BlockKey {
@@ -690,7 +847,7 @@ type GetSpecRequest struct {
 
 func (x *GetSpecRequest) Reset() {
 	*x = GetSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -702,7 +859,7 @@ func (x *GetSpecRequest) String() string {
 func (*GetSpecRequest) ProtoMessage() {}
 
 func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[12]
+	mi := &file_core_wire_spec_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -715,7 +872,7 @@ func (x *GetSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecRequest.ProtoReflect.Descriptor instead.
 func (*GetSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetSpecRequest) GetStale() bool {
@@ -789,7 +946,7 @@ type GetSpecResponse struct {
 
 func (x *GetSpecResponse) Reset() {
 	*x = GetSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -801,7 +958,7 @@ func (x *GetSpecResponse) String() string {
 func (*GetSpecResponse) ProtoMessage() {}
 
 func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[13]
+	mi := &file_core_wire_spec_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -814,7 +971,7 @@ func (x *GetSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpecResponse.ProtoReflect.Descriptor instead.
 func (*GetSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetSpecResponse) GetSpec() []byte {
@@ -878,7 +1035,7 @@ type ReplaceSpecRequest struct {
 
 func (x *ReplaceSpecRequest) Reset() {
 	*x = ReplaceSpecRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1047,7 @@ func (x *ReplaceSpecRequest) String() string {
 func (*ReplaceSpecRequest) ProtoMessage() {}
 
 func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[14]
+	mi := &file_core_wire_spec_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1060,7 @@ func (x *ReplaceSpecRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReplaceSpecRequest) GetSpec() []byte {
@@ -944,7 +1101,7 @@ type ReplaceSpecResponse struct {
 
 func (x *ReplaceSpecResponse) Reset() {
 	*x = ReplaceSpecResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -956,7 +1113,7 @@ func (x *ReplaceSpecResponse) String() string {
 func (*ReplaceSpecResponse) ProtoMessage() {}
 
 func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[15]
+	mi := &file_core_wire_spec_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -969,7 +1126,7 @@ func (x *ReplaceSpecResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpecResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceSpecResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReplaceSpecResponse) GetIndex() uint64 {
@@ -997,7 +1154,7 @@ type LimitsRequest struct {
 
 func (x *LimitsRequest) Reset() {
 	*x = LimitsRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1166,7 @@ func (x *LimitsRequest) String() string {
 func (*LimitsRequest) ProtoMessage() {}
 
 func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[16]
+	mi := &file_core_wire_spec_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1179,7 @@ func (x *LimitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsRequest.ProtoReflect.Descriptor instead.
 func (*LimitsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LimitsRequest) GetStale() bool {
@@ -1057,7 +1214,7 @@ type LimitsResponse struct {
 
 func (x *LimitsResponse) Reset() {
 	*x = LimitsResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1069,7 +1226,7 @@ func (x *LimitsResponse) String() string {
 func (*LimitsResponse) ProtoMessage() {}
 
 func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[17]
+	mi := &file_core_wire_spec_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1082,7 +1239,7 @@ func (x *LimitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsResponse.ProtoReflect.Descriptor instead.
 func (*LimitsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LimitsResponse) GetLimits() []*LimitUsage {
@@ -1117,7 +1274,7 @@ type SpentTime struct {
 
 func (x *SpentTime) Reset() {
 	*x = SpentTime{}
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1286,7 @@ func (x *SpentTime) String() string {
 func (*SpentTime) ProtoMessage() {}
 
 func (x *SpentTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[18]
+	mi := &file_core_wire_spec_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1299,7 @@ func (x *SpentTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpentTime.ProtoReflect.Descriptor instead.
 func (*SpentTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SpentTime) GetHolder() string {
@@ -1174,7 +1331,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_core_wire_spec_proto_msgTypes[19]
+	mi := &file_core_wire_spec_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1343,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[19]
+	mi := &file_core_wire_spec_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1356,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LimitUsage) GetScope() string {
@@ -1260,7 +1417,7 @@ type SharesRequest struct {
 
 func (x *SharesRequest) Reset() {
 	*x = SharesRequest{}
-	mi := &file_core_wire_spec_proto_msgTypes[20]
+	mi := &file_core_wire_spec_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1429,7 @@ func (x *SharesRequest) String() string {
 func (*SharesRequest) ProtoMessage() {}
 
 func (x *SharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[20]
+	mi := &file_core_wire_spec_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1442,7 @@ func (x *SharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesRequest.ProtoReflect.Descriptor instead.
 func (*SharesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SharesRequest) GetStale() bool {
@@ -1304,7 +1461,7 @@ type SharesResponse struct {
 
 func (x *SharesResponse) Reset() {
 	*x = SharesResponse{}
-	mi := &file_core_wire_spec_proto_msgTypes[21]
+	mi := &file_core_wire_spec_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1473,7 @@ func (x *SharesResponse) String() string {
 func (*SharesResponse) ProtoMessage() {}
 
 func (x *SharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[21]
+	mi := &file_core_wire_spec_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1486,7 @@ func (x *SharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharesResponse.ProtoReflect.Descriptor instead.
 func (*SharesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SharesResponse) GetShares() []*FairShare {
@@ -1358,7 +1515,7 @@ type FairShare struct {
 
 func (x *FairShare) Reset() {
 	*x = FairShare{}
-	mi := &file_core_wire_spec_proto_msgTypes[22]
+	mi := &file_core_wire_spec_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1370,7 +1527,7 @@ func (x *FairShare) String() string {
 func (*FairShare) ProtoMessage() {}
 
 func (x *FairShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_spec_proto_msgTypes[22]
+	mi := &file_core_wire_spec_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1540,7 @@ func (x *FairShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FairShare.ProtoReflect.Descriptor instead.
 func (*FairShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_spec_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_spec_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FairShare) GetAccount() string {
@@ -1482,7 +1639,18 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\aseconds\x18\x02 \x01(\tR\aseconds\"\x0f\n" +
 	"\rReloadRequest\"&\n" +
 	"\x0eReloadResponse\x12\x14\n" +
-	"\x05notes\x18\x01 \x03(\tR\x05notes\"2\n" +
+	"\x05notes\x18\x01 \x03(\tR\x05notes\"\x15\n" +
+	"\x13GetSlurmConfRequest\"\x99\x01\n" +
+	"\rSlurmConfCopy\x12\x1e\n" +
+	"\n" +
+	"controller\x18\x01 \x01(\tR\n" +
+	"controller\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\tR\x06digest\x12\x1a\n" +
+	"\bcommands\x18\x04 \x03(\tR\bcommands\x12 \n" +
+	"\vunreachable\x18\x05 \x01(\bR\vunreachable\"H\n" +
+	"\x15ApplySlurmConfRequest\x12/\n" +
+	"\x06copies\x18\x01 \x03(\v2\x17.rowel.v1.SlurmConfCopyR\x06copies\"2\n" +
 	"\bBlockKey\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"J\n" +
@@ -1576,10 +1744,12 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x03Get\x12\x18.rowel.v1.GetSpecRequest\x1a\x19.rowel.v1.GetSpecResponse\x12F\n" +
 	"\aReplace\x12\x1c.rowel.v1.ReplaceSpecRequest\x1a\x1d.rowel.v1.ReplaceSpecResponse\x12;\n" +
 	"\x06Limits\x12\x17.rowel.v1.LimitsRequest\x1a\x18.rowel.v1.LimitsResponse\x12;\n" +
-	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\xd6\x01\n" +
+	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\xeb\x02\n" +
 	"\x0fSpecEditService\x12=\n" +
 	"\x04Edit\x12\x19.rowel.v1.EditSpecRequest\x1a\x1a.rowel.v1.EditSpecResponse\x12;\n" +
-	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponse\x12G\n" +
+	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponse\x12F\n" +
+	"\fGetSlurmConf\x12\x1d.rowel.v1.GetSlurmConfRequest\x1a\x17.rowel.v1.SlurmConfCopy\x12K\n" +
+	"\x0eApplySlurmConf\x12\x1f.rowel.v1.ApplySlurmConfRequest\x1a\x18.rowel.v1.ReloadResponse\x12G\n" +
 	"\n" +
 	"ResetUsage\x12\x1b.rowel.v1.ResetUsageRequest\x1a\x1c.rowel.v1.ResetUsageResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
@@ -1596,33 +1766,36 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 	file_core_wire_spec_proto_goTypes  = []any{
-		(*ResetUsageRequest)(nil),   // 0: rowel.v1.ResetUsageRequest
-		(*ResetUsageResponse)(nil),  // 1: rowel.v1.ResetUsageResponse
-		(*ImportUsage)(nil),         // 2: rowel.v1.ImportUsage
-		(*ImportedBill)(nil),        // 3: rowel.v1.ImportedBill
-		(*ImportedBudget)(nil),      // 4: rowel.v1.ImportedBudget
-		(*ReloadRequest)(nil),       // 5: rowel.v1.ReloadRequest
-		(*ReloadResponse)(nil),      // 6: rowel.v1.ReloadResponse
-		(*BlockKey)(nil),            // 7: rowel.v1.BlockKey
-		(*SpecEdit)(nil),            // 8: rowel.v1.SpecEdit
-		(*EditSpecRequest)(nil),     // 9: rowel.v1.EditSpecRequest
-		(*EditSpecResponse)(nil),    // 10: rowel.v1.EditSpecResponse
-		(*EditedBlock)(nil),         // 11: rowel.v1.EditedBlock
-		(*GetSpecRequest)(nil),      // 12: rowel.v1.GetSpecRequest
-		(*GetSpecResponse)(nil),     // 13: rowel.v1.GetSpecResponse
-		(*ReplaceSpecRequest)(nil),  // 14: rowel.v1.ReplaceSpecRequest
-		(*ReplaceSpecResponse)(nil), // 15: rowel.v1.ReplaceSpecResponse
-		(*LimitsRequest)(nil),       // 16: rowel.v1.LimitsRequest
-		(*LimitsResponse)(nil),      // 17: rowel.v1.LimitsResponse
-		(*SpentTime)(nil),           // 18: rowel.v1.SpentTime
-		(*LimitUsage)(nil),          // 19: rowel.v1.LimitUsage
-		(*SharesRequest)(nil),       // 20: rowel.v1.SharesRequest
-		(*SharesResponse)(nil),      // 21: rowel.v1.SharesResponse
-		(*FairShare)(nil),           // 22: rowel.v1.FairShare
-		nil,                         // 23: rowel.v1.SpentTime.SecondsEntry
-		(*Allowance)(nil),           // 24: rowel.v1.Allowance
+		(*ResetUsageRequest)(nil),     // 0: rowel.v1.ResetUsageRequest
+		(*ResetUsageResponse)(nil),    // 1: rowel.v1.ResetUsageResponse
+		(*ImportUsage)(nil),           // 2: rowel.v1.ImportUsage
+		(*ImportedBill)(nil),          // 3: rowel.v1.ImportedBill
+		(*ImportedBudget)(nil),        // 4: rowel.v1.ImportedBudget
+		(*ReloadRequest)(nil),         // 5: rowel.v1.ReloadRequest
+		(*ReloadResponse)(nil),        // 6: rowel.v1.ReloadResponse
+		(*GetSlurmConfRequest)(nil),   // 7: rowel.v1.GetSlurmConfRequest
+		(*SlurmConfCopy)(nil),         // 8: rowel.v1.SlurmConfCopy
+		(*ApplySlurmConfRequest)(nil), // 9: rowel.v1.ApplySlurmConfRequest
+		(*BlockKey)(nil),              // 10: rowel.v1.BlockKey
+		(*SpecEdit)(nil),              // 11: rowel.v1.SpecEdit
+		(*EditSpecRequest)(nil),       // 12: rowel.v1.EditSpecRequest
+		(*EditSpecResponse)(nil),      // 13: rowel.v1.EditSpecResponse
+		(*EditedBlock)(nil),           // 14: rowel.v1.EditedBlock
+		(*GetSpecRequest)(nil),        // 15: rowel.v1.GetSpecRequest
+		(*GetSpecResponse)(nil),       // 16: rowel.v1.GetSpecResponse
+		(*ReplaceSpecRequest)(nil),    // 17: rowel.v1.ReplaceSpecRequest
+		(*ReplaceSpecResponse)(nil),   // 18: rowel.v1.ReplaceSpecResponse
+		(*LimitsRequest)(nil),         // 19: rowel.v1.LimitsRequest
+		(*LimitsResponse)(nil),        // 20: rowel.v1.LimitsResponse
+		(*SpentTime)(nil),             // 21: rowel.v1.SpentTime
+		(*LimitUsage)(nil),            // 22: rowel.v1.LimitUsage
+		(*SharesRequest)(nil),         // 23: rowel.v1.SharesRequest
+		(*SharesResponse)(nil),        // 24: rowel.v1.SharesResponse
+		(*FairShare)(nil),             // 25: rowel.v1.FairShare
+		nil,                           // 26: rowel.v1.SpentTime.SecondsEntry
+		(*Allowance)(nil),             // 27: rowel.v1.Allowance
 	}
 )
 
@@ -1630,34 +1803,39 @@ var file_core_wire_spec_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ResetUsageRequest.imported:type_name -> rowel.v1.ImportUsage
 	3,  // 1: rowel.v1.ImportUsage.bills:type_name -> rowel.v1.ImportedBill
 	4,  // 2: rowel.v1.ImportUsage.budgets:type_name -> rowel.v1.ImportedBudget
-	7,  // 3: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
-	8,  // 4: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
-	7,  // 5: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
-	11, // 6: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
-	19, // 7: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	24, // 8: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
-	18, // 9: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
-	23, // 10: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
-	22, // 11: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	12, // 12: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	14, // 13: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	16, // 14: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	20, // 15: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	9,  // 16: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	5,  // 17: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	0,  // 18: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
-	13, // 19: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	15, // 20: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	17, // 21: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	21, // 22: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	10, // 23: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	6,  // 24: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	1,  // 25: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
-	19, // [19:26] is the sub-list for method output_type
-	12, // [12:19] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	8,  // 3: rowel.v1.ApplySlurmConfRequest.copies:type_name -> rowel.v1.SlurmConfCopy
+	10, // 4: rowel.v1.SpecEdit.keys:type_name -> rowel.v1.BlockKey
+	11, // 5: rowel.v1.EditSpecRequest.edit:type_name -> rowel.v1.SpecEdit
+	10, // 6: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
+	14, // 7: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
+	22, // 8: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	27, // 9: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
+	21, // 10: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
+	26, // 11: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
+	25, // 12: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	15, // 13: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	17, // 14: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	19, // 15: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	23, // 16: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	12, // 17: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	5,  // 18: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	7,  // 19: rowel.v1.SpecEditService.GetSlurmConf:input_type -> rowel.v1.GetSlurmConfRequest
+	9,  // 20: rowel.v1.SpecEditService.ApplySlurmConf:input_type -> rowel.v1.ApplySlurmConfRequest
+	0,  // 21: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	16, // 22: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	18, // 23: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	20, // 24: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	24, // 25: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	13, // 26: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	6,  // 27: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	8,  // 28: rowel.v1.SpecEditService.GetSlurmConf:output_type -> rowel.v1.SlurmConfCopy
+	6,  // 29: rowel.v1.SpecEditService.ApplySlurmConf:output_type -> rowel.v1.ReloadResponse
+	1,  // 30: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	22, // [22:31] is the sub-list for method output_type
+	13, // [13:22] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -1672,7 +1850,7 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

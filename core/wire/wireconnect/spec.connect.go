@@ -12,6 +12,7 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
+
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -49,6 +50,12 @@ const (
 	SpecEditServiceEditProcedure = "/rowel.v1.SpecEditService/Edit"
 	// SpecEditServiceReloadProcedure is the fully-qualified name of the SpecEditService's Reload RPC.
 	SpecEditServiceReloadProcedure = "/rowel.v1.SpecEditService/Reload"
+	// SpecEditServiceGetSlurmConfProcedure is the fully-qualified name of the SpecEditService's
+	// GetSlurmConf RPC.
+	SpecEditServiceGetSlurmConfProcedure = "/rowel.v1.SpecEditService/GetSlurmConf"
+	// SpecEditServiceApplySlurmConfProcedure is the fully-qualified name of the SpecEditService's
+	// ApplySlurmConf RPC.
+	SpecEditServiceApplySlurmConfProcedure = "/rowel.v1.SpecEditService/ApplySlurmConf"
 	// SpecEditServiceResetUsageProcedure is the fully-qualified name of the SpecEditService's
 	// ResetUsage RPC.
 	SpecEditServiceResetUsageProcedure = "/rowel.v1.SpecEditService/ResetUsage"
@@ -212,8 +219,12 @@ func (UnimplementedSpecServiceHandler) Shares(context.Context, *connect.Request[
 type SpecEditServiceClient interface {
 	// Edit changes single blocks of the specification. The kinds of block decide which role it requires.
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
-	// Reload has the leader read its configuration file again, as SIGHUP does.
+	// Reload has the leader read its configuration file again. If the controllers name a slurm.conf, it applies that too.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
+	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
+	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
+	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
 	// ResetUsage clears fair-share usage.
 	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
@@ -241,6 +252,18 @@ func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 			connect.WithClientOptions(opts...),
 		),
+		getSlurmConf: connect.NewClient[wire.GetSlurmConfRequest, wire.SlurmConfCopy](
+			httpClient,
+			baseURL+SpecEditServiceGetSlurmConfProcedure,
+			connect.WithSchema(specEditServiceMethods.ByName("GetSlurmConf")),
+			connect.WithClientOptions(opts...),
+		),
+		applySlurmConf: connect.NewClient[wire.ApplySlurmConfRequest, wire.ReloadResponse](
+			httpClient,
+			baseURL+SpecEditServiceApplySlurmConfProcedure,
+			connect.WithSchema(specEditServiceMethods.ByName("ApplySlurmConf")),
+			connect.WithClientOptions(opts...),
+		),
 		resetUsage: connect.NewClient[wire.ResetUsageRequest, wire.ResetUsageResponse](
 			httpClient,
 			baseURL+SpecEditServiceResetUsageProcedure,
@@ -252,9 +275,11 @@ func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 
 // specEditServiceClient implements SpecEditServiceClient.
 type specEditServiceClient struct {
-	edit       *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
-	reload     *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
-	resetUsage *connect.Client[wire.ResetUsageRequest, wire.ResetUsageResponse]
+	edit           *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
+	reload         *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
+	getSlurmConf   *connect.Client[wire.GetSlurmConfRequest, wire.SlurmConfCopy]
+	applySlurmConf *connect.Client[wire.ApplySlurmConfRequest, wire.ReloadResponse]
+	resetUsage     *connect.Client[wire.ResetUsageRequest, wire.ResetUsageResponse]
 }
 
 // Edit calls rowel.v1.SpecEditService.Edit.
@@ -267,6 +292,16 @@ func (c *specEditServiceClient) Reload(ctx context.Context, req *connect.Request
 	return c.reload.CallUnary(ctx, req)
 }
 
+// GetSlurmConf calls rowel.v1.SpecEditService.GetSlurmConf.
+func (c *specEditServiceClient) GetSlurmConf(ctx context.Context, req *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+	return c.getSlurmConf.CallUnary(ctx, req)
+}
+
+// ApplySlurmConf calls rowel.v1.SpecEditService.ApplySlurmConf.
+func (c *specEditServiceClient) ApplySlurmConf(ctx context.Context, req *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return c.applySlurmConf.CallUnary(ctx, req)
+}
+
 // ResetUsage calls rowel.v1.SpecEditService.ResetUsage.
 func (c *specEditServiceClient) ResetUsage(ctx context.Context, req *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
 	return c.resetUsage.CallUnary(ctx, req)
@@ -276,8 +311,12 @@ func (c *specEditServiceClient) ResetUsage(ctx context.Context, req *connect.Req
 type SpecEditServiceHandler interface {
 	// Edit changes single blocks of the specification. The kinds of block decide which role it requires.
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
-	// Reload has the leader read its configuration file again, as SIGHUP does.
+	// Reload has the leader read its configuration file again. If the controllers name a slurm.conf, it applies that too.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
+	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
+	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
+	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
+	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
 	// ResetUsage clears fair-share usage.
 	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
@@ -301,6 +340,18 @@ func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.Handl
 		connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 		connect.WithHandlerOptions(opts...),
 	)
+	specEditServiceGetSlurmConfHandler := connect.NewUnaryHandler(
+		SpecEditServiceGetSlurmConfProcedure,
+		svc.GetSlurmConf,
+		connect.WithSchema(specEditServiceMethods.ByName("GetSlurmConf")),
+		connect.WithHandlerOptions(opts...),
+	)
+	specEditServiceApplySlurmConfHandler := connect.NewUnaryHandler(
+		SpecEditServiceApplySlurmConfProcedure,
+		svc.ApplySlurmConf,
+		connect.WithSchema(specEditServiceMethods.ByName("ApplySlurmConf")),
+		connect.WithHandlerOptions(opts...),
+	)
 	specEditServiceResetUsageHandler := connect.NewUnaryHandler(
 		SpecEditServiceResetUsageProcedure,
 		svc.ResetUsage,
@@ -313,6 +364,10 @@ func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.Handl
 			specEditServiceEditHandler.ServeHTTP(w, r)
 		case SpecEditServiceReloadProcedure:
 			specEditServiceReloadHandler.ServeHTTP(w, r)
+		case SpecEditServiceGetSlurmConfProcedure:
+			specEditServiceGetSlurmConfHandler.ServeHTTP(w, r)
+		case SpecEditServiceApplySlurmConfProcedure:
+			specEditServiceApplySlurmConfHandler.ServeHTTP(w, r)
 		case SpecEditServiceResetUsageProcedure:
 			specEditServiceResetUsageHandler.ServeHTTP(w, r)
 		default:
@@ -330,6 +385,14 @@ func (UnimplementedSpecEditServiceHandler) Edit(context.Context, *connect.Reques
 
 func (UnimplementedSpecEditServiceHandler) Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.Reload is not implemented"))
+}
+
+func (UnimplementedSpecEditServiceHandler) GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.GetSlurmConf is not implemented"))
+}
+
+func (UnimplementedSpecEditServiceHandler) ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.ApplySlurmConf is not implemented"))
 }
 
 func (UnimplementedSpecEditServiceHandler) ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {

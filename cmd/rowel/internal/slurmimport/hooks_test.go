@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -101,7 +104,8 @@ func TestSpecificationTakesLoginNodes(t *testing.T) {
 
 func TestTopologyYAML(t *testing.T) {
 	result := importFiles(t, map[string]string{
-		"slurm.conf":    nodes + "PartitionName=a Nodes=ALL Topology=t\nPartitionName=b Nodes=ALL Topology=b\nPartitionName=c Nodes=ALL Topology=f",
+		"slurm.conf": nodes + "NodeName=x1 Topology=t:top:s2\nTopologyParam=SwitchAsNodeRank\nPartitionName=a Nodes=ALL Topology=t\n" +
+			"PartitionName=b Nodes=ALL Topology=b ExclusiveTopo=YES\nPartitionName=c Nodes=ALL Topology=f",
 		"topology.conf": "ignored",
 		"topology.yaml": `---
 - topology: b
@@ -124,16 +128,24 @@ func TestTopologyYAML(t *testing.T) {
   flat: true
 `,
 	})
-	got := string(result.Spec.Plugins[0].Config)
-	for _, p := range result.Spec.Partitions {
-		for _, plugin := range p.Plugins {
-			got += fmt.Sprintf(" %s:%s", p.Name, plugin.Name) + strings.TrimSuffix(string(plugin.Config), "{}")
-		}
+	want := []core.Topology{
+		{Name: "b", BlockSizes: []uint32{2, 4}, Blocks: []core.Block{{Name: "b1", Nodes: "n[1-2]"}, {Name: "b2", Nodes: "n[3-4]"}}},
+		{Name: "f"},
+		{
+			Name: "t", Default: true, RankNodes: true,
+			Switches: []core.Switch{{Name: "top", Switches: "s1,s2"}, {Name: "s1", Nodes: "n[1-4]"}, {Name: "s2", Nodes: "x1"}},
+		},
 	}
-	want := `{"conf":"SwitchName=top Switches=s1\nSwitchName=s1 Nodes=n[1-4]\n"} ` +
-		`b:topology{"conf":"BlockSizes=2,4\nBlockName=b1 Nodes=n[1-2]\nBlockName=b2 Nodes=n[3-4]\n"} c:backfill`
-	if got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	got := slices.SortedFunc(slices.Values(result.Spec.Topologies), func(a, b core.Topology) int { return strings.Compare(a.Name, b.Name) })
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got  %+v\nwant %+v", got, want)
+	}
+	var partitions []string
+	for _, p := range result.Spec.Partitions {
+		partitions = append(partitions, fmt.Sprint(p.Name, " ", p.Topology, " ", p.Jobs.ExclusiveTopology != nil))
+	}
+	if got, want := strings.Join(partitions, ", "), "a t false, b b true, c f false"; got != want {
+		t.Errorf("got the partitions %s, want %s", got, want)
 	}
 }
 

@@ -299,7 +299,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 	}
 }
 
-func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
+func TestTopologyIsCheckedAndMayBeLarge(t *testing.T) {
 	in := Input{SlurmConf: "testdata/site/slurm.conf", TopologyConf: t.TempDir() + "/t.conf", Port: 1}
 	must(0, os.WriteFile(in.TopologyConf, []byte("# top\n\nSwitchName=a Nodes=n1\nSwitchName=a Nodes=n2"), 0o644))(t)
 	if _, err := Import(in); err == nil || !strings.Contains(err.Error(), "t.conf:4: invalid topology") {
@@ -310,9 +310,8 @@ func TestTopologyIsCheckedAndBecomesAFeedWhenLarge(t *testing.T) {
 		fmt.Fprintf(&large, "SwitchName=switch%d Nodes=node%d\n", i, i)
 	}
 	must(0, os.WriteFile(in.TopologyConf, []byte(large.String()), 0o644))(t)
-	files := must(Import(in))(t).Files
-	if last := files[len(files)-1]; last.Name != "topology-feed.conf" || string(last.Contents) != large.String() {
-		t.Errorf("the last file is %s, want the topology", last.Name)
+	if got := len(must(Import(in))(t).Spec.TopologyOf("").Switches); got != 2000 {
+		t.Errorf("got %d switches, want 2000", got)
 	}
 }
 

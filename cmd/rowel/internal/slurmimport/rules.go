@@ -7,14 +7,12 @@ import "github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 const (
 	unset           = "0 no false none unlimited infinite -1"
 	nodeStateReason = `the nodes take jobs once their agents run: keep them out with "rowel node drain"`
-	powerRateReason = "the automation power starts and stops all due nodes at once"
 	admissionReason = "not enforced: check it in an admission rule (docs/plugins/admissions.md)"
 )
 
 // jobRules apply both to the cluster and to a partition.
 func jobRules() []rule {
 	return []rule{
-		{Unsupported, "suspendrate resumerate", unset, powerRateReason},
 		{Unsupported, "suspend* resume* rebootprogram power*", unset, "the automation power has no such setting"},
 	}
 }
@@ -26,12 +24,12 @@ func globalRules() []rule {
 		{Restriction, "mcs*", "mcs/none", "not enforced: jobs of different users and groups share nodes"},
 		{Restriction, "usepam", unset, "not enforced: Rowel does not run PAM for jobs"},
 		{Restriction, "clifilter*", "", admissionReason},
-		{Restriction, "prologslurmctld", "", "not run: move its checks to an admission rule or to the prolog"},
+		{Unneeded, "reconfigflags", "", "applies only if slurm.conf stays the source; see docs/reconfigure.md"},
 		{Restriction, "selecttype", "select/cons_res select/cons_tres", "jobs share nodes unless they use --exclusive"},
 		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
 		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
-		{Unsupported, "epilogslurmctld srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
+		{Unsupported, "srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
 			"slurmctldprimary* prep*", "", "Rowel's hooks are prolog, epilog, task_prolog " +
 			"and task_epilog"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
@@ -64,7 +62,7 @@ func globalRules() []rule {
 		{Unneeded, "slurmctld* slurmd* slurmuser slurmsched* statesavelocation controladdr backupaddr plugindir " +
 			"debugflags logtimeformat proctracktype launchtype communicationparameters messagetimeout tcptimeout " +
 			"eiotimeout epilogmsgtime batchstarttimeout getenvtimeout groupupdate* cachegroups fastschedule treewidth " +
-			"routeplugin srunportrange reconfigflags schedulerport schedulerauth schedulerrootfilter keepalivetime " +
+			"routeplugin srunportrange schedulerport schedulerauth schedulerrootfilter keepalivetime " +
 			"memlimitenforce dataparserparameters httpparsertype urlparsertype serializer* slurmstepd*", "", "concerns Slurm's own daemons"},
 	}...)
 }

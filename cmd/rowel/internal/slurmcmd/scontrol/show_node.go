@@ -90,7 +90,7 @@ type node struct {
 	features, partitions []string
 	weight               uint32
 	reservation          core.Reservation // an active one
-	cloud                bool
+	origin               slurmfmt.NodeOrigin
 }
 
 func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
@@ -103,6 +103,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 			}
 		}
 	}
+	created := slurmfmt.DynamicNodes(v.spec)
 	nodes := make([]node, len(v.nodes))
 	for i, n := range v.nodes {
 		nodes[i] = node{
@@ -110,7 +111,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 			[]string{},
 			v.rules.Weight(n.Name),
 			reservations[n.Name],
-			v.rules.IsCloud(n.Name),
+			slurmfmt.NodeOrigin{Cloud: v.rules.IsCloud(n.Name), Dynamic: created[n.Name]},
 		}
 		for _, listed := range v.spec.Partitions {
 			if p, err := v.rules.Partition(listed.Name); err == nil && v.rules.Has(p, n) {
@@ -193,7 +194,7 @@ func (n node) tmpDisk() uint64 {
 
 func (n node) record(now time.Time) record {
 	configured, allocated := n.tres()
-	reason := fmt.Sprintf("%s [%s@%s]", n.Why(), cmp.Or(n.DrainedBy, "rowel"), slurmfmt.Time(n.ChangedAt, now))
+	reason := fmt.Sprintf("%s [%s@%s]", slurmfmt.NodeReason(n.Node), cmp.Or(n.DrainedBy, "rowel"), slurmfmt.Time(n.ChangedAt, now))
 	return record{
 		{"NodeName", n.Name, "Arch", ifSet(n.architecture()), "CoresPerSocket", n.CoresPerSocket()},
 		{
@@ -212,7 +213,7 @@ func (n node) record(now time.Time) record {
 			"FreeMem", cmp.Or[any](ifSet(n.load.GetFreeMemoryMib()), notAvailable), "Sockets", n.Sockets(), "Boards", 1,
 		},
 		{
-			"State", strings.Join(slurmfmt.NodeStates(n.Node, n.cloud, &n.reservation), "+"), "ThreadsPerCore", n.ThreadsPerCore(), "TmpDisk", n.tmpDisk(),
+			"State", strings.Join(slurmfmt.NodeStatesOf(n.Node, n.origin, &n.reservation), "+"), "ThreadsPerCore", n.ThreadsPerCore(), "TmpDisk", n.tmpDisk(),
 			"Weight", n.weight, "Owner", notAvailable, "MCS_label", notAvailable,
 		},
 		{"Partitions", ifSet(join(n.partitions))},
@@ -221,7 +222,7 @@ func (n node) record(now time.Time) record {
 		{"CfgTRES", configured},
 		{"AllocTRES", allocated},
 		{"CurrentWatts", 0, "AveWatts", 0},
-		{"Reason", when(n.Why() != "", reason)},
+		{"Reason", when(slurmfmt.NodeReason(n.Node) != "", reason)},
 		{"Comment", ifSet(n.Notes.Comment)},
 		{"Extra", ifSet(n.Notes.Extra)},
 		{"InstanceId", ifSet(n.Notes.InstanceID), "InstanceType", ifSet(n.Notes.InstanceType)},
@@ -233,12 +234,12 @@ func (n node) record(now time.Time) record {
 func (n node) json() slurmfmt.Object {
 	configured, allocated := n.tres()
 	never, changed := slurmfmt.Number(0), slurmfmt.Number(0)
-	if n.Why() != "" {
+	if slurmfmt.NodeReason(n.Node) != "" {
 		changed = slurmfmt.Timestamp(n.ChangedAt)
 	}
 	return slurmfmt.Object{
 		"name": n.Name, "hostname": slurmfmt.NodeHostname(n.Node), "address": slurmfmt.NodeAddress(n.Node), "port": 0, "version": n.Version,
-		"architecture": n.architecture(), "operating_system": n.OS, "state": slurmfmt.NodeStates(n.Node, n.cloud, &n.reservation), "partitions": n.partitions,
+		"architecture": n.architecture(), "operating_system": n.OS, "state": slurmfmt.NodeStatesOf(n.Node, n.origin, &n.reservation), "partitions": n.partitions,
 		"features": n.features, "active_features": n.features, "weight": n.weight, "reservation": n.reservation.Name,
 		"boards": 1, "sockets": n.Sockets(), "cores": n.CoresPerSocket(), "threads": n.ThreadsPerCore(),
 		"cpus": n.Capacity.CPUs, "effective_cpus": n.Capacity.CPUs, "alloc_cpus": n.BusyCPUs(),
@@ -247,7 +248,7 @@ func (n node) json() slurmfmt.Object {
 		"free_mem": slurmfmt.NumberOr(n.load.GetFreeMemoryMib(), slurmfmt.Unset()),
 		"gres":     n.Capacity.Gres, "gres_used": slurmfmt.GresUsed(n.Node), "gres_drained": notAvailable,
 		"tres": configured, "tres_used": allocated, "tres_weighted": n.BusyCPUs(),
-		"reason": n.Why(), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
+		"reason": slurmfmt.NodeReason(n.Node), "reason_changed_at": changed, "reason_set_by_user": n.DrainedBy,
 		"slurmd_start_time": slurmfmt.Timestamp(n.RegisteredAt), "boot_time": never, "last_busy": slurmfmt.Timestamp(n.lastBusy()),
 		"comment": n.Notes.Comment, "extra": n.Notes.Extra, "instance_id": n.Notes.InstanceID, "instance_type": n.Notes.InstanceType,
 		"topology": n.topology(), "resume_after": slurmfmt.Timestamp(n.ResumeAt),

@@ -95,11 +95,6 @@ func DynamicNodes(spec *core.ClusterSpec) map[string]bool {
 	return dynamic
 }
 
-// NodeStates is NodeStatesOf for a node that no command has created.
-func NodeStates(n *core.Node, cloud bool, reservation *core.Reservation) []string {
-	return NodeStatesOf(n, NodeOrigin{Cloud: cloud}, reservation)
-}
-
 // NodeStatesOf returns the node's base state, followed by its flags.
 func NodeStatesOf(n *core.Node, origin NodeOrigin, reservation *core.Reservation) []string {
 	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
