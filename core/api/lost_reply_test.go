@@ -31,7 +31,7 @@ import (
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
 // them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers.
 var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
-	`Limits|Shares|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents|ApplySlurmConf)$|HistoryService/`)
+	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents|ApplySlurmConf)$|HistoryService/`)
 
 // What populate creates.
 const (
@@ -272,6 +272,7 @@ func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 		wireconnect.QueueImportServiceMoveProcedure,
 		wireconnect.JobTableServicePutProcedure,
 		wireconnect.BackupStatusServiceRecordProcedure,
+		wireconnect.NodeDetailServiceUpdateProcedure,
 	}
 	for _, call := range slices.Sorted(maps.Keys(writes)) {
 		s := newLossySite(t, 5)

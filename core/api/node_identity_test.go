@@ -100,7 +100,9 @@ func TestRightsThroughEveryKindOfNode(t *testing.T) {
 			if call == wireconnect.AccessServiceCreateTokenProcedure {
 				may = who.node == "mgmt"
 			}
-			if call == wireconnect.NodeServiceDrainProcedure || call == wireconnect.NodeServiceResumeProcedure {
+			switch call {
+			case wireconnect.NodeServiceDrainProcedure, wireconnect.NodeServiceResumeProcedure,
+				wireconnect.NodeDetailServiceUpdateProcedure, wireconnect.AutomationServicePowerProcedure:
 				may = may || who.uid == 0 // for its own node
 			}
 			if replica == nil || replica.store.View().Index() != fresh {

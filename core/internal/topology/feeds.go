@@ -32,12 +32,12 @@ func (s *Set) pluginFeeds(stored map[string]*core.Feed, spec *core.ClusterSpec) 
 		isSpecified := t.feed == "" && t.fixedBy == ""
 		switch {
 		case t.feed != "" && t.moved:
-			put(t.feed, conf(t.Network))
+			put(t.feed, Conf(t.Network))
 		case isSpecified && t.definition == spec.TopologyOf("") && !t.IsFlat():
-			put(part.Feed, conf(t.Network))
+			put(part.Feed, Conf(t.Network))
 		case isSpecified && !t.definition.Default && t.definition.Name != "":
 			name := fmt.Sprint(part.Feed, ".", i+1)
-			put(name, conf(t.Network))
+			put(name, Conf(t.Network))
 			if feedOf[t.Name] = name; feeds[name] == nil {
 				feedOf[t.Name] = ""
 			}

@@ -87,8 +87,8 @@ func switchesOfPaths(paths []part.Path) (switches []core.Switch) {
 	return switches
 }
 
-// conf writes a topology as a topology.conf. It leaves out the switches without any node, which older policies refuse.
-func conf(n *core.Network) []byte {
+// Conf writes a topology as a topology.conf. It leaves out the switches without any node, which older policies refuse.
+func Conf(n *core.Network) []byte {
 	var text []byte
 	for _, block := range n.Blocks {
 		text = fmt.Appendf(text, "BlockName=%s", block.Name)

@@ -1,7 +1,6 @@
 package scontrol
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -41,18 +40,15 @@ func FuzzFoldInOrder(f *testing.F) {
 		if err != nil || len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
 			return
 		}
-		if again, err := hosts([]string{foldInOrder(names)}); err == nil && !slices.Equal(names, again) {
-			t.Errorf("%q folds to %q", names, foldInOrder(names))
+		if again, err := hosts([]string{core.FoldHostsInOrder(names)}); err == nil && !slices.Equal(names, again) {
+			t.Errorf("%q folds to %q", names, core.FoldHostsInOrder(names))
 		}
 	})
 }
 
 func FuzzRequests(f *testing.F) {
 	f.Add(`job 7 TimeLimit+=5 Comment="a b" # c`)
-	f.Add("SwitchName=a Switches=b\nSwitchName=b Switches=a Nodes=n[1-2]")
-	f.Add(`{"n1": "a//b"}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _ = parseTopology([]byte(text))
 		words, _ := shellwords.Split(text, false)
 		list, _ := parseAssignments(words)
 		for _, a := range list {
@@ -61,22 +57,6 @@ func FuzzRequests(f *testing.F) {
 			}
 		}
 	})
-}
-
-func TestParseTopology(t *testing.T) {
-	for content, want := range map[string]string{
-		"SwitchName=top Switches=s[0-1]\nswitchname=s0 Nodes=n[0-1] # a\nSwitchName=s1 \\\r\n Nodes=n2": "top 1 n[0-2];s0 0 n[0-1];s1 0 n2;",
-		`{"n[0-1]": "row/a", "n2": "row/b"}`: "row/b 0 n2;row 1 n[0-2];row/a 0 n[0-1];",
-	} {
-		groups, err := parseTopology([]byte(content))
-		got := ""
-		for _, g := range groups {
-			got += fmt.Sprintf("%s %d %s;", g.name, g.level, core.FoldHosts(g.nodes))
-		}
-		if err != nil || got != want {
-			t.Errorf("%q gives %q, %v", content, got, err)
-		}
-	}
 }
 
 func TestJobProcesses(t *testing.T) {

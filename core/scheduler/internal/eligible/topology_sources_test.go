@@ -1,24 +1,21 @@
-package topology
+package eligible_test
 
 import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk"
-	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/parts"
 	part "github.com/rowelhq/rowel/sdk/parts/topology"
-	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
 const (
@@ -71,7 +68,7 @@ func (s *site) define(namesAndTexts ...string) {
 	s.specify(func(spec *core.ClusterSpec) {
 		spec.Topologies = nil
 		for pair := range slices.Chunk(namesAndTexts, 2) {
-			t, _ := Parse(pair[1]) // flat for an empty text
+			t, _ := topology.Parse(pair[1]) // flat for an empty text
 			t.Name, t.Default = pair[0], spec.Topologies == nil
 			spec.Topologies = append(spec.Topologies, t)
 		}
@@ -102,7 +99,7 @@ func (s *site) activate(main bool, config string) {
 	s.apply(core.ActivatePlugin{Plugin: p.Ref(), Config: config})
 }
 
-func (s *site) set() *Set { return Of(s.store.View()) }
+func (s *site) set() *topology.Set { return topology.Of(s.store.View()) }
 
 func (s *site) move(nodes, to string) error {
 	names, _ := core.ExpandHosts(nodes)
@@ -124,7 +121,7 @@ func (s *site) feed(name string) string {
 
 func (s *site) wantDefault(want string) {
 	s.t.Helper()
-	if got := string(conf(s.set().Default())); got != want {
+	if got := string(topology.Conf(s.set().Default())); got != want {
 		s.t.Errorf("the default topology is\n%swant\n%s", got, want)
 	}
 }
@@ -189,8 +186,9 @@ func TestAFeedFillsAnEmptyDefault(t *testing.T) {
 	s.specify(func(spec *core.ClusterSpec) { spec.Topologies = []core.Topology{{Name: "fabric", RankNodes: true}} })
 	s.put("topology", `{"n[1-2]": "row 1/a", "n3": "row 1/b"}`)
 	s.wantDefault("SwitchName=row_1 Switches=row_1/a,row_1/b\nSwitchName=row_1/a Nodes=n[1-2]\nSwitchName=row_1/b Nodes=n3\n")
-	if got := s.set().Default(); got.Name != "fabric" || !got.RankNodes || len(s.set().all) != 1 {
-		t.Errorf("got %+v among %d", got.Topology, len(s.set().all))
+	all := s.set().Spec(s.store.View().Rules()).Topologies
+	if got := s.set().Default(); got.Name != "fabric" || !got.RankNodes || len(all) != 1 {
+		t.Errorf("got %+v among %d", got.Topology, len(all))
 	}
 }
 
@@ -310,62 +308,7 @@ func TestRequestsThatNoBlockCouldHoldGetSlurmsAnswers(t *testing.T) {
 	}
 }
 
-func TestHoldAgreesWithThePolicy(t *testing.T) {
-	random := rand.New(rand.NewPCG(91, 0))
-	for round := range 3000 {
-		b := Blocks{Outside: max(0, random.IntN(8)-4)}
-		var text strings.Builder
-		total := 0
-		for block := range 1 + random.IntN(6) {
-			count := random.IntN(6)
-			fmt.Fprintf(&text, "BlockName=b%d Nodes=x%d", block, block)
-			for range count {
-				fmt.Fprint(&text, ",n", total)
-				total++
-			}
-			text.WriteString("\n")
-			b.Counts = append(b.Counts, count)
-		}
-		if sizes := random.IntN(4); sizes > 0 {
-			b.sizes = [][]uint32{{4}, {2, 4, 8}, {3, 12}}[sizes-1]
-			fmt.Fprintln(&text, "BlockSizes="+strings.Join(strings.Fields(strings.Trim(fmt.Sprint(b.sizes), "[]")), ","))
-		}
-		if total+b.Outside == 0 {
-			continue
-		}
-		r, hints := Request{Nodes: 1 + random.IntN(total+b.Outside)}, map[string]string{}
-		if random.IntN(2) == 0 {
-			r.Segment, r.Spread = 1+random.IntN(3), random.IntN(3) == 0
-			hints[core.HintSegment] = strconv.Itoa(r.Segment)
-		}
-		if r.Spread {
-			hints[core.HintSpreadSegments] = "1"
-		}
-		c := sdktest.New().Nodes(total+b.Outside, 1, 0).Data(new(abi.Data).PutFeed(part.Feed, []byte(text.String()), sdktest.Now))
-		result := sdktest.Propose(t, c.Queue(sdktest.Job{ID: 1, Nodes: uint32(r.Nodes), Hints: hints}), parts.Policy(sdk.Info{}, part.Part()), "{}")
-		if _, holds := b.Hold(r); holds != (len(result.Started()) == 1) {
-			t.Fatalf("round %d: Hold says %t of %+v on %+v, and the policy does not", round, holds, r, b)
-		}
-	}
-}
-
-func FuzzParse(f *testing.F) {
-	for _, text := range []string{tree, blocks, `{"n[0-5]": "a/b", "n6": "/c"}`, "SwitchName=a\nSwitchName=b Switches=a"} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		parsed, err := Parse(text)
-		network, invalid := parsed.Resolve()
-		if err != nil || invalid != nil || len(conf(network)) == 0 {
-			return
-		}
-		if _, err := Parse(string(conf(network))); err != nil {
-			t.Errorf("a policy cannot read\n%s: %v", conf(network), err)
-		}
-	})
-}
-
-func FuzzPlaces(f *testing.F) {
+func FuzzTopologyPlaces(f *testing.F) {
 	f.Add("default:top:a:b")
 	f.Add("default:s1,x:y")
 	f.Fuzz(func(t *testing.T, text string) {
@@ -376,7 +319,7 @@ func FuzzPlaces(f *testing.F) {
 		}
 		network := s.set().Default()
 		if leaf := network.Leaf("n1"); leaf < 0 || !strings.HasSuffix(text, ":"+network.Units[leaf].Name) {
-			t.Errorf("%q was accepted, and the topology is\n%s", text, conf(network))
+			t.Errorf("%q was accepted, and the topology is\n%s", text, topology.Conf(network))
 		}
 	})
 }
