@@ -56,7 +56,7 @@ func TestScontrolChanges(t *testing.T) {
 		"notify 7": "too few arguments", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
 		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity",
 		"hold":                            "too few arguments",
-		"update NodeName=n1 State=FUTURE": "State=FUTURE is not supported", "update x": "write KEY=VALUE",
+		"update NodeName=n1 State=NoResp": "State=NoResp is not supported", "update x": "write KEY=VALUE",
 		"update NodeName=n1 State=DRAIN": "must specify a reason", "create reservation": "needs StartTime",
 		"create reservation StartTime=now Duration=5 Nodes=n1 Users=root MaxStartDelay=5": "--time-min",
 		"power": "invalid power request", "power up asap n1": "invalid power request", "power up n1 Reason=x": "invalid power request",

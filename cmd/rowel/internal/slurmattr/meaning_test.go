@@ -183,7 +183,7 @@ func TestEachKeyOfAPartitionSetsItsOwnField(t *testing.T) {
 	fields := map[string]string{
 		"Alternate": "alternate:x", "DefaultTime": "time_limit:7m", "MaxTime": "max_time:7m", "Hidden": "hidden:true",
 		"ReqResv": "requires_reservation:true", "MaxNodes": "max_nodes:7", "MinNodes": "min_nodes:7",
-		"MaxCPUsPerNode": "max_cpus_per_node:7", "PriorityJobFactor": "priority:7", "PriorityTier": "tier:7",
+		"MaxCPUsPerNode": "max_cpus_per_node:7", "PriorityJobFactor": "priority:7", "PriorityTier": "tier:7", "Topology": "topology:x",
 	}
 	for _, key := range PartitionKeys {
 		var p core.Partition
