@@ -211,7 +211,8 @@ func (r *Runner) commit(
 	overdue := next-r.committed >= lazyEvents || next > r.committed && now.Sub(r.saved) >= lazyTime
 	holdsEnd := slices.ContainsFunc(request.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding || e.Kind == abi.EventChecked })
 	holdsStart := next > r.committed && r.Shadow == nil && slices.Contains(r.Activation.Grants, abi.GrantHoldStart)
-	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind || holdsEnd || holdsStart {
+	awaited := holdsEnd || holdsStart
+	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind || awaited {
 		end, err := r.draft(ctx, &command, answer.Actions, now)
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 
 func TestFieldWithoutCounterpartIsRefused(t *testing.T) {
 	for _, c := range []struct{ file, after, want string }{
-		{"core/job.go", "type JobSpec struct {", "spec.New has no field in abi.Submission"},
+		{"core/job_spec.go", "type JobSpec struct {", "spec.New has no field in abi.Submission"},
 		{"sdk/abi/submission.go", "type Submission struct {", "abi.Submission.New has no field in core"},
 		{"sdk/abi/submission.go", "type Submission struct {", "abi.Submission.New has the type float64"},
 	} {

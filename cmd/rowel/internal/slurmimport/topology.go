@@ -124,8 +124,10 @@ func (im *importer) convertTopologyParameters() {
 	s := im.take(im.global, "topologyparam")
 	t := im.spec.TopologyOf("")
 	for _, item := range split(lower(s)) {
-		switch ranks := t != nil && (item == "switchasnoderank" && len(t.Switches) > 0 || item == "blockasnoderank" && len(t.Blocks) > 0); {
-		case ranks:
+		bySwitch := item == "switchasnoderank" && t != nil && len(t.Switches) > 0
+		byBlock := item == "blockasnoderank" && t != nil && len(t.Blocks) > 0
+		switch {
+		case bySwitch || byBlock:
 			t.RankNodes = true
 		case inList("switchasnoderank blockasnoderank", item):
 			im.note(Unneeded, s, "%s has no effect: the default topology is of another kind", item)

@@ -59,7 +59,8 @@ func (t *Table) Update(
 	clear(t.hidden)
 	var running map[string][]*core.Job // nil until needed
 	wakes := canWake(source)
-	plain := wakes == t.wakes && suspended == nil && len(hidden) == 0 && sharing.JobsPerCPU == 0 && !t.Owners.closesAny()
+	allOpen := len(hidden) == 0 && !t.Owners.closesAny()
+	plain := wakes == t.wakes && suspended == nil && sharing.JobsPerCPU == 0 && allOpen
 	t.wakes = wakes
 	for node := range source.Nodes() {
 		if plain && row < len(t.List) && t.List[row] == node { // it is shown as it is, and need not be read again

@@ -87,7 +87,9 @@ func (s *session) writeTopology(network *core.Network, q topologyQuery) error {
 			_, found := slices.BinarySearch(l.nodes, node)
 			return !found
 		}
-		return (q.unit != "" && l.name != q.unit) || (q.nodes != "" && (invalid != nil || slices.ContainsFunc(named, outside)))
+		otherUnit := q.unit != "" && l.name != q.unit
+		lacksNodes := q.nodes != "" && (invalid != nil || slices.ContainsFunc(named, outside))
+		return otherUnit || lacksNodes
 	})
 	if len(lines) == 0 {
 		fmt.Fprintf(s.App.ErrWriter, "scontrol: error: Topology information contains no %s or node named %s\n", kind, cmp.Or(q.unit, q.nodes))

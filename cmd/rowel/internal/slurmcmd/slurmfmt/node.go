@@ -98,6 +98,7 @@ func DynamicNodes(spec *core.ClusterSpec) map[string]bool {
 // NodeStatesOf returns the node's base state, followed by its flags.
 func NodeStatesOf(n *core.Node, origin NodeOrigin, reservation *core.Reservation) []string {
 	bare := core.Node{Down: n.Down || n.SetDown, Jobs: n.Jobs, Capacity: n.Capacity, Allocated: n.Allocated}
+	drained := n.Drain && !n.SetDown && !n.Future
 	states := []string{string(bare.State())}
 	if n.Future {
 		states[0] = "FUTURE"
@@ -107,7 +108,7 @@ func NodeStatesOf(n *core.Node, origin NodeOrigin, reservation *core.Reservation
 		set  bool
 	}{
 		{"CLOUD", origin.Cloud && !n.Future},
-		{"DRAIN", n.Drain && !n.SetDown && !n.Future || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
+		{"DRAIN", drained || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP},
 		{"DYNAMIC_NORM", origin.Dynamic},
 		{"MAINTENANCE", reservation.Maintenance},
 		{"POWER_DOWN", n.Power.Request == core.PowerDown},

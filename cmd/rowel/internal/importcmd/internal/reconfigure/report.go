@@ -70,7 +70,8 @@ func (p *pass) controllerNotes(next *memory) []string {
 	differing := p.own.Changes(wanted)
 	keys := slices.DeleteFunc(was.Changes(wanted), func(key string) bool {
 		setUp := key == "cluster" || key == "api.listen" || strings.HasPrefix(key, "tls.") // by rowel init
-		return setUp || key == "command" || !slices.Contains(differing, key) || (key == "raft.peers" && len(p.last.Applied) == 0)
+		firstPeers := key == "raft.peers" && len(p.last.Applied) == 0
+		return setUp || firstPeers || key == "command" || !slices.Contains(differing, key)
 	})
 	for _, command := range wanted.Commands {
 		same := func(other config.Command) bool { return reflect.DeepEqual(command, other) }
