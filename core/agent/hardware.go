@@ -25,7 +25,12 @@ type Hardware struct {
 	IsolateGPUs       bool   // block other jobs' GPUs with the devices cgroup
 	GPUUUIDs          bool   // name GPUs by UUID in the vendors' variables
 
-	GPULinks [][]int // the number of links from each GPU to each other; nil: detected
+	GPULinks *GPULinks // nil: detected
+}
+
+// GPULinks are the configured links between a node's GPUs.
+type GPULinks struct {
+	Counts [][]int // from each GPU to each other; empty: detected
 }
 
 // machine is what the agent found and offers.
@@ -140,7 +145,11 @@ func (m *machine) inspectGPUs(offerNone bool) error {
 	}
 	m.devices = gpu.NewInventory(m.capacity.Gres, found, m.GPUVendor)
 	if !offerNone {
-		m.lacks = append(m.lacks, m.devices.Link(m.files, m.GPULinks)...)
+		var configured gpu.Links
+		if m.GPULinks != nil {
+			configured = m.GPULinks.Counts
+		}
+		m.lacks = append(m.lacks, m.devices.Link(m.files, configured)...)
 	}
 	if m.GPUUUIDs {
 		m.devices.NameByUUID()

@@ -36,9 +36,9 @@ var rights = map[string]right{
 	wireconnect.SpecServiceSharesProcedure:              {does: "list shares", takes: core.RoleViewer, scope: shown},
 	wireconnect.SpecEditServiceEditProcedure:            {does: "edit the specification", takes: core.RoleUser, recorded: true},
 	wireconnect.SpecEditServiceReloadProcedure:          {does: "reload the leader's configuration", takes: core.RoleAdmin, aside: true},
-	wireconnect.SpecEditServiceGetSlurmConfProcedure:    {does: "compare the copies of slurm.conf", controllers: true},
-	wireconnect.SpecEditServiceApplySlurmConfProcedure:  {does: "apply slurm.conf for the leader", controllers: true},
 	wireconnect.SpecEditServiceResetUsageProcedure:      {does: "reset fair-share usage", takes: core.RoleOperator},
+	wireconnect.SlurmConfServiceGetSlurmConfProcedure:   {does: "compare the copies of slurm.conf", controllers: true},
+	wireconnect.SlurmConfServiceApplySlurmConfProcedure: {does: "apply slurm.conf for the leader", controllers: true},
 	wireconnect.StepLinkServiceOpenProcedure:            {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.AttachedJobServiceAttendProcedure:       {does: "run tasks in their own jobs", takes: core.RoleUser},
 	wireconnect.AgentServiceConnectProcedure:            {does: "run an agent", takes: core.RoleAdmin, agents: true},
@@ -182,6 +182,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
 	handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
+	handle(wireconnect.NewSlurmConfServiceHandler(slurmConfService{s}, options...))
 	handle(wireconnect.NewStepLinkServiceHandler(stepLinkService{s}, options...))
 	handle(wireconnect.NewAttachedJobServiceHandler(attachedJobService{s}, options...))
 	handle(wireconnect.NewAgentServiceHandler(agentService{s}, options...))
@@ -284,16 +285,18 @@ func (s specEditService) Reload(ctx context.Context, request *connect.Request[wi
 	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.Reload, s.reload)
 }
 
-func (s specEditService) GetSlurmConf(ctx context.Context, request *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+func (s specEditService) ResetUsage(ctx context.Context, request *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage, s.resetUsage)
+}
+
+type slurmConfService struct{ server *Server }
+
+func (s slurmConfService) GetSlurmConf(ctx context.Context, request *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
 	return respond(s.getSlurmConf(ctx, request.Msg))
 }
 
-func (s specEditService) ApplySlurmConf(ctx context.Context, request *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+func (s slurmConfService) ApplySlurmConf(ctx context.Context, request *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
 	return respond(s.applySlurmConf(ctx, request.Msg))
-}
-
-func (s specEditService) ResetUsage(ctx context.Context, request *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.SpecEditServiceClient.ResetUsage, s.resetUsage)
 }
 
 type stepLinkService struct{ server *Server }

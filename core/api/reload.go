@@ -78,7 +78,7 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	if chosen.GetController() == s.config.Name {
 		return own.Apply(ctx, copies)
 	}
-	peer, err := s.specEditPeer(members[slices.Index(copies, chosen)])
+	peer, err := s.slurmConfPeer(members[slices.Index(copies, chosen)])
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wi
 	if member.GetName() == s.config.Name {
 		return s.slurmConf().Describe()
 	}
-	peer, err := s.specEditPeer(member)
+	peer, err := s.slurmConfPeer(member)
 	if err != nil {
 		return &wire.SlurmConfCopy{Unreachable: true}
 	}
@@ -107,16 +107,16 @@ func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wi
 	return response.Msg
 }
 
-func (s *Server) specEditPeer(member *wire.MemberStatus) (wireconnect.SpecEditServiceClient, error) {
+func (s *Server) slurmConfPeer(member *wire.MemberStatus) (wireconnect.SlurmConfServiceClient, error) {
 	link, err := s.peers.To(member.GetApiAddress(), s.config.Credentials)
 	if err != nil {
 		return nil, err
 	}
-	return link.(*rpc.Conn).SpecEditService(), nil
+	return link.(*rpc.Conn).SlurmConfService(), nil
 }
 
 // getSlurmConf describes this controller's copy of slurm.conf.
-func (s specEditService) getSlurmConf(context.Context, *wire.GetSlurmConfRequest) (*wire.SlurmConfCopy, error) {
+func (s slurmConfService) getSlurmConf(context.Context, *wire.GetSlurmConfRequest) (*wire.SlurmConfCopy, error) {
 	if own := s.server.slurmConf(); own != nil {
 		return own.Describe(), nil
 	}
@@ -124,7 +124,7 @@ func (s specEditService) getSlurmConf(context.Context, *wire.GetSlurmConfRequest
 }
 
 // applySlurmConf applies this controller's copy of slurm.conf.
-func (s specEditService) applySlurmConf(ctx context.Context, q *wire.ApplySlurmConfRequest) (*wire.ReloadResponse, error) {
+func (s slurmConfService) applySlurmConf(ctx context.Context, q *wire.ApplySlurmConfRequest) (*wire.ReloadResponse, error) {
 	own := s.server.slurmConf()
 	if own == nil {
 		return nil, connect.NewError(connect.CodeUnimplemented, errors.New("this controller reads no slurm.conf"))

@@ -1744,14 +1744,15 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\x03Get\x12\x18.rowel.v1.GetSpecRequest\x1a\x19.rowel.v1.GetSpecResponse\x12F\n" +
 	"\aReplace\x12\x1c.rowel.v1.ReplaceSpecRequest\x1a\x1d.rowel.v1.ReplaceSpecResponse\x12;\n" +
 	"\x06Limits\x12\x17.rowel.v1.LimitsRequest\x1a\x18.rowel.v1.LimitsResponse\x12;\n" +
-	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\xeb\x02\n" +
+	"\x06Shares\x12\x17.rowel.v1.SharesRequest\x1a\x18.rowel.v1.SharesResponse2\xd6\x01\n" +
 	"\x0fSpecEditService\x12=\n" +
 	"\x04Edit\x12\x19.rowel.v1.EditSpecRequest\x1a\x1a.rowel.v1.EditSpecResponse\x12;\n" +
-	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponse\x12F\n" +
-	"\fGetSlurmConf\x12\x1d.rowel.v1.GetSlurmConfRequest\x1a\x17.rowel.v1.SlurmConfCopy\x12K\n" +
-	"\x0eApplySlurmConf\x12\x1f.rowel.v1.ApplySlurmConfRequest\x1a\x18.rowel.v1.ReloadResponse\x12G\n" +
+	"\x06Reload\x12\x17.rowel.v1.ReloadRequest\x1a\x18.rowel.v1.ReloadResponse\x12G\n" +
 	"\n" +
-	"ResetUsage\x12\x1b.rowel.v1.ResetUsageRequest\x1a\x1c.rowel.v1.ResetUsageResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"ResetUsage\x12\x1b.rowel.v1.ResetUsageRequest\x1a\x1c.rowel.v1.ResetUsageResponse2\xa7\x01\n" +
+	"\x10SlurmConfService\x12F\n" +
+	"\fGetSlurmConf\x12\x1d.rowel.v1.GetSlurmConfRequest\x1a\x17.rowel.v1.SlurmConfCopy\x12K\n" +
+	"\x0eApplySlurmConf\x12\x1f.rowel.v1.ApplySlurmConfRequest\x1a\x18.rowel.v1.ReloadResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_spec_proto_rawDescOnce sync.Once
@@ -1819,18 +1820,18 @@ var file_core_wire_spec_proto_depIdxs = []int32{
 	23, // 16: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
 	12, // 17: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
 	5,  // 18: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	7,  // 19: rowel.v1.SpecEditService.GetSlurmConf:input_type -> rowel.v1.GetSlurmConfRequest
-	9,  // 20: rowel.v1.SpecEditService.ApplySlurmConf:input_type -> rowel.v1.ApplySlurmConfRequest
-	0,  // 21: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	0,  // 19: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	7,  // 20: rowel.v1.SlurmConfService.GetSlurmConf:input_type -> rowel.v1.GetSlurmConfRequest
+	9,  // 21: rowel.v1.SlurmConfService.ApplySlurmConf:input_type -> rowel.v1.ApplySlurmConfRequest
 	16, // 22: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
 	18, // 23: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
 	20, // 24: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
 	24, // 25: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
 	13, // 26: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
 	6,  // 27: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	8,  // 28: rowel.v1.SpecEditService.GetSlurmConf:output_type -> rowel.v1.SlurmConfCopy
-	6,  // 29: rowel.v1.SpecEditService.ApplySlurmConf:output_type -> rowel.v1.ReloadResponse
-	1,  // 30: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	1,  // 28: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	8,  // 29: rowel.v1.SlurmConfService.GetSlurmConf:output_type -> rowel.v1.SlurmConfCopy
+	6,  // 30: rowel.v1.SlurmConfService.ApplySlurmConf:output_type -> rowel.v1.ReloadResponse
 	22, // [22:31] is the sub-list for method output_type
 	13, // [13:22] is the sub-list for method input_type
 	13, // [13:13] is the sub-list for extension type_name
@@ -1852,7 +1853,7 @@ func file_core_wire_spec_proto_init() {
 			NumEnums:      0,
 			NumMessages:   27,
 			NumExtensions: 0,
-			NumServices:   2,
+			NumServices:   3,
 		},
 		GoTypes:           file_core_wire_spec_proto_goTypes,
 		DependencyIndexes: file_core_wire_spec_proto_depIdxs,

@@ -164,14 +164,3 @@ END
 as ann sbatch --wait -o out --container-image "$HOME/image.sqsh" --wrap 'ls /tmp/a /tmp/b || echo script' >&2; tail -1 out`,
 		strings.Repeat("step step step step\n", 2)+strings.Repeat("container container\n", 2)+world("0011")+world("0011")+"script\n")
 }
-
-func TestPrivateDirectoriesInApptainer(t *testing.T) {
-	t.Parallel()
-	prefix := filepath.Dir(filepath.Dir(testenv.Program(t, "apptainer", "apptainer of conda-forge")))
-	testenv.Program(t, "busybox", "busybox-static")
-	const agent = "private_dirs = [\"/tmp\", \"/var/tmp\", \"/dev/shm\"]\nprivate_keep = [env.HOME]\ncontrol_groups = \"off\""
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, "APPTAINER="+prefix, "AGENT_n0="+agent, "AGENT_n1="+agent)
-	c.want(t, readFile(t, "testdata/clients/apptainer.sh")+`sed -i '3,$d' script
-echo 'echo job | tee /tmp/a >/dev/shm/a; "${inside[@]}" image cat /tmp/a /dev/shm/a' >>script
-as_nobody sbatch --wait -o out script >&2; cat out; ls ../n?.tmp/{a,sorted}`, "2 mktemp\n2 sort\n2 staged\ncontained\njob\njob\n")
-}

@@ -12,7 +12,6 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
-
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -28,6 +27,8 @@ const (
 	SpecServiceName = "rowel.v1.SpecService"
 	// SpecEditServiceName is the fully-qualified name of the SpecEditService service.
 	SpecEditServiceName = "rowel.v1.SpecEditService"
+	// SlurmConfServiceName is the fully-qualified name of the SlurmConfService service.
+	SlurmConfServiceName = "rowel.v1.SlurmConfService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -50,15 +51,15 @@ const (
 	SpecEditServiceEditProcedure = "/rowel.v1.SpecEditService/Edit"
 	// SpecEditServiceReloadProcedure is the fully-qualified name of the SpecEditService's Reload RPC.
 	SpecEditServiceReloadProcedure = "/rowel.v1.SpecEditService/Reload"
-	// SpecEditServiceGetSlurmConfProcedure is the fully-qualified name of the SpecEditService's
-	// GetSlurmConf RPC.
-	SpecEditServiceGetSlurmConfProcedure = "/rowel.v1.SpecEditService/GetSlurmConf"
-	// SpecEditServiceApplySlurmConfProcedure is the fully-qualified name of the SpecEditService's
-	// ApplySlurmConf RPC.
-	SpecEditServiceApplySlurmConfProcedure = "/rowel.v1.SpecEditService/ApplySlurmConf"
 	// SpecEditServiceResetUsageProcedure is the fully-qualified name of the SpecEditService's
 	// ResetUsage RPC.
 	SpecEditServiceResetUsageProcedure = "/rowel.v1.SpecEditService/ResetUsage"
+	// SlurmConfServiceGetSlurmConfProcedure is the fully-qualified name of the SlurmConfService's
+	// GetSlurmConf RPC.
+	SlurmConfServiceGetSlurmConfProcedure = "/rowel.v1.SlurmConfService/GetSlurmConf"
+	// SlurmConfServiceApplySlurmConfProcedure is the fully-qualified name of the SlurmConfService's
+	// ApplySlurmConf RPC.
+	SlurmConfServiceApplySlurmConfProcedure = "/rowel.v1.SlurmConfService/ApplySlurmConf"
 )
 
 // SpecServiceClient is a client for the rowel.v1.SpecService service.
@@ -221,10 +222,6 @@ type SpecEditServiceClient interface {
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
 	// Reload has the leader read its configuration file again. If the controllers name a slurm.conf, it applies that too.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
-	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
-	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
-	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
-	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
 	// ResetUsage clears fair-share usage.
 	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
@@ -252,18 +249,6 @@ func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 			connect.WithClientOptions(opts...),
 		),
-		getSlurmConf: connect.NewClient[wire.GetSlurmConfRequest, wire.SlurmConfCopy](
-			httpClient,
-			baseURL+SpecEditServiceGetSlurmConfProcedure,
-			connect.WithSchema(specEditServiceMethods.ByName("GetSlurmConf")),
-			connect.WithClientOptions(opts...),
-		),
-		applySlurmConf: connect.NewClient[wire.ApplySlurmConfRequest, wire.ReloadResponse](
-			httpClient,
-			baseURL+SpecEditServiceApplySlurmConfProcedure,
-			connect.WithSchema(specEditServiceMethods.ByName("ApplySlurmConf")),
-			connect.WithClientOptions(opts...),
-		),
 		resetUsage: connect.NewClient[wire.ResetUsageRequest, wire.ResetUsageResponse](
 			httpClient,
 			baseURL+SpecEditServiceResetUsageProcedure,
@@ -275,11 +260,9 @@ func NewSpecEditServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 
 // specEditServiceClient implements SpecEditServiceClient.
 type specEditServiceClient struct {
-	edit           *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
-	reload         *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
-	getSlurmConf   *connect.Client[wire.GetSlurmConfRequest, wire.SlurmConfCopy]
-	applySlurmConf *connect.Client[wire.ApplySlurmConfRequest, wire.ReloadResponse]
-	resetUsage     *connect.Client[wire.ResetUsageRequest, wire.ResetUsageResponse]
+	edit       *connect.Client[wire.EditSpecRequest, wire.EditSpecResponse]
+	reload     *connect.Client[wire.ReloadRequest, wire.ReloadResponse]
+	resetUsage *connect.Client[wire.ResetUsageRequest, wire.ResetUsageResponse]
 }
 
 // Edit calls rowel.v1.SpecEditService.Edit.
@@ -290,16 +273,6 @@ func (c *specEditServiceClient) Edit(ctx context.Context, req *connect.Request[w
 // Reload calls rowel.v1.SpecEditService.Reload.
 func (c *specEditServiceClient) Reload(ctx context.Context, req *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error) {
 	return c.reload.CallUnary(ctx, req)
-}
-
-// GetSlurmConf calls rowel.v1.SpecEditService.GetSlurmConf.
-func (c *specEditServiceClient) GetSlurmConf(ctx context.Context, req *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
-	return c.getSlurmConf.CallUnary(ctx, req)
-}
-
-// ApplySlurmConf calls rowel.v1.SpecEditService.ApplySlurmConf.
-func (c *specEditServiceClient) ApplySlurmConf(ctx context.Context, req *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
-	return c.applySlurmConf.CallUnary(ctx, req)
 }
 
 // ResetUsage calls rowel.v1.SpecEditService.ResetUsage.
@@ -313,10 +286,6 @@ type SpecEditServiceHandler interface {
 	Edit(context.Context, *connect.Request[wire.EditSpecRequest]) (*connect.Response[wire.EditSpecResponse], error)
 	// Reload has the leader read its configuration file again. If the controllers name a slurm.conf, it applies that too.
 	Reload(context.Context, *connect.Request[wire.ReloadRequest]) (*connect.Response[wire.ReloadResponse], error)
-	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
-	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
-	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
-	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
 	// ResetUsage clears fair-share usage.
 	ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error)
 }
@@ -340,18 +309,6 @@ func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.Handl
 		connect.WithSchema(specEditServiceMethods.ByName("Reload")),
 		connect.WithHandlerOptions(opts...),
 	)
-	specEditServiceGetSlurmConfHandler := connect.NewUnaryHandler(
-		SpecEditServiceGetSlurmConfProcedure,
-		svc.GetSlurmConf,
-		connect.WithSchema(specEditServiceMethods.ByName("GetSlurmConf")),
-		connect.WithHandlerOptions(opts...),
-	)
-	specEditServiceApplySlurmConfHandler := connect.NewUnaryHandler(
-		SpecEditServiceApplySlurmConfProcedure,
-		svc.ApplySlurmConf,
-		connect.WithSchema(specEditServiceMethods.ByName("ApplySlurmConf")),
-		connect.WithHandlerOptions(opts...),
-	)
 	specEditServiceResetUsageHandler := connect.NewUnaryHandler(
 		SpecEditServiceResetUsageProcedure,
 		svc.ResetUsage,
@@ -364,10 +321,6 @@ func NewSpecEditServiceHandler(svc SpecEditServiceHandler, opts ...connect.Handl
 			specEditServiceEditHandler.ServeHTTP(w, r)
 		case SpecEditServiceReloadProcedure:
 			specEditServiceReloadHandler.ServeHTTP(w, r)
-		case SpecEditServiceGetSlurmConfProcedure:
-			specEditServiceGetSlurmConfHandler.ServeHTTP(w, r)
-		case SpecEditServiceApplySlurmConfProcedure:
-			specEditServiceApplySlurmConfHandler.ServeHTTP(w, r)
 		case SpecEditServiceResetUsageProcedure:
 			specEditServiceResetUsageHandler.ServeHTTP(w, r)
 		default:
@@ -387,14 +340,106 @@ func (UnimplementedSpecEditServiceHandler) Reload(context.Context, *connect.Requ
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.Reload is not implemented"))
 }
 
-func (UnimplementedSpecEditServiceHandler) GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.GetSlurmConf is not implemented"))
-}
-
-func (UnimplementedSpecEditServiceHandler) ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.ApplySlurmConf is not implemented"))
-}
-
 func (UnimplementedSpecEditServiceHandler) ResetUsage(context.Context, *connect.Request[wire.ResetUsageRequest]) (*connect.Response[wire.ResetUsageResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SpecEditService.ResetUsage is not implemented"))
+}
+
+// SlurmConfServiceClient is a client for the rowel.v1.SlurmConfService service.
+type SlurmConfServiceClient interface {
+	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
+	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
+	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
+	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
+}
+
+// NewSlurmConfServiceClient constructs a client for the rowel.v1.SlurmConfService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewSlurmConfServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) SlurmConfServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	slurmConfServiceMethods := wire.File_core_wire_spec_proto.Services().ByName("SlurmConfService").Methods()
+	return &slurmConfServiceClient{
+		getSlurmConf: connect.NewClient[wire.GetSlurmConfRequest, wire.SlurmConfCopy](
+			httpClient,
+			baseURL+SlurmConfServiceGetSlurmConfProcedure,
+			connect.WithSchema(slurmConfServiceMethods.ByName("GetSlurmConf")),
+			connect.WithClientOptions(opts...),
+		),
+		applySlurmConf: connect.NewClient[wire.ApplySlurmConfRequest, wire.ReloadResponse](
+			httpClient,
+			baseURL+SlurmConfServiceApplySlurmConfProcedure,
+			connect.WithSchema(slurmConfServiceMethods.ByName("ApplySlurmConf")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// slurmConfServiceClient implements SlurmConfServiceClient.
+type slurmConfServiceClient struct {
+	getSlurmConf   *connect.Client[wire.GetSlurmConfRequest, wire.SlurmConfCopy]
+	applySlurmConf *connect.Client[wire.ApplySlurmConfRequest, wire.ReloadResponse]
+}
+
+// GetSlurmConf calls rowel.v1.SlurmConfService.GetSlurmConf.
+func (c *slurmConfServiceClient) GetSlurmConf(ctx context.Context, req *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+	return c.getSlurmConf.CallUnary(ctx, req)
+}
+
+// ApplySlurmConf calls rowel.v1.SlurmConfService.ApplySlurmConf.
+func (c *slurmConfServiceClient) ApplySlurmConf(ctx context.Context, req *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return c.applySlurmConf.CallUnary(ctx, req)
+}
+
+// SlurmConfServiceHandler is an implementation of the rowel.v1.SlurmConfService service.
+type SlurmConfServiceHandler interface {
+	// GetSlurmConf describes this controller's copy of slurm.conf, for the leader's Reload.
+	GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error)
+	// ApplySlurmConf applies this controller's copy, which the leader's Reload has chosen.
+	ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error)
+}
+
+// NewSlurmConfServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewSlurmConfServiceHandler(svc SlurmConfServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	slurmConfServiceMethods := wire.File_core_wire_spec_proto.Services().ByName("SlurmConfService").Methods()
+	slurmConfServiceGetSlurmConfHandler := connect.NewUnaryHandler(
+		SlurmConfServiceGetSlurmConfProcedure,
+		svc.GetSlurmConf,
+		connect.WithSchema(slurmConfServiceMethods.ByName("GetSlurmConf")),
+		connect.WithHandlerOptions(opts...),
+	)
+	slurmConfServiceApplySlurmConfHandler := connect.NewUnaryHandler(
+		SlurmConfServiceApplySlurmConfProcedure,
+		svc.ApplySlurmConf,
+		connect.WithSchema(slurmConfServiceMethods.ByName("ApplySlurmConf")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.SlurmConfService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case SlurmConfServiceGetSlurmConfProcedure:
+			slurmConfServiceGetSlurmConfHandler.ServeHTTP(w, r)
+		case SlurmConfServiceApplySlurmConfProcedure:
+			slurmConfServiceApplySlurmConfHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedSlurmConfServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedSlurmConfServiceHandler struct{}
+
+func (UnimplementedSlurmConfServiceHandler) GetSlurmConf(context.Context, *connect.Request[wire.GetSlurmConfRequest]) (*connect.Response[wire.SlurmConfCopy], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SlurmConfService.GetSlurmConf is not implemented"))
+}
+
+func (UnimplementedSlurmConfServiceHandler) ApplySlurmConf(context.Context, *connect.Request[wire.ApplySlurmConfRequest]) (*connect.Response[wire.ReloadResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SlurmConfService.ApplySlurmConf is not implemented"))
 }

@@ -180,7 +180,7 @@ func hardwareOf(c *config.Config) agent.Hardware {
 	return agent.Hardware{
 		Root: c.Agent.HardwareRoot, GPUVendor: c.Agent.GPUVendor, IsolateGPUs: c.Agent.IsolateGPUs, GPUUUIDs: c.Agent.GPUUUIDs,
 		ReservedCPUs: c.Agent.ReservedCPUs, ReservedMemoryMiB: uint64((c.Agent.ReservedMemory + config.MiB - 1) / config.MiB),
-		GPULinks: links,
+		GPULinks: &agent.GPULinks{Counts: links},
 	}
 }
 

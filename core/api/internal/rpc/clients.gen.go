@@ -11,6 +11,7 @@ type Clients struct {
 	CertificateService  func() wireconnect.CertificateServiceClient
 	SpecService         func() wireconnect.SpecServiceClient
 	SpecEditService     func() wireconnect.SpecEditServiceClient
+	SlurmConfService    func() wireconnect.SlurmConfServiceClient
 	StepLinkService     func() wireconnect.StepLinkServiceClient
 	AttachedJobService  func() wireconnect.AttachedJobServiceClient
 	AgentService        func() wireconnect.AgentServiceClient
@@ -44,6 +45,7 @@ func newClients(e *endpoint) Clients {
 		CertificateService:  lazily(wireconnect.NewCertificateServiceClient, e, wireconnect.CertificateServiceName),
 		SpecService:         lazily(wireconnect.NewSpecServiceClient, e, wireconnect.SpecServiceName),
 		SpecEditService:     lazily(wireconnect.NewSpecEditServiceClient, e, wireconnect.SpecEditServiceName),
+		SlurmConfService:    lazily(wireconnect.NewSlurmConfServiceClient, e, wireconnect.SlurmConfServiceName),
 		StepLinkService:     lazily(wireconnect.NewStepLinkServiceClient, e, wireconnect.StepLinkServiceName),
 		AttachedJobService:  lazily(wireconnect.NewAttachedJobServiceClient, e, wireconnect.AttachedJobServiceName),
 		AgentService:        lazily(wireconnect.NewAgentServiceClient, e, wireconnect.AgentServiceName),
