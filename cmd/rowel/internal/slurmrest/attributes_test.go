@@ -22,7 +22,8 @@ import (
 // the import of that copy must have the value.
 func TestEveryAttribute(t *testing.T) {
 	s := newSite(t)
-	s.write("cluster.hcl", specification)
+	s.write("cluster.hcl", specification+"topology \"main\" {\n  default = true\n  block \"b\" { nodes = \"n1\" }\n}\n")
+	s.write("topology.yaml", "- {topology: main, block: {blocks: [{block: b, nodes: n1}]}}\n")
 	s.run("apply", "--yes", "cluster.hcl")
 	submitLine(s)
 	everyLimit(s)
@@ -100,7 +101,7 @@ func everyPartitionKey(s site) {
 	// A key that stands for one field needs no entry.
 	values := map[string]string{
 		"AllowGroups": "root", "AllowAccounts": "physics", "DenyAccounts": "physics", "AllowQos": "l0", "DenyQos": "l0", "QoS": "l0",
-		"ExclusiveUser": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
+		"ExclusiveUser": "YES", "ExclusiveTopo": "YES", "Nodes": "n1", "OverSubscribe": "FORCE:2", "OverTimeLimit": "3", "State": "DRAIN",
 		"DefMemPerCPU": "5", "DefMemPerNode": "5", "MaxMemPerCPU": "5", "MaxMemPerNode": "5",
 		"AllocNodes": "ALL", "LLN": "NO", "DenyGroups": "daemon", "AllowUsers": "root", "DenyUsers": "root", "DisableRootJobs": "YES",
 		"JobDefaults": "DefCpuPerGPU=2", "TRESBillingWeights": "CPU=2,Mem=1G,GRES/gpu=3", "Default": "YES", "RootOnly": "YES", "GraceTime": "7", "PreemptMode": "CANCEL",

@@ -96,7 +96,7 @@ func (p *posted) nodeState() (string, error) {
 	}
 	state := nodeStates[strings.Join(flags, ",")]
 	if state == "" && len(flags) > 0 {
-		return "", failf(slurmerr.InvalidNodeState, "invalid field state %.80q: give one of DRAIN, DOWN, RESUME, POWER_UP, "+
+		return "", failf(slurmerr.InvalidNodeState, "invalid field state %.80q: give one of DRAIN, DOWN, FUTURE, RESUME, POWER_UP, "+
 			"POWER_DOWN, POWER_DOWN_ASAP, POWER_DOWN_FORCE and REBOOT_CANCELED", strings.Join(flags, ","))
 	}
 	return state, nil
