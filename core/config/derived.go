@@ -55,7 +55,7 @@ func (c *Config) advertise(set, listen string) string {
 	if err != nil {
 		return listen
 	}
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+	if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
 		host = c.host()
 	}
 	return net.JoinHostPort(host, port)
