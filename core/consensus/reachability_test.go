@@ -84,3 +84,47 @@ func TestAnUnreachableLeaderIsNotElectedAgain(t *testing.T) {
 		})
 	}
 }
+
+// A leader hears of the followers' objections up to one probe interval late. Its transfer must still come before their
+// election, or both would move leadership.
+func TestALeaderThatGetsReportsHandsOverBeforeAnElection(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	for phase := time.Duration(0); phase < 2*time.Second; phase += 300 * time.Millisecond {
+		t.Run(phase.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var blockedAddress atomic.Value
+				nodes := trioOf(t, func(c *Config) {
+					c.APIAddress = "api-of-" + c.Name
+					c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+						if blockedAddress.Load() == address {
+							return nil, errors.New("blocked")
+						}
+						return dialPipe(ctx, address)
+					}
+				})
+				for _, n := range nodes {
+					n.awaitReady(ReadyOK)
+				}
+				old := leaderOf(t, nodes)
+				rest := without(nodes, old)
+				blockedAddress.Store(old.cfg.Advertise)
+				watchWithBlockedAPI([]*node{old}, &node{})
+				time.Sleep(phase)
+				// The first successor objects last, so it knows of the quorum's objections before any other member.
+				watchWithBlockedAPI(rest[1:], old)
+				time.Sleep(2 * time.Second)
+				watchWithBlockedAPI(rest[:1], old)
+				time.Sleep(15 * time.Second)
+				if leaderOf(t, nodes) == old {
+					t.Fatal("the unreachable controller still leads")
+				}
+				for _, n := range rest {
+					if n.log.contains("starting an election") {
+						t.Errorf("%s did not wait for the transfer", n.cfg.Name)
+					}
+				}
+			})
+		})
+	}
+}

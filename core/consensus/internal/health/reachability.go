@@ -21,6 +21,9 @@ import (
 const (
 	// confirmAfter outlasts the reports from before a controller's restart.
 	confirmAfter = 2 * time.Second
+	// electionAfter leaves the leader time to hand over by itself: it hears of an objection with its next probe, sees it at
+	// its next tick, confirms it, and transfers within another tick.
+	electionAfter = quietProbeEvery + pathTick + confirmAfter + pathTick
 	// settledAfter outlasts the time in which a stranded agent first comes back to a follower.
 	settledAfter = 15 * time.Second
 )
@@ -148,7 +151,8 @@ func (w *watcher) lead(ctx context.Context, matrix reach.Matrix, census reach.Ce
 func (w *watcher) follow(ctx context.Context, matrix reach.Matrix, leader string) {
 	rank := slices.Index(matrix.Successors(leader, 0), w.Server.ID)
 	waited := holds(&w.misplaced, leader != "" && matrix.CutOff(leader) && rank >= 0)
-	if r := w.Server.Raft.Load(); waited > time.Duration(2+max(0, rank))*confirmAfter && r.State() == raft.Follower {
+	turn := electionAfter + time.Duration(max(0, rank))*confirmAfter
+	if waited > turn && w.Server.Raft.Load().State() == raft.Follower {
 		w.Logger.Warn("starting an election, because the leader cannot be reached", "leader", identity.NameOf(leader))
 		w.misplaced = 0
 		w.Campaign(ctx)
