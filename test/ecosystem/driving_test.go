@@ -33,18 +33,20 @@ out
 `)
 }
 
-// signalled starts tasks that report SIGINT and SIGTERM, and run on.
+// signalled starts a task that reports SIGINT and SIGTERM and runs on, and one that exits 0 whenever they arrive.
 const signalled = `set -m
-tasks='trap "touch INT" INT; trap "touch TERM" TERM; touch up$SLURM_PROCID; until [ -e done ]; do sleep 0.1; done'
-srun -N2 sh -c "[ \$SLURM_PROCID = 1 ] && exit; $tasks" 2>errors &
-appears up0
+stays='trap "touch INT" INT; trap "touch TERM" TERM; touch up0; until [ -e done ]; do sleep 0.1; done'
+exits='trap "" INT TERM; touch up1; exit 0'
+srun -N2 sh -c "if [ \$SLURM_PROCID = 0 ]; then $stays; else $exits; fi" 2>errors &
+appears up0; appears up1
 `
 
 func TestSrunAnswersSignalsAsTheSiteHasChosen(t *testing.T) {
 	t.Parallel()
 	t.Run("new cluster", func(t *testing.T) {
 		startCluster(t, strictSpec, []string{"n0", "n1"}).want(t, signalled+`
-			lists() { kill -INT $!; sleep 1.1; grep -q 'task 1: exited' errors; }
+			answered() { [ "$(grep -c 'one more within' errors)" = $sent ]; }
+			lists() { kill -INT $!; ((sent += 1)); eventually answered; sleep 1.1; grep -q 'task 1: exited' errors; }
 			eventually lists; tail -n3 errors
 			kill -TERM $!; wait $!; echo $?; ls INT TERM; grep -c 'after SIGTERM' errors`,
 			"srun: interrupt (one more within 1 sec to abort)\nsrun: StepId=1.0 task 0: running\nsrun: StepId=1.0 task 1: exited\n137\nTERM\n1\n")
