@@ -18,7 +18,7 @@ import (
 type rule struct {
 	activation core.Activation // of the guest
 	guest      *guest
-	done       func()
+	release    func()
 	shadow     bool // its rulings are not counted
 }
 
@@ -30,7 +30,7 @@ func (r rule) readsGiven() bool {
 // the job as those before it changed it, and so does the caller. notes are sentences for
 // who submits. An error that is Denied is a rule's refusal, and names the rule. The error is
 // Unavailable while a rule is not loaded. user is who asks, as the controller knows them.
-func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
+func (r *Registry) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
 	c := &candidate{user: user, job: job}
 	notes, err = r.admit(ctx, job, func(brief bool) *candidate {
 		if !brief {
@@ -46,20 +46,20 @@ func (r *Room) Admit(ctx context.Context, user string, job *core.Submission) (no
 
 // admit runs the rules. It calls describe only if there are any, before it fills in the job's defaults. brief
 // is true if no rule reads the given fields.
-func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(brief bool) *candidate) (notes []string, err error) {
-	rules, view, err := r.takeRules()
+func (r *Registry) admit(ctx context.Context, job *core.Submission, describe func(brief bool) *candidate) (notes []string, err error) {
+	rules, view, err := r.acquireRules()
 	if errors.Is(err, ErrLoading) {
 		wait, cancel := context.WithTimeout(ctx, ruleWait)
 		r.Await(wait, core.PluginAdmission)
 		cancel()
-		rules, view, err = r.takeRules()
+		rules, view, err = r.acquireRules()
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer func() {
-		for _, asked := range rules {
-			asked.done()
+		for _, active := range rules {
+			active.release()
 		}
 	}()
 	shadow := r.shadowRule()
@@ -70,18 +70,18 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 		return nil, err
 	}
 	c := describe(shadow == nil && !slices.ContainsFunc(rules, rule.readsGiven))
-	for _, asked := range rules {
+	for _, active := range rules {
 		view.Rules().Assign(&job.Spec)
-		if shadow != nil && shadow.Name == asked.activation.Name { // it would take this rule's place
+		if shadow != nil && shadow.Name == active.activation.Name { // it would take this rule's place
 			r.offerToShadow(shadow, c)
 			shadow = nil
 		}
-		note, err := r.ask(ctx, asked, view, c)
+		note, err := r.applyRule(ctx, active, view, c)
 		if err != nil {
 			return nil, err
 		}
 		if note != "" {
-			notes = append(notes, asked.activation.Name+": "+note)
+			notes = append(notes, active.activation.Name+": "+note)
 		}
 	}
 	if shadow != nil {
@@ -90,58 +90,58 @@ func (r *Room) admit(ctx context.Context, job *core.Submission, describe func(br
 	return notes, nil
 }
 
-// takeRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only to
+// acquireRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only to
 // calls: a rule that was not called has not judged the job.
-func (r *Room) takeRules() ([]rule, *state.View, error) {
+func (r *Registry) acquireRules() ([]rule, *state.View, error) {
 	if r.simulated != nil {
 		return r.simulated, r.config.View(), nil
 	}
-	view, _ := r.seat()
+	view, _ := r.reconcile()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if name := r.loadingOf(core.PluginAdmission); name != "" {
 		return nil, nil, core.Refuse(core.Unavailable, "admission_loading", name, ErrLoading)
 	}
-	var seats []*seat
+	var loaded []*slotState
 	for _, slot := range r.ruleSlots {
-		s := r.seats[place{slot.Kind, slot.Name}]
+		s := r.slots[slotKey{slot.Kind, slot.Name}]
 		if s == nil {
 			return nil, nil, core.Refuse(core.Unavailable, "admission_stopping")
 		}
 		if s.guest == nil {
-			return nil, nil, core.Refuse(core.Unavailable, "admission_failed_to_start", slot.Active.PluginRef, s.failed.err)
+			return nil, nil, core.Refuse(core.Unavailable, "admission_failed_to_start", slot.Active.PluginRef, s.failure.err)
 		}
-		seats = append(seats, s)
+		loaded = append(loaded, s)
 	}
 	var rules []rule
-	for _, s := range seats {
-		rules = append(rules, rule{activation: s.at, guest: s.guest, done: r.hold(s.guest)})
+	for _, s := range loaded {
+		rules = append(rules, rule{activation: s.activation, guest: s.guest, release: r.acquire(s.guest)})
 	}
 	return rules, view, nil
 }
 
-// ask has one rule review a job, applies its amendments, and returns its note.
-func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candidate) (note string, err error) {
-	inputs := asked.guest.plugin.Manifest().Inputs
+// applyRule has one rule review a job, applies its amendments, and returns its note.
+func (r *Registry) applyRule(ctx context.Context, active rule, view *state.View, c *candidate) (note string, err error) {
+	inputs := active.guest.plugin.Manifest().Inputs
 	request := r.admissionRequest(view, c, inputs)
-	data, err := r.ruleData(ctx, asked.guest, view)
+	data, err := r.ruleData(ctx, active.guest, view)
 	if err != nil {
 		return "", err
 	}
 	var writes []abi.Entry    // of the call for the allocation that the job is expected to get; each starts from data
 	var outcome plugin.Ruling // counted once, however many calls the review takes
-	reviewed := review{view: view, rule: asked.activation.Name, inputs: inputs, given: c.given}
+	reviewed := review{view: view, rule: active.activation.Name, inputs: inputs, given: c.given}
 	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
 		if outcome.Fault != nil { // one job costs a failing rule at most one strike
 			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
 		request.Job, request.Data = job, data.Clone()
-		ruling, err := r.call(ctx, asked, request)
+		ruling, err := r.callRule(ctx, active, request)
 		if ruling.Admitted && reviewed.expected {
 			writes = request.Data.Changes()
 		}
-		if reviewed.expected && err == nil && !c.readsHints && !asked.shadow {
-			c.readsHints = r.dependsOnHints(ctx, asked, &c.job.Spec, *request, data, ruling)
+		if reviewed.expected && err == nil && !c.readsHints && !active.shadow {
+			c.readsHints = r.dependsOnHints(ctx, active, &c.job.Spec, *request, data, ruling)
 		}
 		if ruling.Fault != nil || outcome.Set == nil {
 			outcome = ruling
@@ -153,8 +153,8 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 		err = c.amendUpdate(reviewed.rule, &amended, slices.Contains(inputs, abi.InputSubmitted))
 	}
 	c.fault = outcome.Fault
-	if outcome.Admitted = err == nil; !asked.shadow && (err == nil || core.KindOf(err) == core.Denied) {
-		r.count(asked.activation.PluginRef, outcome)
+	if outcome.Admitted = err == nil; !active.shadow && (err == nil || core.KindOf(err) == core.Denied) {
+		r.countVerdict(active.activation.PluginRef, outcome)
 	}
 	if err != nil {
 		return "", err
@@ -164,22 +164,22 @@ func (r *Room) ask(ctx context.Context, asked rule, view *state.View, c *candida
 	return strings.Join(reviewed.notes, "; "), nil
 }
 
-// call calls a rule once. A fault counts toward its circuit breaker only if it also fails for the synthetic job, so that
+// callRule calls a rule once. A fault counts toward its circuit breaker only if it also fails for the synthetic job, so that
 // one user cannot switch it off for the others.
-func (r *Room) call(ctx context.Context, asked rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
-	p := asked.guest.plugin
+func (r *Registry) callRule(ctx context.Context, active rule, request *abi.AdmissionRequest) (plugin.Ruling, error) {
+	p := active.guest.plugin
 	ruling, err := p.AdmitJob(ctx, request)
 	if err != nil {
-		return ruling, core.Refuse(core.Unavailable, "admission_call_failed", asked.activation.Name, err)
+		return ruling, core.Refuse(core.Unavailable, "admission_call_failed", active.activation.Name, err)
 	}
 	if fault, failed := errors.AsType[*plugin.Fault](ruling.Fault); failed && fault.Kind != plugin.FaultOpen {
-		_ = rehearseRule(ctx, p, r.Data(p)) // only its strike matters
+		_ = testAdmissionRule(ctx, p, r.Data(p)) // only its strike matters
 	}
 	return ruling, nil
 }
 
-// count keeps the figures of rulings, and logs a failure that is news.
-func (r *Room) count(asked core.PluginRef, ruling plugin.Ruling) {
+// countVerdict keeps the figures of rulings, and logs a failure that is news.
+func (r *Registry) countVerdict(active core.PluginRef, ruling plugin.Ruling) {
 	verdict := VerdictAccepted
 	switch {
 	case ruling.Fault != nil:
@@ -190,11 +190,11 @@ func (r *Room) count(asked core.PluginRef, ruling plugin.Ruling) {
 		verdict = VerdictAmended
 	}
 	r.mu.Lock()
-	r.rulings[verdict]++
+	r.verdicts[verdict]++
 	r.mu.Unlock()
 	var fault *plugin.Fault
 	if errors.As(ruling.Fault, &fault) && fault.Kind != plugin.FaultOpen {
-		r.log.Warn("admission rule failed, applying its on_failure", "plugin", asked.Name, "plugin_version", asked.Version,
+		r.log.Warn("admission rule failed, applying its on_failure", "plugin", active.Name, "plugin_version", active.Version,
 			"kind", fault.Kind, "admitted", ruling.Admitted, "error", fault.Cause)
 	}
 }
@@ -211,18 +211,18 @@ const (
 )
 
 // Rulings says how often rules came to each verdict.
-func (r *Room) Rulings() map[Verdict]uint64 {
+func (r *Registry) Rulings() map[Verdict]uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	counts := make(map[Verdict]uint64)
 	for _, v := range []Verdict{VerdictAccepted, VerdictAmended, VerdictRejected, VerdictFailed} {
-		counts[v] = r.rulings[v]
+		counts[v] = r.verdicts[v]
 	}
 	return counts
 }
 
-// rehearseRule asks a rule about a job that is made up. Any ruling of its own will do.
-func rehearseRule(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
+// testAdmissionRule asks a rule about a job that is made up. Any ruling of its own will do.
+func testAdmissionRule(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	job := core.Submission{
 		Spec: core.JobSpec{
 			Name: "drill", User: "drill", UID: 1000, GID: 1000, Partition: core.DefaultPartition,

@@ -13,33 +13,33 @@ import (
 
 // Automation returns the loaded automation of a slot, its activation, and what to call after using it. The plugin
 // is nil while none is loaded.
-func (r *Room) Automation(slot string) (*plugin.Plugin, core.Activation, func()) {
+func (r *Registry) Automation(slot string) (*plugin.Plugin, core.Activation, func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s := r.seats[place{core.PluginAutomation, slot}]; s != nil && s.guest != nil {
-		return s.guest.plugin, s.at, r.hold(s.guest)
+	if s := r.slots[slotKey{core.PluginAutomation, slot}]; s != nil && s.guest != nil {
+		return s.guest.plugin, s.activation, r.acquire(s.guest)
 	}
 	return nil, core.Activation{}, func() {}
 }
 
 // CheckPowerOrders returns a Conflict error if every automation that powers nodes is too old to know operators' orders.
-func (r *Room) CheckPowerOrders() (err error) {
+func (r *Registry) CheckPowerOrders() (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for at, s := range r.seats {
-		if at == (place{core.PluginAutomation, core.ShadowSlot}) || s.guest == nil || !slices.Contains(s.at.Grants, "action:"+core.ActionPower) {
+	for at, s := range r.slots {
+		if at == (slotKey{core.PluginAutomation, core.ShadowSlot}) || s.guest == nil || !slices.Contains(s.activation.Grants, "action:"+core.ActionPower) {
 			continue
 		}
 		if s.guest.plugin.KnowsPowerOrders() {
 			return nil
 		}
-		err = core.Refuse(core.Conflict, "power_orders_unknown", s.at.PluginRef.String())
+		err = core.Refuse(core.Conflict, "power_orders_unknown", s.activation.PluginRef.String())
 	}
 	return err
 }
 
-// rehearseAutomation makes a timer call on an empty cluster, and drops its effects.
-func rehearseAutomation(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
+// testAutomation makes a timer call on an empty cluster, and drops its effects.
+func testAutomation(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	_, fault, err := p.React(ctx, &abi.AutomationRequest{Now: time.Now().UnixMilli(), Timer: true, Data: data})
 	if fault != nil {
 		return fmt.Errorf("test call without events: %w", fault)

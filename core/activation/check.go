@@ -16,14 +16,14 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// tryForAgents returns why a check cannot be put to work on agents, as far as that shows
+// testAgentCheck returns why a check cannot be put to work on agents, as far as that shows
 // here. It blocks while another plugin is loaded.
-func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activation) error {
-	if !chans.Await(ctx, r.turn) {
+func (r *Registry) testAgentCheck(ctx context.Context, view *state.View, a *core.Activation) error {
+	if !chans.Await(ctx, r.loadToken) {
 		return context.Cause(ctx)
 	}
-	defer func() { r.turn <- struct{}{} }()
-	check, err := r.open(ctx, view, a)
+	defer func() { r.loadToken <- struct{}{} }()
+	check, err := r.compile(ctx, view, a)
 	if err != nil {
 		return err
 	}
@@ -37,13 +37,13 @@ func (r *Room) tryForAgents(ctx context.Context, view *state.View, a *core.Activ
 	if err := requireCommands(check, a); err != nil {
 		return err
 	}
-	if !isHere(a.Grants) {
+	if !grantedPathsExist(a.Grants) {
 		return nil
 	}
 	if err := check.Configure(ctx, settingsOf(a)); err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}
-	if err := rehearseCheck(ctx, check, r.Data(check)); err != nil {
+	if err := testCheck(ctx, check, r.Data(check)); err != nil {
 		return core.Errorf(core.Conflict, "plugin %s failed its activation test: %w", a.PluginRef, err)
 	}
 	return nil
@@ -59,8 +59,8 @@ func requireCommands(check *plugin.Plugin, a *core.Activation) error {
 	return nil
 }
 
-// isHere reports whether this machine has the directories that a check is granted on nodes.
-func isHere(grants []string) bool {
+// grantedPathsExist reports whether this machine has the directories that a check is granted on nodes.
+func grantedPathsExist(grants []string) bool {
 	for _, grant := range grants {
 		path, isPath := strings.CutPrefix(grant, abi.GrantReadPrefix)
 		if _, err := os.Stat(path); isPath && err != nil {
@@ -70,8 +70,8 @@ func isHere(grants []string) bool {
 	return true
 }
 
-// rehearseCheck asks a check about a node that is made up. Any verdict of its own will do.
-func rehearseCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
+// testCheck asks a check about a node that is made up. Any verdict of its own will do.
+func testCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	gib := uint64(1024)
 	found, err := p.Check(ctx, &abi.CheckRequest{Node: "drill", Data: data, Now: time.Now().UnixMilli(), Facts: abi.Facts{
 		CPUs: 1, MemoryMiB: &gib, AvailableMiB: &gib, Kernel: "6.0.0",
@@ -85,18 +85,18 @@ func rehearseCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error 
 
 // Examine asks a check that is active on the leader about what was measured on a node, as
 // abi.Facts in JSON. It returns false where the check is not at work here, unless it failed to load, and after ctx is done.
-func (r *Room) Examine(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool) {
+func (r *Registry) Examine(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool) {
 	r.mu.Lock()
-	s := r.seats[place{core.PluginCheck, active.Name}]
-	if s != nil && s.failed != nil && s.failed.index == active.Index {
+	s := r.slots[slotKey{core.PluginCheck, active.Name}]
+	if s != nil && s.failure != nil && s.failure.index == active.Index {
 		defer r.mu.Unlock()
-		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: s.failed.err.Error(), At: time.Now()}, true
+		return core.CheckReport{Check: active.Name, Index: active.Index, Fault: s.failure.err.Error(), At: time.Now()}, true
 	}
-	if s == nil || s.guest == nil || s.at.Index != active.Index {
+	if s == nil || s.guest == nil || s.activation.Index != active.Index {
 		r.mu.Unlock()
 		return core.CheckReport{}, false
 	}
-	check, done := s.guest.plugin, r.hold(s.guest)
+	check, done := s.guest.plugin, r.acquire(s.guest)
 	r.mu.Unlock()
 	defer done()
 	began := time.Now()

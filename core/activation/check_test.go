@@ -22,7 +22,7 @@ func (s *site) moody(grants ...string) core.PluginRef {
 func TestCheckForAgentsIsTriedHereAndRunsThere(t *testing.T) {
 	s := newSite(t)
 	active := s.activate(core.ActivatePlugin{Plugin: s.moody()})
-	s.seat()
+	s.reconcile()
 	if _, asked := s.Examine(t.Context(), &active, "n1", []byte(`{}`)); asked {
 		t.Error("a check that runs on agents is asked by a controller")
 	}
@@ -35,7 +35,7 @@ func TestCheckForAgentsIsTriedHereAndRunsThere(t *testing.T) {
 func TestCheckOnTheLeaderIsAskedAboutTheFactsOfNodes(t *testing.T) {
 	s := newSite(t)
 	active := s.activate(core.ActivatePlugin{Plugin: s.moody(), Routine: core.Routine{On: core.CheckOnLeader}})
-	s.seat()
+	s.reconcile()
 	for facts, want := range map[string]core.CheckReport{
 		`{"kernel":"6.1"}`:  {Verdict: core.VerdictUnfit, Reason: "n1 runs 6.1"},
 		`{"kernel":"fit"}`:  {Verdict: core.VerdictFit},
@@ -55,7 +55,7 @@ func TestCheckOnTheLeaderIsAskedAboutTheFactsOfNodes(t *testing.T) {
 func TestCheckThatCannotLoadOnTheLeaderReportsTheFault(t *testing.T) {
 	s := newSite(t)
 	active := s.activate(core.ActivatePlugin{Plugin: s.moody(), Routine: core.Routine{On: core.CheckOnLeader}})
-	s.fail(s.config.View().PluginSlot(core.PluginCheck, "moody"), errors.New("out of memory"))
+	s.recordFailure(s.config.View().PluginSlot(core.PluginCheck, "moody"), errors.New("out of memory"))
 	got, asked := s.Examine(t.Context(), &active, "n1", []byte(`{}`))
 	if !asked || got.Fault != "out of memory" || got.Verdict != "" {
 		t.Errorf("got %+v, %v", got, asked)

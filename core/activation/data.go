@@ -48,7 +48,7 @@ func (t *Transaction) End() {
 }
 
 // ruleData returns the state and feeds of an admission rule.
-func (r *Room) ruleData(ctx context.Context, rule *guest, view *state.View) (*abi.Data, error) {
+func (r *Registry) ruleData(ctx context.Context, rule *guest, view *state.View) (*abi.Data, error) {
 	m := rule.plugin.Manifest()
 	t, _ := ctx.Value(transactionKey{}).(*Transaction)
 	if t == nil || !slices.Contains(m.Inputs, abi.InputState) {
@@ -67,12 +67,12 @@ func (r *Room) ruleData(ctx context.Context, rule *guest, view *state.View) (*ab
 }
 
 // Data returns a copy of a plugin's current state and feeds, or nil if it declares neither.
-func (r *Room) Data(p *plugin.Plugin) *abi.Data {
+func (r *Registry) Data(p *plugin.Plugin) *abi.Data {
 	return new(plugindata.Reader).Read(r.config.View(), p.Manifest().Name, p.Manifest().Inputs)
 }
 
 // checkDataLevel refuses a plugin with state or feeds while the cluster cannot replicate them.
-func (r *Room) checkDataLevel(m abi.Manifest) error {
+func (r *Registry) checkDataLevel(m abi.Manifest) error {
 	if plugindata.Declared(m.Inputs) && !r.config.View().Has(feature.PluginData) {
 		return core.Errorf(core.Conflict, "plugin %s uses state or data feeds, which require feature level %d: upgrade all controllers first",
 			m.Name, feature.PluginData)

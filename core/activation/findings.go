@@ -12,7 +12,7 @@ import (
 const maxFindings = 50
 
 // NoteShadow records what the shadow plugin of a kind would have done. A new activation starts a new report.
-func (r *Room) NoteShadow(kind core.PluginKind, a *core.Activation, finding core.ShadowFinding) {
+func (r *Registry) NoteShadow(kind core.PluginKind, a *core.Activation, finding core.ShadowFinding) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	report := r.findings[kind]
@@ -28,7 +28,7 @@ func (r *Room) NoteShadow(kind core.PluginKind, a *core.Activation, finding core
 }
 
 // ShadowFindings returns a report for each shadow plugin that is not a policy.
-func (r *Room) ShadowFindings() (reports []core.ShadowFindings) {
+func (r *Registry) ShadowFindings() (reports []core.ShadowFindings) {
 	view := r.config.View()
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -27,8 +27,8 @@ type Gate struct {
 }
 
 // Gates returns the active rules in call order, a shadow rule last, and what to call after using them.
-func (r *Room) Gates() (gates []Gate, done func()) {
-	view, _ := r.seat()
+func (r *Registry) Gates() (gates []Gate, done func()) {
+	view, _ := r.reconcile()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var shadows []Gate
@@ -37,10 +37,10 @@ func (r *Room) Gates() (gates []Gate, done func()) {
 		if slot.Active == nil {
 			continue
 		}
-		s := r.seats[place{slot.Kind, slot.Name}]
+		s := r.slots[slotKey{slot.Kind, slot.Name}]
 		g := unloadedGate(view, slot, s)
 		if s != nil && s.guest != nil {
-			g, holds = r.loadedGate(view, s), append(holds, r.hold(s.guest))
+			g, holds = r.loadedGate(view, s), append(holds, r.acquire(s.guest))
 		}
 		if g.Shadow = slot.Name == core.ShadowSlot; !g.Shadow {
 			gates = append(gates, g)
@@ -62,9 +62,9 @@ func gateDenies(view *state.View, a *core.Activation) bool {
 }
 
 // unloadedGate stands for a rule without a guest. on_failure applies only once loading has failed. r.mu is held.
-func unloadedGate(view *state.View, slot *core.PluginSlot, s *seat) Gate {
+func unloadedGate(view *state.View, slot *core.PluginSlot, s *slotState) Gate {
 	g := Gate{Activation: *slot.Active, Deny: true}
-	if s != nil && s.failed.holds(slot) {
+	if s != nil && s.failure.appliesTo(slot) {
 		g.Edition[1], g.Deny = slot.Active.Index, gateDenies(view, slot.Active)
 	}
 	g.Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
@@ -74,9 +74,9 @@ func unloadedGate(view *state.View, slot *core.PluginSlot, s *seat) Gate {
 }
 
 // loadedGate describes the guest of a seat. r.mu is held.
-func (r *Room) loadedGate(view *state.View, s *seat) Gate {
-	p, a := s.guest.plugin, s.at
-	g := Gate{Activation: a, Edition: [2]uint64{a.Index, s.reset}, Inputs: p.Manifest().Inputs, Deny: gateDenies(view, &a)}
+func (r *Registry) loadedGate(view *state.View, s *slotState) Gate {
+	p, a := s.guest.plugin, s.activation
+	g := Gate{Activation: a, Edition: [2]uint64{a.Index, s.resetIndex}, Inputs: p.Manifest().Inputs, Deny: gateDenies(view, &a)}
 	g.Call = func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
 		answer, failure, err := p.GateJobs(ctx, request)
 		var fault *plugin.Fault
@@ -92,9 +92,9 @@ func (r *Room) loadedGate(view *state.View, s *seat) Gate {
 	return g
 }
 
-// rehearseGate returns an error if a rule answers neither about a synthetic job nor without jobs. The result does not
+// testGate returns an error if a rule answers neither about a synthetic job nor without jobs. The result does not
 // depend on the cluster, so it can decide whether an active rule starts.
-func rehearseGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
+func testGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	now, inputs := time.Now().UnixMilli(), p.Manifest().Inputs
 	job := abi.GateJob{
 		ID: 1, Elements: 1, Name: "drill", User: "drill", Partition: core.DefaultPartition, NodeCount: 1, CPUs: 1,
@@ -119,7 +119,7 @@ func rehearseGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 }
 
 // tryRule tries a proposed rule on the jobs that a specification allows.
-func (r *Room) tryRule(ctx context.Context, p *plugin.Plugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, spec *core.ClusterSpec) (warnings []string, _ error) {
 	if r.config.TryRule == nil {
 		return nil, nil
 	}

@@ -17,7 +17,7 @@ func TestGateDefersWhileItLoadsAndAppliesOnFailureIfItCannot(t *testing.T) {
 	s.apply(core.ActivatePlugin{Plugin: gate.Ref()})
 	loading, done := s.Gates()
 	done()
-	s.fail(s.store.View().PluginSlot(core.PluginGate, "g"), errors.New("invalid header"))
+	s.recordFailure(s.store.View().PluginSlot(core.PluginGate, "g"), errors.New("invalid header"))
 	failed, done := s.Gates()
 	done()
 	if len(loading) != 1 || !loading[0].Deny || len(failed) != 1 || failed[0].Deny || failed[0].Edition == loading[0].Edition {

@@ -30,9 +30,9 @@ type guest struct {
 	data   plugindata.Reader
 
 	// Guarded by the room's mu.
-	rehearsed bool // since it was last at work
-	calls     int  // that it is in
-	left      bool // neither in a seat nor a spare: to be closed after its calls
+	tested  bool // since it was last at work
+	calls   int  // that it is in
+	evicted bool // neither in a seat nor a spare: to be closed after its calls
 }
 
 // keyOf tells guests apart that are not interchangeable.
@@ -46,23 +46,23 @@ type proposal struct {
 	warnings []string          // from its trial jobs
 }
 
-// ready sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
+// loadAndTest sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
 // proposed must also pass the trial jobs.
-func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
-	if !chans.Await(ctx, r.turn) {
+func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
+	if !chans.Await(ctx, r.loadToken) {
 		return context.Cause(ctx)
 	}
-	defer func() { r.turn <- struct{}{} }()
+	defer func() { r.loadToken <- struct{}{} }()
 	g := r.takeSpare(keyOf(a))
 	if g == nil {
-		loaded, err := r.load(ctx, view, a)
+		loaded, err := r.loadAndConfigure(ctx, view, a)
 		if err != nil {
 			return err
 		}
 		g = &guest{plugin: loaded, key: keyOf(a)}
 	}
 	g.plugin.Reset()
-	err := r.rehearse(ctx, g.plugin)
+	err := r.selfTest(ctx, g.plugin)
 	switch {
 	case err != nil || proposed == nil:
 	case g.plugin.Manifest().Kind == abi.KindGate:
@@ -78,34 +78,34 @@ func (r *Room) ready(ctx context.Context, view *state.View, a *core.Activation, 
 		return core.Errorf(core.Conflict, "plugin %s failed its activation test: %w", a.PluginRef, err)
 	}
 	r.mu.Lock()
-	g.rehearsed = true
-	idle := r.keep(g)
+	g.tested = true
+	idle := r.addSpare(g)
 	r.mu.Unlock()
 	closeAll(ctx, idle)
 	return nil
 }
 
-// rehearse returns why a plugin cannot be put to work, or nil.
-func (r *Room) rehearse(ctx context.Context, p *plugin.Plugin) error {
+// selfTest returns why a plugin cannot be put to work, or nil.
+func (r *Registry) selfTest(ctx context.Context, p *plugin.Plugin) error {
 	switch p.Manifest().Kind {
 	case abi.KindAdmission:
-		return rehearseRule(ctx, p, r.Data(p))
+		return testAdmissionRule(ctx, p, r.Data(p))
 	case abi.KindAutomation:
-		return rehearseAutomation(ctx, p, r.Data(p))
+		return testAutomation(ctx, p, r.Data(p))
 	case abi.KindGate:
-		return rehearseGate(ctx, p, r.Data(p))
+		return testGate(ctx, p, r.Data(p))
 	case abi.KindCheck:
 		if slices.Contains(p.Manifest().Inputs, abi.InputState) {
 			return errors.New("a check keeps its state on each node, so it cannot run on the leader")
 		}
-		return rehearseCheck(ctx, p, r.Data(p))
+		return testCheck(ctx, p, r.Data(p))
 	}
 	return r.config.Rehearse(ctx, p)
 }
 
-// load makes a plugin of the bytes in the state and gives it its configuration.
-func (r *Room) load(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
-	loaded, err := r.open(ctx, view, a)
+// loadAndConfigure makes a plugin of the bytes in the state and gives it its configuration.
+func (r *Registry) loadAndConfigure(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
+	loaded, err := r.compile(ctx, view, a)
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +124,8 @@ func settingsOf(a *core.Activation) plugin.Settings {
 	return plugin.Settings{Config: json.RawMessage(a.Config), Grants: a.Grants, OnFailure: a.OnFailure}
 }
 
-// open makes a plugin of the bytes in the state.
-func (r *Room) open(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
+// compile makes a plugin of the bytes in the state.
+func (r *Registry) compile(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
 	module, err := unpack(view, a)
 	if err != nil {
 		return nil, err
@@ -162,14 +162,14 @@ func unpack(view *state.View, a *core.Activation) ([]byte, error) {
 }
 
 // takeSpare returns the spare with a key, which is none from then on, or nil.
-func (r *Room) takeSpare(key string) *guest {
+func (r *Registry) takeSpare(key string) *guest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.pick(func(g *guest) bool { return g.key == key })
+	return r.removeSpare(func(g *guest) bool { return g.key == key })
 }
 
-// pick takes the first such spare out. r.mu is held.
-func (r *Room) pick(is func(*guest) bool) *guest {
+// removeSpare takes the first such spare out. r.mu is held.
+func (r *Registry) removeSpare(is func(*guest) bool) *guest {
 	at := slices.IndexFunc(r.spares, is)
 	if at < 0 {
 		return nil
@@ -179,14 +179,14 @@ func (r *Room) pick(is func(*guest) bool) *guest {
 	return g
 }
 
-// keep makes a guest the first of the spares and returns those to close. r.mu is held.
-func (r *Room) keep(g *guest) (idle []*guest) {
+// addSpare makes a guest the first of the spares and returns those to close. r.mu is held.
+func (r *Registry) addSpare(g *guest) (idle []*guest) {
 	r.spares = slices.Insert(r.spares, 0, g)
 	for len(r.spares) > maxSpares {
 		last := len(r.spares) - 1
 		gone := r.spares[last]
 		r.spares = r.spares[:last]
-		gone.left = true
+		gone.evicted = true
 		if gone.calls == 0 {
 			idle = append(idle, gone)
 		}
@@ -194,14 +194,14 @@ func (r *Room) keep(g *guest) (idle []*guest) {
 	return idle
 }
 
-// hold keeps a guest from being closed until the function that it returns is called.
+// acquire keeps a guest from being closed until the function that it returns is called.
 // r.mu is held; it must not be for that function.
-func (r *Room) hold(g *guest) (done func()) {
+func (r *Registry) acquire(g *guest) (done func()) {
 	g.calls++
 	return func() {
 		r.mu.Lock()
 		g.calls--
-		gone := g.left && g.calls == 0
+		gone := g.evicted && g.calls == 0
 		r.mu.Unlock()
 		if gone {
 			closeAll(context.Background(), []*guest{g})

@@ -36,7 +36,7 @@ var mode = core.PluginRef{Name: "mode", Version: "1.0.0"}
 
 // site is a room over a real state that has the plugin mode installed.
 type site struct {
-	*Room
+	*Registry
 	t       *testing.T
 	store   *state.Store
 	standby *plugin.Plugin
@@ -54,7 +54,7 @@ func newSite(t *testing.T) *site {
 		t.Fatal(err)
 	}
 	s := &site{t: t, store: state.New(), standby: standby}
-	s.Room = New(Config{
+	s.Registry = New(Config{
 		Host: host, Limits: limits, View: func() *state.View { return s.store.View() }, Standby: []*plugin.Plugin{standby},
 		Rehearse: func(ctx context.Context, p *plugin.Plugin) error {
 			_, err := p.Cycle(ctx, sdktest.New().Nodes(1, 4, 1000).Queue(sdktest.Job{ID: 1}).Picture())
@@ -142,9 +142,9 @@ func (s *site) decided() string {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, seat := range s.seats {
+	for _, seat := range s.slots {
 		if seat.guest != nil && seat.guest.plugin == taken {
-			return seat.at.Config
+			return seat.activation.Config
 		}
 	}
 	s.t.Fatal("the policy that decides sits nowhere")

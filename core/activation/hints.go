@@ -14,7 +14,7 @@ import (
 )
 
 // hintWarnings returns a warning for each of a job's partitions whose policy cannot see its hints. Every gate can.
-func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
+func (r *Registry) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	hints := spec.On().Hints
 	if len(hints) == 0 {
 		return nil
@@ -48,13 +48,13 @@ func (r *Room) hintWarnings(spec *core.JobSpec) (warnings []string) {
 
 // dependsOnHints reports whether a rule would answer differently without the job's hints. It repeats the call only if
 // the submitter would otherwise be warned.
-func (r *Room) dependsOnHints(
+func (r *Registry) dependsOnHints(
 	ctx context.Context, asked rule, job *core.JobSpec, request abi.AdmissionRequest, data *abi.Data, with plugin.Ruling,
 ) bool {
 	if !with.Admitted || with.Fault != nil || r.hintWarnings(job) == nil {
 		return false
 	}
 	request.Job.Hints, request.Data = nil, data.Clone()
-	without, err := r.call(ctx, asked, &request)
+	without, err := r.callRule(ctx, asked, &request)
 	return err == nil && !reflect.DeepEqual(with, without)
 }

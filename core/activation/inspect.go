@@ -10,7 +10,7 @@ import (
 // Inspect checks a module's signature if keys are trusted, compiles it, lets it describe itself within the limits, and returns what
 // the state is to keep of it; whoever installs it adds by whom. The error is Invalid and
 // says in a sentence what is wrong with the module.
-func (r *Room) Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error) {
+func (r *Registry) Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error) {
 	if err := r.config.Host.Verify(ctx, r.config.Trusted, module, signature); err != nil {
 		return core.Plugin{}, err
 	}

@@ -23,7 +23,7 @@ type expectation struct {
 
 // Expect counts plugins of these kinds as loading until done is called, which may be repeated. name is the subject of
 // "is still loading" in messages.
-func (r *Room) Expect(name string, kinds ...core.PluginKind) (done func()) {
+func (r *Registry) Expect(name string, kinds ...core.PluginKind) (done func()) {
 	e := &expectation{name, kinds}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -32,21 +32,21 @@ func (r *Room) Expect(name string, kinds ...core.PluginKind) (done func()) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.expected = slices.DeleteFunc(r.expected, func(other *expectation) bool { return other == e })
-		r.tell()
+		r.notifyChanged()
 	}
 }
 
 // Loading names an active plugin of this kind that has neither loaded nor failed to, or returns "". A shadow plugin
 // does not count.
-func (r *Room) Loading(kind core.PluginKind) string {
-	r.seat()
+func (r *Registry) Loading(kind core.PluginKind) string {
+	r.reconcile()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.loadingOf(kind)
 }
 
 // loadingOf is Loading as of the last call of seat. r.mu is held.
-func (r *Room) loadingOf(kind core.PluginKind) string {
+func (r *Registry) loadingOf(kind core.PluginKind) string {
 	for _, e := range r.expected {
 		if slices.Contains(e.kinds, kind) {
 			return e.name
@@ -61,7 +61,7 @@ func (r *Room) loadingOf(kind core.PluginKind) string {
 }
 
 // Await returns when no plugin of this kind is loading, or ctx is done. It reports whether one was.
-func (r *Room) Await(ctx context.Context, kind core.PluginKind) (waited bool) {
+func (r *Registry) Await(ctx context.Context, kind core.PluginKind) (waited bool) {
 	for ; ctx.Err() == nil; waited = true {
 		view, changed := r.config.View(), r.Changed()
 		if r.Loading(kind) == "" {
@@ -77,13 +77,13 @@ func (r *Room) Await(ctx context.Context, kind core.PluginKind) (waited bool) {
 }
 
 // Settle waits until the active policies and admission rules have loaded or failed to, or ctx is done.
-func (r *Room) Settle(ctx context.Context) {
+func (r *Registry) Settle(ctx context.Context) {
 	r.Await(ctx, core.PluginAdmission)
 	r.Await(ctx, core.PluginPolicy)
 }
 
-// urgency ranks the slots to load, lowest first. Clients wait for admission rules, and pending jobs for policies.
-func urgency(slot *core.PluginSlot) int {
+// loadOrder ranks the slots to load, lowest first. Clients wait for admission rules, and pending jobs for policies.
+func loadOrder(slot *core.PluginSlot) int {
 	switch {
 	case slot.Name == core.ShadowSlot:
 		return 3

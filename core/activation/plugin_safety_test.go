@@ -44,7 +44,7 @@ func TestShadowRuleOnlyReports(t *testing.T) {
 		if _, err := s.Admit(t.Context(), user, asked); (err != nil) != (user == "bob") {
 			t.Errorf("%s: %v", user, err)
 		}
-		if s.askShadow(t.Context(), <-s.shadowed); asked.Spec.Comment != "" {
+		if s.applyShadowRule(t.Context(), <-s.shadowed); asked.Spec.Comment != "" {
 			t.Errorf("the shadow rule amended the job of %s", user)
 		}
 	}
@@ -87,7 +87,7 @@ func TestShadowRuleNamesWhatItWouldChange(t *testing.T) {
 		if _, err := s.Admit(t.Context(), "ada", job("a")); err != nil {
 			t.Fatal(err)
 		}
-		s.askShadow(t.Context(), <-s.shadowed)
+		s.applyShadowRule(t.Context(), <-s.shadowed)
 		got := s.ShadowFindings()[0]
 		named := len(got.Last) == 1 && got.Last[0].Subject == `new job "a" of ada` && got.Last[0].Reason == "sets comment: marked with 1"
 		if !maps.Equal(got.Outcomes, map[string]uint64{outcome: 1}) || named != (outcome == "amend") {
@@ -107,7 +107,7 @@ func TestShadowRuleGetsACopyOfTheJob(t *testing.T) {
 		t.Errorf("it gets %+v and %+v", got.job.Spec, got.update)
 	}
 	for range 2 { // the rule was deactivated meanwhile
-		s.askShadow(t.Context(), got)
+		s.applyShadowRule(t.Context(), got)
 	}
 	if findings := s.ShadowFindings(); len(findings) > 0 {
 		t.Errorf("without a shadow rule: %+v", findings)

@@ -12,14 +12,14 @@ import (
 // Prepare loads what a command would put to work, gives it its configuration and tries
 // it, so that it can take its seat as soon as the state says so. Its error says why the
 // command is not to be proposed. It changes nothing that runs.
-func (r *Room) Prepare(ctx context.Context, c core.ActivatePlugin) error {
+func (r *Registry) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	_, err := r.PrepareFor(ctx, c, nil)
 	return err
 }
 
 // PrepareFor is Prepare for a command that comes with a specification, unless that is nil. It also returns the failures
 // that are no reason to refuse the command.
-func (r *Room) PrepareFor(ctx context.Context, c core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+func (r *Registry) PrepareFor(ctx context.Context, c core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
 	proposed := &proposal{spec: spec}
 	err := r.prepareProposal(ctx, c, proposed)
 	for i, warning := range proposed.warnings {
@@ -29,7 +29,7 @@ func (r *Room) PrepareFor(ctx context.Context, c core.ActivatePlugin, spec *core
 	return proposed.warnings, err
 }
 
-func (r *Room) prepareProposal(ctx context.Context, c core.ActivatePlugin, proposed *proposal) error {
+func (r *Registry) prepareProposal(ctx context.Context, c core.ActivatePlugin, proposed *proposal) error {
 	view := r.config.View()
 	p := view.Plugin(c.Plugin)
 	if p == nil {
@@ -56,14 +56,14 @@ func (r *Room) prepareProposal(ctx context.Context, c core.ActivatePlugin, propo
 	a := &core.Activation{
 		PluginRef: c.Plugin, SHA256: p.SHA256, Config: c.Config, Grants: c.Grants, Routine: c.Routine, OnFailure: c.OnFailure,
 	}
-	if !seated(p.Kind, a) {
-		return r.tryForAgents(ctx, view, a)
+	if !runsOnControllers(p.Kind, a) {
+		return r.testAgentCheck(ctx, view, a)
 	}
 	kind, name := c.Slot(p)
-	if r.sits(place{kind, name}, keyOf(a)) {
+	if r.hasGuest(slotKey{kind, name}, keyOf(a)) {
 		return nil
 	}
-	return r.ready(ctx, view, a, proposed)
+	return r.loadAndTest(ctx, view, a, proposed)
 }
 
 // requireGrants names all grants that a plugin requests and is not given.
@@ -76,10 +76,10 @@ func requireGrants(p *core.Plugin, given []string) error {
 		p.Ref(), strings.Join(missing, " --grant "))
 }
 
-// sits reports whether a seat has such a guest.
-func (r *Room) sits(at place, key string) bool {
+// hasGuest reports whether a seat has such a guest.
+func (r *Registry) hasGuest(at slotKey, key string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := r.seats[at]
+	s := r.slots[at]
 	return s != nil && s.guest != nil && s.guest.key == key
 }

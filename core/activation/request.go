@@ -27,7 +27,7 @@ type candidate struct {
 }
 
 // admissionRequest builds the parts of a request that all calls of one review share.
-func (r *Room) admissionRequest(view *state.View, c *candidate, inputs []string) *abi.AdmissionRequest {
+func (r *Registry) admissionRequest(view *state.View, c *candidate, inputs []string) *abi.AdmissionRequest {
 	request := plugin.AdmissionContext(&c.job.Spec, inputs, r.clock())
 	request.User, request.Update, request.Partitions = c.user, c.update, r.partitions(view)
 	byUser := core.JobSpec{User: c.job.Spec.User}
@@ -60,7 +60,7 @@ func addAccess(request *abi.AdmissionRequest, spec *core.ClusterSpec, now time.T
 }
 
 // partitions returns a summary of each partition, in the specification's order. The result is shared.
-func (r *Room) partitions(view *state.View) []abi.Partition {
+func (r *Registry) partitions(view *state.View) []abi.Partition {
 	spec := view.Rules().Spec()
 	r.mu.Lock()
 	if r.countedFor == spec && r.clock().Sub(r.countedAt) < partitionsLife {

@@ -66,7 +66,7 @@ func (r *review) confirmAll(amended *core.JobSpec) error {
 			}
 			r.expected = false
 		}
-		widest, err := r.widest(&t, fewest)
+		widest, err := r.maxAcceptedNodes(&t, fewest)
 		if err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func (r *review) confirmShares(t *target, fewest uint32, amended *core.JobSpec) 
 // amendSubmitted calls the rule once, with the request as submitted.
 func (r *review) amendSubmitted(spec core.JobSpec) (*abi.Amendment, error) {
 	spec.Array = describedArray(spec.Array)
-	ruling, err := r.ask(&effective{spec: spec, gres: spec.PerNode(spec.Nodes).Gres})
+	ruling, err := r.evaluate(&effective{spec: spec, gres: spec.PerNode(spec.Nodes).Gres})
 	r.notes = []string{ruling.Message}
 	return ruling.Set, err
 }
@@ -109,11 +109,11 @@ func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 	for _, t := range targetsOf(r.view, &spec) {
 		merged.Partition = nil
 		for _, e := range t.on(t.fewestNodes()) {
-			ruling, err := r.ask(&e)
+			ruling, err := r.evaluate(&e)
 			if err != nil {
 				return nil, err
 			}
-			r.approved = append(r.approved, r.essence(plugin.Amend(e.spec, ruling.Set)))
+			r.approved = append(r.approved, r.relevant(plugin.Amend(e.spec, ruling.Set)))
 			if ruling.Message != "" && !slices.Contains(r.notes, ruling.Message) {
 				r.notes = append(r.notes, ruling.Message)
 			}
@@ -135,8 +135,8 @@ func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 	return &merged, nil
 }
 
-// ask calls the rule and turns a rejection into an error.
-func (r *review) ask(e *effective) (plugin.Ruling, error) {
+// evaluate calls the rule and turns a rejection into an error.
+func (r *review) evaluate(e *effective) (plugin.Ruling, error) {
 	shown := plugin.Submission(&core.Submission{Spec: e.spec, Payload: r.payload})
 	shown.Given, shown.EffectiveGres = r.given, string(e.gres)
 	shown.EffectiveTimeSeconds = uint64(r.view.Rules().TimeLimitOf(&e.spec) / time.Second)
@@ -169,28 +169,28 @@ func (r *review) refusal(e *effective, message string) error {
 func (r *review) confirm(t *target, counts ...uint32) error {
 	for _, n := range counts {
 		for _, e := range t.on(n) {
-			essence := r.essence(e.spec)
-			same := func(other core.JobSpec) bool { return reflect.DeepEqual(other, essence) }
+			relevant := r.relevant(e.spec)
+			same := func(other core.JobSpec) bool { return reflect.DeepEqual(other, relevant) }
 			if slices.ContainsFunc(r.approved, same) {
 				continue
 			}
-			ruling, err := r.ask(&e)
+			ruling, err := r.evaluate(&e)
 			if err != nil {
 				return err
 			}
-			if !same(r.essence(plugin.Amend(e.spec, ruling.Set))) {
+			if !same(r.relevant(plugin.Amend(e.spec, ruling.Set))) {
 				return r.refusal(&e, "its amendment for partition "+e.spec.Partition+" conflicts with the job's other options: "+
 					cmp.Or(ruling.Message, "request one partition and a fixed size"))
 			}
-			r.approved = append(r.approved, essence)
+			r.approved = append(r.approved, relevant)
 		}
 	}
 	return nil
 }
 
-// widest returns the largest node count up to which the rule accepts the job, by bisection. A node range is
+// maxAcceptedNodes returns the largest node count up to which the rule accepts the job, by bisection. A node range is
 // narrowed instead of refused because every job with --ntasks and no --nodes has one.
-func (r *review) widest(t *target, fewest uint32) (uint32, error) {
+func (r *review) maxAcceptedNodes(t *target, fewest uint32) (uint32, error) {
 	accepted, refused := fewest, t.spec.MostNodes()+1
 	for n := refused - 1; n > accepted; n = (accepted + refused) / 2 {
 		switch err := r.confirm(t, t.peaks(accepted, n)...); {
@@ -205,8 +205,8 @@ func (r *review) widest(t *target, fewest uint32) (uint32, error) {
 	return accepted, nil
 }
 
-// essence returns a request without the fields that do not affect its allocation.
-func (r *review) essence(spec core.JobSpec) core.JobSpec {
+// relevant returns a request without the fields that do not affect its allocation.
+func (r *review) relevant(spec core.JobSpec) core.JobSpec {
 	r.view.Rules().Assign(&spec)
 	on := spec.On()
 	spec.Name, spec.Comment, spec.Nice, spec.Array = "", "", 0, nil

@@ -14,17 +14,17 @@ import (
 const maxShadowed = 256
 
 // shadowRule returns the activation of the shadow admission rule, or nil while none is loaded.
-func (r *Room) shadowRule() *core.Activation {
+func (r *Registry) shadowRule() *core.Activation {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s := r.seats[place{core.PluginAdmission, core.ShadowSlot}]; s != nil && s.guest != nil {
-		return new(s.at)
+	if s := r.slots[slotKey{core.PluginAdmission, core.ShadowSlot}]; s != nil && s.guest != nil {
+		return new(s.activation)
 	}
 	return nil
 }
 
 // offerToShadow queues a copy of a job for the shadow rule, or counts it as skipped.
-func (r *Room) offerToShadow(shadow *core.Activation, c *candidate) {
+func (r *Registry) offerToShadow(shadow *core.Activation, c *candidate) {
 	job := *c.job
 	if job.Spec.Terms != nil {
 		job.Spec.Terms = new(*job.Spec.Terms)
@@ -39,23 +39,23 @@ func (r *Room) offerToShadow(shadow *core.Activation, c *candidate) {
 }
 
 // runShadowRule has the shadow rule review the queued jobs until ctx is done.
-func (r *Room) runShadowRule(ctx context.Context) {
+func (r *Registry) runShadowRule(ctx context.Context) {
 	for c := range chans.Values(ctx, r.shadowed) {
-		r.askShadow(ctx, c)
+		r.applyShadowRule(ctx, c)
 	}
 }
 
-// askShadow notes what the shadow rule would do to a job. ctx has no Transaction, so the rule's writes are dropped.
-func (r *Room) askShadow(ctx context.Context, c *candidate) {
+// applyShadowRule notes what the shadow rule would do to a job. ctx has no Transaction, so the rule's writes are dropped.
+func (r *Registry) applyShadowRule(ctx context.Context, c *candidate) {
 	r.mu.Lock()
-	s := r.seats[place{core.PluginAdmission, core.ShadowSlot}]
+	s := r.slots[slotKey{core.PluginAdmission, core.ShadowSlot}]
 	if s == nil || s.guest == nil {
 		r.mu.Unlock()
 		return
 	}
-	asked := rule{activation: s.at, guest: s.guest, done: r.hold(s.guest), shadow: true}
+	active := rule{activation: s.activation, guest: s.guest, release: r.acquire(s.guest), shadow: true}
 	r.mu.Unlock()
-	defer asked.done()
+	defer active.release()
 
 	view := r.config.View()
 	view.Rules().Assign(&c.job.Spec)
@@ -64,7 +64,7 @@ func (r *Room) askShadow(ctx context.Context, c *candidate) {
 	if c.update != nil {
 		finding.Subject = fmt.Sprintf("update of job %d", c.update.JobID)
 	}
-	note, err := r.ask(ctx, asked, view, c)
+	note, err := r.applyRule(ctx, active, view, c)
 	switch changed := plugin.ChangedFields(&before, c.job); {
 	case c.fault != nil:
 		finding.Outcome, finding.Reason = "fault", c.fault.Error()
@@ -77,5 +77,5 @@ func (r *Room) askShadow(ctx context.Context, c *candidate) {
 	default:
 		finding = core.ShadowFinding{Outcome: "accept"}
 	}
-	r.NoteShadow(core.PluginAdmission, &asked.activation, finding)
+	r.NoteShadow(core.PluginAdmission, &active.activation, finding)
 }

@@ -18,7 +18,7 @@ const maxTrialPartitions = 8
 
 // tryJobs returns an error if an admission rule reports a failure for a trial job and accepts none. The result
 // depends on the specification, so it must not decide whether an active rule starts.
-func (r *Room) tryJobs(ctx context.Context, view *state.View, p *plugin.Plugin) (failure error) {
+func (r *Registry) tryJobs(ctx context.Context, view *state.View, p *plugin.Plugin) (failure error) {
 	inputs := p.Manifest().Inputs
 	if !slices.Contains(inputs, abi.InputSubmitted) || p.Manifest().Kind != abi.KindAdmission {
 		return nil

@@ -25,7 +25,7 @@ var updatableFields = strings.Fields(`job_name comment partition account qos tim
 	ntasks_per_node mincpus cpus_per_gpu gres gres_per_task gres_per_job licenses exclusive admin_comment`)
 
 // AdmitUpdate is Admit for a job with an update applied. It refuses amendments that an update cannot carry.
-func (r *Room) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) (notes []string, err error) {
+func (r *Registry) AdmitUpdate(ctx context.Context, u Update, job *core.Submission) (notes []string, err error) {
 	c := &candidate{}
 	notes, err = r.admit(ctx, job, func(bool) *candidate {
 		old := *u.Old.Spec

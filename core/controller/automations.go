@@ -24,8 +24,8 @@ type automations struct {
 func (c *Controller) openAutomations() {
 	log := c.log.Named("automation")
 	c.automations.supervisor = &automation.Supervisor{
-		Plugins: c.room, View: c.store.View, Proposer: c.door(), Measurements: c.health, Clock: c.clocks.cluster.Now,
-		React: c.audience.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log, Listener: c.health,
+		Plugins: c.registry, View: c.store.View, Proposer: c.proposer(), Measurements: c.health, Clock: c.clocks.cluster.Now,
+		React: c.observers.recorder.React, PerMinute: c.config.Plugins.ActionsPerMinute, Logger: log, Listener: c.health,
 	}
 	c.automations.executor = &automation.Executor{
 		Signal: c.dispatch.Signal, Barrier: c.member.Barrier, Clock: c.clocks.cluster.Now,
@@ -108,7 +108,7 @@ func automationRuns(c *Controller) map[string]float64 {
 // stoppedAutomations says of each active automation whether it has failed to start or its circuit breaker is open.
 func (c *Controller) stoppedAutomations() map[string]bool {
 	stopped := map[string]bool{}
-	for _, s := range c.room.Standings() {
+	for _, s := range c.registry.Standings() {
 		if s.Kind == core.PluginAutomation && s.Slot != core.ShadowSlot {
 			stopped[s.Name] = s.State == activation.StandingFailed || s.State == activation.StandingOpen
 		}

@@ -67,11 +67,11 @@ type Controller struct {
 	member       *consensus.Member
 	history      *history.History
 	archive      *postgres.Archive // nil: none
-	plugins      *plugin.Host
-	room         *activation.Room
+	pluginHost   *plugin.Host
+	registry     *activation.Registry
 	loaded       []*plugin.Plugin
 	fallback     defaultPolicy
-	audience     audience
+	observers    cycleObservers
 	scheduler    *scheduler.Scheduler
 	health       *health.Monitor
 	dispatch     *dispatch.Dispatch
@@ -141,7 +141,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("memory", c.watchMemory)
 	parts.AddTask("policies", c.loadPolicies)
 	parts.AddTask("seeded", c.seeder.awaitSeeded)
-	parts.AddTask("plugins", c.room.Run)
+	parts.AddTask("plugins", c.registry.Run)
 	parts.AddTask("standby", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", c.mendHistory)
@@ -177,8 +177,8 @@ func (c *Controller) Close() {
 			c.log.Warn("history did not close", "error", err)
 		}
 	}
-	if c.room != nil {
-		c.room.Close(ctx)
+	if c.registry != nil {
+		c.registry.Close(ctx)
 	}
 	for _, loaded := range c.loaded {
 		_ = loaded.Close(ctx) // only a guest in the middle of a call can refuse, and the process ends

@@ -30,10 +30,10 @@ const (
 // defaultPolicy is the scheduler's fallback. It runs natively until its WebAssembly module is available. Only plans
 // enter the Raft log, so the controllers of one cluster can run it in different ways.
 type defaultPolicy struct {
-	current  atomic.Pointer[plugin.Plugin]
-	failure  atomic.Pointer[loadFailure] // of the last attempt
-	settled  chan struct{}               // closed when the module is in use, or the first attempt has failed
-	audience *audience
+	current   atomic.Pointer[plugin.Plugin]
+	failure   atomic.Pointer[loadFailure] // of the last attempt
+	settled   chan struct{}               // closed when the module is in use, or the first attempt has failed
+	observers *cycleObservers
 }
 
 // loadFailure is why the default policy still runs natively.
@@ -42,7 +42,7 @@ type loadFailure struct {
 	built bool // the module exists, but did not load
 }
 
-func (d *defaultPolicy) policy() followed { return followed{policy{d.current.Load()}, d.audience} }
+func (d *defaultPolicy) policy() followed { return followed{policy{d.current.Load()}, d.observers} }
 
 // Name implements scheduler.Policy.
 func (d *defaultPolicy) Name() string { return d.policy().Name() }
@@ -82,8 +82,8 @@ func (c *Controller) shipped() plugin.Shipped {
 
 // openDefaultPolicy starts the default policy as native code, which needs no compilation.
 func (c *Controller) openDefaultPolicy() error {
-	c.fallback.audience, c.fallback.settled = &c.audience, make(chan struct{})
-	native, err := c.plugins.LoadNative(c.limits())
+	c.fallback.observers, c.fallback.settled = &c.observers, make(chan struct{})
+	native, err := c.pluginHost.LoadNative(c.limits())
 	c.fallback.current.Store(native)
 	return err
 }
@@ -96,7 +96,7 @@ func (c *Controller) loadDefaultPolicy(ctx context.Context) {
 			return
 		}
 	}
-	c.room.Settle(ctx)
+	c.registry.Settle(ctx)
 	c.fallback.loadUntilDone(ctx, c.replaceNative, c.log)
 }
 
@@ -150,6 +150,6 @@ func (c *Controller) replaceNative(ctx context.Context) *loadFailure {
 	}
 	// The native policy stays open for a cycle in progress. It holds no resources.
 	native := c.fallback.current.Swap(loaded.Plugin)
-	c.room.ReplaceStandby(native, loaded.Plugin)
+	c.registry.ReplaceStandby(native, loaded.Plugin)
 	return nil
 }

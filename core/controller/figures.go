@@ -98,13 +98,13 @@ func nodesByState(c *Controller) map[string]float64 {
 // ofPolicy gives a figure of the policy that decides.
 func ofPolicy(figure func(policy) float64) func(*Controller) map[string]float64 {
 	return func(c *Controller) map[string]float64 {
-		decides := policy{c.room.Deciding()}
+		decides := policy{c.registry.Deciding()}
 		return map[string]float64{decides.Name(): figure(decides)}
 	}
 }
 
 func policyStrikes(c *Controller) map[string]float64 {
-	decides := policy{c.room.Deciding()}
+	decides := policy{c.registry.Deciding()}
 	values := make(map[string]float64)
 	set := func(kind string, n uint64) { values[decides.Name()+labelSeparator+kind] = float64(n) }
 	for _, kind := range plugin.FaultKinds() {
@@ -124,7 +124,7 @@ func pluginStates(c *Controller) map[string]float64 {
 	for _, state := range activation.StandingStates() {
 		values[string(state)] = 0
 	}
-	for _, s := range c.room.Standings() {
+	for _, s := range c.registry.Standings() {
 		if s.Index != 0 {
 			values[string(s.State)]++
 		}
@@ -144,7 +144,7 @@ func checkVerdicts(c *Controller) map[string]float64 {
 
 func admissionRulings(c *Controller) map[string]float64 {
 	values := make(map[string]float64)
-	for verdict, n := range c.room.Rulings() {
+	for verdict, n := range c.registry.Rulings() {
 		values[string(verdict)] = float64(n)
 	}
 	return values
@@ -191,7 +191,7 @@ func cpus(c *Controller) map[string]float64 {
 func ofPlugins(figure func(activation.Standing) float64) func(*Controller) map[string]float64 {
 	return func(c *Controller) map[string]float64 {
 		values := make(map[string]float64)
-		for _, s := range c.room.Standings() {
+		for _, s := range c.registry.Standings() {
 			values[s.PluginRef.String()] += figure(s)
 		}
 		return values

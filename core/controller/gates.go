@@ -11,11 +11,11 @@ import (
 
 // TakeGates implements scheduler.Gates.
 func (p policies) TakeGates() (gates []scheduler.Gate, done func()) {
-	active, done := p.room.Gates()
+	active, done := p.registry.Gates()
 	for _, g := range active {
 		gate := schedulerGate(g)
 		if g.Shadow {
-			gate.Shadow = func(finding core.ShadowFinding) { p.room.NoteShadow(core.PluginGate, &g.Activation, finding) }
+			gate.Shadow = func(finding core.ShadowFinding) { p.registry.NoteShadow(core.PluginGate, &g.Activation, finding) }
 		}
 		gates = append(gates, gate)
 	}
@@ -72,7 +72,7 @@ func (c *Controller) ruleFailures(name string) scheduler.RuleFailures {
 func ofRules(value func(activation.Standing, scheduler.RuleFailures) float64) func(*Controller) map[string]float64 {
 	return func(c *Controller) map[string]float64 {
 		values := map[string]float64{}
-		for _, s := range c.room.Standings() {
+		for _, s := range c.registry.Standings() {
 			if s.Kind == core.PluginGate && s.Slot != core.ShadowSlot {
 				values[s.Name] = value(s, c.ruleFailures(s.Name))
 			}

@@ -17,7 +17,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		view:      c.store.View,
 		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex()) },
 		paused:    c.api.Restoring,
-		proposer:  c.door(),
+		proposer:  c.proposer(),
 		clock:     c.clocks.strict.Now,
 		log:       c.log.Named("forget"),
 	}
@@ -25,7 +25,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("memory", c.memory.TakeOver)
 	tasks.Add("announce", c.announce)
 	tasks.Add("scheduler", c.scheduler.Run)
-	tasks.Add("shadow", c.audience.shadow.Run)
+	tasks.Add("shadow", c.observers.shadow.Run)
 	tasks.Add("seeds", c.seeder.run)
 	tasks.Add("mail", c.mail.Run)
 	tasks.Add("dispatch", c.dispatch.Run)
@@ -37,7 +37,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)
-	tasks.Add("room", c.makeRoom)
+	tasks.Add("room", c.transferOnStorageFault)
 	if c.credentials != nil {
 		tasks.Add("certificates", c.logCertificateWarnings)
 	}
@@ -89,7 +89,7 @@ func (c *Controller) announce(ctx context.Context) error {
 	if known, ok := c.store.View().Member(member.ServerID); ok && known == member {
 		return nil
 	}
-	_, err := c.door().Propose(ctx, core.AnnounceMember{Member: member})
+	_, err := c.proposer().Propose(ctx, core.AnnounceMember{Member: member})
 	return err
 }
 

@@ -33,7 +33,7 @@ func (c *Controller) open(ctx context.Context) error {
 		c.log.Error("optional input is unusable", "error", err)
 	}
 	steps := []func(context.Context) error{
-		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.openHistory, c.openMember, c.openSocket, c.openRooms,
+		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.openHistory, c.openMember, c.openSocket, c.openComponents,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -146,25 +146,25 @@ func (c *Controller) openSocket(context.Context) (err error) {
 	return err
 }
 
-// openRooms makes the parts that work on the open state.
-func (c *Controller) openRooms(context.Context) error {
+// openComponents makes the parts that work on the open state.
+func (c *Controller) openComponents(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{
-		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.room.Examine,
-		NoteShadow:      c.room.NoteShadow,
+		DownAfter: c.config.Health.DownAfter, HeartbeatEvery: heartbeatEvery, Examine: c.registry.Examine,
+		NoteShadow:      c.registry.NoteShadow,
 		RebootTimeout:   c.config.Health.RebootTimeout,
 		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
-	}, view, c.door(), time.Now, c.log.Named("health"))
+	}, view, c.proposer(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
 		Members: members{c}, Records: c.history,
-	}, view, c.door(), c.health, c.log.Named("dispatch"))
+	}, view, c.proposer(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
-		Loading: policies{room: c.room}, Gates: policies{room: c.room}, ClusterClock: c.member,
+		Loading: policies{registry: c.registry}, Gates: policies{registry: c.registry}, ClusterClock: c.member,
 		TimeZone: inputfile.LocalZoneRule(),
-	}, view, c.door(), policies{c.room, &c.audience}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
-	limiter := queuelimit.New(c.door(), c.config.Jobs, view, c.memoryWarning)
+	}, view, c.proposer(), policies{c.registry, &c.observers}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
+	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{
 		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
 		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,
@@ -190,16 +190,16 @@ func (c *Controller) openRooms(context.Context) error {
 		AgentPaths:     &c.network.agents,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Attend:         c.dispatch.Attend,
-		Plugins:        pluginsWithChecks{c.room, c.health},
+		Plugins:        pluginsWithChecks{c.registry, c.health},
 		Members:        members{c},
 		Snapshots:      snapshots{c},
-		Cycles:         &c.audience.recorder,
-		Shadow:         c.audience.shadow.Report,
-		ShadowFindings: c.room.ShadowFindings,
+		Cycles:         &c.observers.recorder,
+		Shadow:         c.observers.shadow.Report,
+		ShadowFindings: c.registry.ShadowFindings,
 		Forecast:       c.scheduler,
 		Runs:           func() []core.Run { return c.automations.executor.Runs() },
 
-		CheckPowerOrders: func() error { return c.room.CheckPowerOrders() },
+		CheckPowerOrders: func() error { return c.registry.CheckPowerOrders() },
 		History:          past{c.history},
 		Archive:          c.archived(),
 		Ended:            c.history.Ended,
@@ -233,10 +233,10 @@ func (c *Controller) openRooms(context.Context) error {
 	c.openAutomations()
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),
-		view: view, api: c.api, proposer: c.door(), log: c.log.Named("seeds"), release: func() {},
+		view: view, api: c.api, proposer: c.proposer(), log: c.log.Named("seeds"), release: func() {},
 	}
 	if len(c.config.Seeds) > 0 {
-		c.seeder.release = c.room.Expect("a plugin of the controller's configuration", core.PluginAdmission, core.PluginPolicy)
+		c.seeder.release = c.registry.Expect("a plugin of the controller's configuration", core.PluginAdmission, core.PluginPolicy)
 	}
 	return nil
 }

@@ -47,13 +47,13 @@ func checkFaultNodes(c *Controller) map[string]float64 {
 
 // pluginsWithChecks adds the health checks that are not running to the statuses of this controller's plugins.
 type pluginsWithChecks struct {
-	*activation.Room
+	*activation.Registry
 	health *health.Monitor
 }
 
 func (p pluginsWithChecks) Standings() []core.PluginStatus {
 	failed, _ := p.health.CheckFaults()
-	return append(p.Room.Standings(), failed...)
+	return append(p.Registry.Standings(), failed...)
 }
 
 // idleWaitSeconds is the metric rowel_scheduler_idle_wait_seconds.

@@ -67,8 +67,8 @@ func (p policy) strikes() (total uint64) {
 	return total
 }
 
-// audience is who follows the calls of policies: it gets a copy, and no call waits for it.
-type audience struct {
+// cycleObservers is who follows the calls of policies: it gets a copy, and no call waits for it.
+type cycleObservers struct {
 	recorder recording.Recorder
 	shadow   *shadow.Shadow
 }
@@ -76,7 +76,7 @@ type audience struct {
 // followed is a policy whose calls can be followed.
 type followed struct {
 	policy
-	by *audience
+	by *cycleObservers
 }
 
 // Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
@@ -115,23 +115,23 @@ func (f followed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, e
 
 // policies gives the scheduler what the room has at work.
 type policies struct {
-	room     *activation.Room
-	audience *audience
+	registry  *activation.Registry
+	observers *cycleObservers
 }
 
 var _ scheduler.Policies = policies{}
 
 // Take implements scheduler.Policies.
 func (p policies) Take(partition string) (scheduler.Policy, func()) {
-	decides, done := p.room.Take(partition)
-	if ref, is := p.room.Stalled(partition); is {
+	decides, done := p.registry.Take(partition)
+	if ref, is := p.registry.Stalled(partition); is {
 		return stalled{ref}, done
 	}
-	return followed{policy{decides}, p.audience}, done
+	return followed{policy{decides}, p.observers}, done
 }
 
 // Changed implements scheduler.Policies.
-func (p policies) Changed() <-chan struct{} { return p.room.Changed() }
+func (p policies) Changed() <-chan struct{} { return p.registry.Changed() }
 
 // configuredPolicy is the file of plugins.policy, before it is compiled.
 type configuredPolicy struct {
@@ -141,7 +141,7 @@ type configuredPolicy struct {
 
 // openPlugins prepares the plugin host. It compiles nothing, so that readiness depends on no plugin.
 func (c *Controller) openPlugins(ctx context.Context) (err error) {
-	c.plugins, err = plugin.Open(ctx, plugin.Config{
+	c.pluginHost, err = plugin.Open(ctx, plugin.Config{
 		KeepSharedCode: true,
 		CacheDir:       filepath.Join(c.config.DataDir, "cache"),
 		Logger:         c.log.Named("plugin"),
@@ -158,24 +158,24 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	if err != nil {
 		return core.Errorf(core.Invalid, "plugins.trusted_keys: %w", err)
 	}
-	c.room = activation.New(activation.Config{
-		Host: c.plugins, Limits: c.limits(), View: c.store.View, Standby: standby, Trusted: trusted,
+	c.registry = activation.New(activation.Config{
+		Host: c.pluginHost, Limits: c.limits(), View: c.store.View, Standby: standby, Trusted: trusted,
 		Rehearse: func(ctx context.Context, p *plugin.Plugin) error { return c.scheduler.Rehearse(ctx, policy{p}) },
 		TryRule: func(ctx context.Context, rule activation.Gate, spec *core.ClusterSpec) ([]string, error) {
 			return c.scheduler.TryRule(ctx, schedulerGate(rule), spec)
 		},
 		Logger: c.log.Named("activation"),
 	})
-	c.audience.shadow = shadow.New(c.room)
+	c.observers.shadow = shadow.New(c.registry)
 	module, err := c.readPolicyFile()
 	if module != nil {
-		c.configured = &configuredPolicy{module, c.room.Expect("the policy "+c.config.Plugins.Policy, core.PluginPolicy)}
+		c.configured = &configuredPolicy{module, c.registry.Expect("the policy "+c.config.Plugins.Policy, core.PluginPolicy)}
 	}
 	return err
 }
 
 // CompileInChild keeps the compiler out of this process: see [plugin.Host.CompileInChild]. Call it before Run.
-func (c *Controller) CompileInChild(args ...string) { c.plugins.CompileInChild(args...) }
+func (c *Controller) CompileInChild(args ...string) { c.pluginHost.CompileInChild(args...) }
 
 // readPolicyFile reads plugins.policy if it is set, and refuses a file that is not a WebAssembly module.
 func (c *Controller) readPolicyFile() ([]byte, error) {
@@ -201,7 +201,7 @@ func (c *Controller) loadPolicies(ctx context.Context) error {
 		if err != nil {
 			return core.Errorf(core.Invalid, "plugins.policy: %w", err)
 		}
-		c.room.PrependStandby(loaded.Plugin)
+		c.registry.PrependStandby(loaded.Plugin)
 		configured.loaded()
 	}
 	c.loadDefaultPolicy(ctx)
@@ -211,7 +211,7 @@ func (c *Controller) loadPolicies(ctx context.Context) error {
 
 // AwaitPolicies holds the scheduler back while a policy or a gate is loading: a start by another policy could not be undone.
 func (p policies) AwaitPolicies(ctx context.Context) bool {
-	return p.room.Await(ctx, core.PluginPolicy) || p.room.Await(ctx, core.PluginGate)
+	return p.registry.Await(ctx, core.PluginPolicy) || p.registry.Await(ctx, core.PluginGate)
 }
 
 // limits are what every guest gets.
@@ -226,7 +226,7 @@ func LimitsOf(c config.Plugins) plugin.Limits {
 }
 
 func (c *Controller) load(ctx context.Context, name string, wasm []byte) (policy, error) {
-	loaded, err := c.plugins.Load(ctx, name, wasm, c.limits())
+	loaded, err := c.pluginHost.Load(ctx, name, wasm, c.limits())
 	if err != nil {
 		return policy{}, err
 	}

@@ -19,7 +19,7 @@ func (c *Controller) replaceReservedNodes(ctx context.Context) error {
 		view := c.store.View()
 		if edit := spare.Replace(view, c.clocks.strict.Now()); len(edit.Keys) > 0 {
 			_, index := view.Spec()
-			_, err := c.door().Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: index, By: "rowel"})
+			_, err := c.proposer().Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: index, By: "rowel"})
 			if err != nil && ctx.Err() == nil && core.KindOf(err) != core.Conflict {
 				log.Warn("replacing reserved nodes failed, retrying", "error", err)
 			}

@@ -99,17 +99,17 @@ func (c *Controller) status() *wire.StatusResponse {
 func (c *Controller) pluginWarnings(leading bool) []string {
 	warnings := slices.Concat(c.fallback.warnings(), c.strandedWarnings(), c.unknownNames.Warnings(c.store.View(), time.Now()),
 		topology.Of(c.store.View()).Warnings)
-	if name := c.room.Loading(core.PluginAdmission); name != "" && leading {
+	if name := c.registry.Loading(core.PluginAdmission); name != "" && leading {
 		warnings = append(warnings, name+" is still loading: submissions and job updates wait for it")
 	}
-	if name := c.room.Loading(core.PluginPolicy); name != "" && leading {
+	if name := c.registry.Loading(core.PluginPolicy); name != "" && leading {
 		warnings = append(warnings, name+" is still loading: pending jobs wait for it")
 	}
 	if leading {
 		warnings = slices.Concat(warnings, c.drainWarnings(), c.checkWarnings(), outdatedWarnings(c.store.View()))
 	}
-	decides := policy{c.room.Deciding()}.Name()
-	for _, s := range c.room.Standings() {
+	decides := policy{c.registry.Deciding()}.Name()
+	for _, s := range c.registry.Standings() {
 		rule := s.Kind == core.PluginAdmission
 		switch {
 		case s.State == activation.StandingFailed && s.Slot == core.ShadowSlot:
@@ -141,7 +141,7 @@ func (c *Controller) pluginWarnings(leading bool) []string {
 
 func (c *Controller) policyStatus() *wire.PolicyStatus {
 	stats := c.scheduler.Stats()
-	decides := policy{c.room.Deciding()}
+	decides := policy{c.registry.Deciding()}
 	manifest := decides.Manifest()
 	status := &wire.PolicyStatus{
 		Name:             manifest.Name,

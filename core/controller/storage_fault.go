@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	storageEvery  = 250 * time.Millisecond // between two looks of a leader at its own storage
-	handoverRetry = time.Second            // after a failed transfer to a controller that is known to be better
-	roomEvery     = 5 * time.Second        // between two searches for one
+	storageEvery         = 250 * time.Millisecond // between two looks of a leader at its own storage
+	handoverRetry        = time.Second            // after a failed transfer to a controller that is known to be better
+	storageTransferEvery = 5 * time.Second        // between two searches for one
 )
 
-// makeRoom hands leadership over while this controller lacks disk space or cannot write its history, and another
+// transferOnStorageFault hands leadership over while this controller lacks disk space or cannot write its history, and another
 // controller does better.
-func (c *Controller) makeRoom(ctx context.Context) error {
+func (c *Controller) transferOnStorageFault(ctx context.Context) error {
 	for pause := time.Duration(0); retry.Sleep(ctx, pause); {
 		pause = retry.UntilTick(storageEvery)
 		if !c.space.low() && c.history.WriteErr() == nil {
@@ -31,7 +31,7 @@ func (c *Controller) makeRoom(ctx context.Context) error {
 		} else if core.KindOf(err) != core.Conflict && ctx.Err() == nil {
 			c.log.Warn("cannot transfer leadership to a controller with healthy storage", "error", err)
 		}
-		pause = roomEvery
+		pause = storageTransferEvery
 		if c.member.CanMakeRoom() {
 			pause = handoverRetry
 		}

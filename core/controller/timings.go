@@ -86,17 +86,17 @@ func (t *timings) answered(call, code string, took time.Duration) {
 	}
 }
 
-// door is the one door in, with a count of what goes through.
-type door struct {
+// timedProposer is the one door in, with a count of what goes through.
+type timedProposer struct {
 	*consensus.Member
 	timings *timings
 }
 
-// door returns where everything of this controller proposes.
-func (c *Controller) door() door { return door{c.member, c.timings} }
+// proposer returns where everything of this controller proposes.
+func (c *Controller) proposer() timedProposer { return timedProposer{c.member, c.timings} }
 
 // Propose is the member's.
-func (d door) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+func (d timedProposer) Propose(ctx context.Context, command core.Command) (core.Result, error) {
 	result := d.ProposeEach(ctx, []core.Command{command})[0]
 	if err, failed := result.(error); failed {
 		return nil, err
@@ -105,7 +105,7 @@ func (d door) Propose(ctx context.Context, command core.Command) (core.Result, e
 }
 
 // ProposeEach is the member's.
-func (d door) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
+func (d timedProposer) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
 	began := time.Now()
 	results := d.Member.ProposeEach(ctx, commands)
 	took := time.Since(began).Seconds()

@@ -28,7 +28,7 @@ func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruli
 // AdmitJob is Admit for a user's job, which may be the cause of a fault. So that is no strike: the caller follows it with
 // Admit for a job that is known to work.
 func (p *Plugin) AdmitJob(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
-	return p.admit(ctx, excused, request)
+	return p.admit(ctx, uncounted, request)
 }
 
 func (p *Plugin) admit(ctx context.Context, mode callMode, request *abi.AdmissionRequest) (Ruling, error) {
@@ -36,7 +36,7 @@ func (p *Plugin) admit(ctx context.Context, mode callMode, request *abi.Admissio
 		request = request.Brief()
 	}
 	var answer abi.AdmissionAnswer
-	fault, err := p.consult(ctx, abi.KindAdmission, mode, request, &answer, func() error { return judgeAdmission(&answer) })
+	fault, err := p.callJSON(ctx, abi.KindAdmission, mode, request, &answer, func() error { return validateAdmissionAnswer(&answer) })
 	switch {
 	case err != nil:
 		return Ruling{}, err
@@ -48,8 +48,8 @@ func (p *Plugin) admit(ctx context.Context, mode callMode, request *abi.Admissio
 	return Ruling{Admitted: true, Fault: fault}, nil
 }
 
-// amendmentRoom returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
-func amendmentRoom(request any, size int) int64 {
+// extraAnswerBytes returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
+func extraAnswerBytes(request any, size int) int64 {
 	switch r := request.(type) {
 	case *abi.AutomationRequest:
 		return abi.MaxAnswerBytes
@@ -64,7 +64,7 @@ func amendmentRoom(request any, size int) int64 {
 	return 0
 }
 
-func judgeAdmission(a *abi.AdmissionAnswer) error {
+func validateAdmissionAnswer(a *abi.AdmissionAnswer) error {
 	switch a.Verdict {
 	case abi.VerdictAccept, abi.VerdictReject:
 		if a.Set != nil {

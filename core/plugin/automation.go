@@ -15,7 +15,7 @@ import (
 // React calls an automation. fault is the guest's failure or its open circuit breaker; the call then has no effect.
 // An error means that the guest was not called: ctx was done, or the plugin is closed or of another kind.
 func (p *Plugin) React(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
-	fault, err = p.consult(ctx, abi.KindAutomation, counted, request, &answer, func() error { return checkActions(answer.Actions) })
+	fault, err = p.callJSON(ctx, abi.KindAutomation, counted, request, &answer, func() error { return checkActions(answer.Actions) })
 	if fault != nil || err != nil {
 		return abi.AutomationAnswer{}, fault, err
 	}
@@ -25,7 +25,7 @@ func (p *Plugin) React(ctx context.Context, request *abi.AutomationRequest) (ans
 // ProbeAutomation is React without a strike or an answer. It calls the guest also while the circuit is open.
 func (p *Plugin) ProbeAutomation(ctx context.Context, request *abi.AutomationRequest) error {
 	var answer abi.AutomationAnswer
-	fault, err := p.consult(ctx, abi.KindAutomation, probing, request, &answer, func() error { return checkActions(answer.Actions) })
+	fault, err := p.callJSON(ctx, abi.KindAutomation, probing, request, &answer, func() error { return checkActions(answer.Actions) })
 	return errors.Join(fault, err)
 }
 

@@ -128,7 +128,7 @@ func loadUnmetered(b *testing.B, module []byte, limits Limits) *Plugin {
 	if p.engine, err = newEngine(b.Context(), module, nil); err != nil {
 		b.Fatal(err)
 	}
-	if err := p.introduce(b.Context()); err != nil {
+	if err := p.readManifest(b.Context()); err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = p.Close(context.Background()) })

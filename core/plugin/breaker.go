@@ -12,17 +12,17 @@ const firstTrial, lastTrial = time.Minute, 30 * time.Minute
 type callMode uint8
 
 const (
-	counted callMode = iota // it is a strike
-	excused                 // a user's job may be the cause; the caller follows with a counted call without that job
-	probing                 // no strike either, and the call is made even while the breaker is open
+	counted   callMode = iota // it is a strike
+	uncounted                 // a user's job may be the cause; the caller follows with a counted call without that job
+	probing                   // no strike either, and the call is made even while the breaker is open
 )
 
 // breaker counts strikes. It opens when so many fall within a window, and stays open until a trial call succeeds or
 // it is reset.
 type breaker struct {
-	strikes int
-	window  time.Duration
-	now     func() time.Time
+	threshold int
+	window    time.Duration
+	now       func() time.Time
 
 	mu      sync.Mutex
 	recent  []time.Time   // guarded by mu; the last strikes, at most as many as open it
@@ -34,23 +34,23 @@ type breaker struct {
 }
 
 func newBreaker(limits Limits) *breaker {
-	return &breaker{strikes: limits.Strikes, window: limits.Window, now: time.Now}
+	return &breaker{threshold: limits.Strikes, window: limits.Window, now: time.Now}
 }
 
-// strike counts one and reports whether it opened the breaker.
-func (b *breaker) strike() (opened bool) {
+// recordFailure counts one and reports whether it opened the breaker.
+func (b *breaker) recordFailure() (opened bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
 	b.recent = append(b.recent, now)
-	if len(b.recent) > b.strikes {
+	if len(b.recent) > b.threshold {
 		b.recent = b.recent[1:]
 	}
 	if b.onProbation && now.Sub(b.tried) < b.window {
 		b.open, b.onProbation, b.tried = true, false, now
 		return true
 	}
-	if b.open || len(b.recent) < b.strikes || now.Sub(b.recent[0]) > b.window {
+	if b.open || len(b.recent) < b.threshold || now.Sub(b.recent[0]) > b.window {
 		return false
 	}
 	b.open, b.tried, b.backoff = true, now, firstTrial

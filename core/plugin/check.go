@@ -55,11 +55,11 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	p.denied.Store(new(string))
 	var answer abi.CheckAnswer
 	var values *core.CheckValues
-	fault, err := p.consult(ctx, abi.KindCheck, counted, request, &answer, func() (err error) {
+	fault, err := p.callJSON(ctx, abi.KindCheck, counted, request, &answer, func() (err error) {
 		if values, err = takeValues(answer.Values, request.Facts.Running); err != nil {
 			return err
 		}
-		return judgeCheck(&answer)
+		return validateCheckAnswer(&answer)
 	})
 	switch {
 	case err != nil:
@@ -74,9 +74,9 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	return Finding{Standing: StandingKept, Fault: fault}, nil
 }
 
-func judgeCheck(a *abi.CheckAnswer) error {
+func validateCheckAnswer(a *abi.CheckAnswer) error {
 	if a.Verdict != abi.VerdictFit && a.Verdict != abi.VerdictUnfit {
 		return fmt.Errorf("invalid verdict %q: a health check returns %q or %q", shorten(a.Verdict), abi.VerdictFit, abi.VerdictUnfit)
 	}
-	return sentence(&a.Reason, a.Verdict == abi.VerdictUnfit, a.Verdict)
+	return checkReason(&a.Reason, a.Verdict == abi.VerdictUnfit, a.Verdict)
 }

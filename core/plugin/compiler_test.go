@@ -94,13 +94,13 @@ func TestHostCompilesOnlyIfTheChildCouldNotTry(t *testing.T) {
 func TestGuestPausesUnderASmallQuotaAndStillTimesOut(t *testing.T) {
 	p := load(t, zooModule(t), Limits{})
 	p.limits.Deadline = 200 * time.Millisecond
-	p.tank.pacer = pace.For(func() pace.Quota { return pace.Quota{Time: 10 * time.Millisecond, Period: 100 * time.Millisecond} })
+	p.fuel.pacer = pace.For(func() pace.Quota { return pace.Quota{Time: 10 * time.Millisecond, Period: 100 * time.Millisecond} })
 	_, err := p.Cycle(t.Context(), picture(seedLoop))
 	if fault, ok := errors.AsType[*Fault](err); !ok || fault.Kind != FaultDeadline {
 		t.Errorf("the call ends with %v, want a timeout", err)
 	}
-	if p.tank.grace == p.limits.Deadline && p.tank.used > 1e8 {
-		t.Errorf("the guest used %d units of fuel without a pause", p.tank.used)
+	if p.fuel.grace == p.limits.Deadline && p.fuel.used > 1e8 {
+		t.Errorf("the guest used %d units of fuel without a pause", p.fuel.used)
 	}
 }
 

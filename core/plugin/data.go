@@ -46,7 +46,7 @@ func dataOf(request any) *abi.Data {
 
 // dataImports serves a guest's calls on state and feeds. Only the holder of the plugin's turn uses it.
 type dataImports struct {
-	tank *tank
+	fuel *fuelMeter
 	data *abi.Data // nil outside a cycle, check or admission call
 }
 
@@ -94,7 +94,7 @@ func faultOnMisuse() {
 }
 
 func (d *dataImports) charge(fuel int) {
-	if d.tank.used += int64(fuel); d.tank.used > d.tank.limit {
+	if d.fuel.used += int64(fuel); d.fuel.used > d.fuel.limit {
 		panic(errOutOfFuel)
 	}
 }

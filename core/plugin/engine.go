@@ -73,7 +73,7 @@ func (e *engine) instantiate(ctx context.Context, m *memory, files wazero.FSConf
 		}
 	}()
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithStdout(printer{out}).WithStderr(printer{out}).
-		WithRandSource(newRandom(out.tank)).WithFSConfig(files)
+		WithRandSource(newRandom(out.fuel)).WithFSConfig(files)
 	ctx = experimental.WithImportResolver(ctx, func(name string) api.Module { return e.imports[name] })
 	instance, err := e.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, m), e.module, config)
 	if err == nil && e.stamp.data != nil && !instance.Memory().Write(e.stamp.address, e.stamp.data) {

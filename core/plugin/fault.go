@@ -68,13 +68,13 @@ func classify(err error, denied bool, limits Limits, words string) *Fault {
 	case denied:
 		return &Fault{FaultMemory, fmt.Errorf("memory limit of %d MiB exceeded", limits.Memory>>20)}
 	case errors.As(err, &exit):
-		return &Fault{FaultExit, withWords(fmt.Errorf("exited with code %d", exit.ExitCode()), words)}
+		return &Fault{FaultExit, withLastOutput(fmt.Errorf("exited with code %d", exit.ExitCode()), words)}
 	}
 	first, _, _ := strings.Cut(err.Error(), "\n") // the rest is a stack of wasm functions
-	return &Fault{FaultTrap, withWords(errors.New(first), words)}
+	return &Fault{FaultTrap, withLastOutput(errors.New(first), words)}
 }
 
-func withWords(err error, words string) error {
+func withLastOutput(err error, words string) error {
 	if words == "" {
 		return err
 	}

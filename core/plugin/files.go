@@ -18,19 +18,19 @@ import (
 type publicFiles struct {
 	dir    string
 	grants *grants
-	tank   *tank
+	fuel   *fuelMeter
 	deny   func(reason string)
 }
 
 // Open implements fs.FS.
 func (f publicFiles) Open(name string) (fs.File, error) {
-	f.tank.check()
+	f.fuel.check()
 	full := path.Join(f.dir, name)
 	file, err := f.open(full)
 	var reason denial
 	switch {
 	case err == nil:
-		return &publicFile{file: file, tank: f.tank}, nil
+		return &publicFile{file: file, fuel: f.fuel}, nil
 	case name == ".":
 		return embed.FS{}.Open(name) // an empty directory: WASI requires every mount point to exist
 	case errors.As(err, &reason):
@@ -109,7 +109,7 @@ func (g grantedPath) open(target string) (*os.File, error) {
 // publicFile can be read, and nothing else.
 type publicFile struct {
 	file *os.File
-	tank *tank
+	fuel *fuelMeter
 }
 
 // longestRead is how long one read may wait. Some files of /proc have their next line only
@@ -121,14 +121,14 @@ func (f *publicFile) Stat() (fs.FileInfo, error) { return f.file.Stat() }
 
 // Read implements fs.File.
 func (f *publicFile) Read(p []byte) (int, error) {
-	f.tank.check()
+	f.fuel.check()
 	_ = f.file.SetReadDeadline(time.Now().Add(longestRead)) // plain files take none and never wait
 	return f.file.Read(p[:min(len(p), 1<<20)])
 }
 
 // ReadDir implements fs.ReadDirFile.
 func (f *publicFile) ReadDir(n int) ([]fs.DirEntry, error) {
-	f.tank.check()
+	f.fuel.check()
 	return f.file.ReadDir(n)
 }
 

@@ -28,9 +28,9 @@ func granted(t *testing.T, dir string, paths ...string) fs.FS {
 		}
 		g.paths = append(g.paths, opened)
 	}
-	var meter tank
+	var meter fuelMeter
 	meter.begin(context.Background(), Limits{Deadline: time.Minute})
-	return publicFiles{dir: dir, grants: &g, tank: &meter, deny: func(string) {}}
+	return publicFiles{dir: dir, grants: &g, fuel: &meter, deny: func(string) {}}
 }
 
 func TestSysfsGrants(t *testing.T) {

@@ -117,7 +117,7 @@ func collectWhileLooping(t testing.TB, p *Plugin, times int) (longest time.Durat
 		_, err := p.Cycle(ctx, picture(seedLoop))
 		done <- err
 	}()
-	for len(p.turn) > 0 {
+	for len(p.callToken) > 0 {
 		runtime.Gosched()
 	}
 	for range times {
@@ -135,7 +135,7 @@ func collectWhileLooping(t testing.TB, p *Plugin, times int) (longest time.Durat
 func TestRandomNumbersAreTheSameInEveryInstance(t *testing.T) {
 	var drawn [2][]byte
 	for i := range drawn {
-		var meter tank
+		var meter fuelMeter
 		meter.begin(t.Context(), Limits{Deadline: time.Minute})
 		drawn[i] = make([]byte, 3<<20)
 		if _, err := io.ReadFull(newRandom(&meter), drawn[i]); err != nil {
@@ -148,11 +148,11 @@ func TestRandomNumbersAreTheSameInEveryInstance(t *testing.T) {
 }
 
 func TestHostFunctionsKeepTheDeadline(t *testing.T) {
-	var over tank
+	var over fuelMeter
 	over.begin(t.Context(), Limits{Deadline: -1})
 	for name, f := range map[string]func(){
 		"random_get": func() { _, _ = newRandom(&over).Read(nil) },
-		"fd_write":   func() { _, _ = printer{&output{tank: &over}}.Write(nil) },
+		"fd_write":   func() { _, _ = printer{&output{fuel: &over}}.Write(nil) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() {

@@ -23,11 +23,11 @@ func (p *Plugin) GateJobs(ctx context.Context, request *abi.GateRequest) (answer
 	if len(request.Jobs) == 0 {
 		return p.gate(ctx, counted, request)
 	}
-	return p.gate(ctx, excused, request)
+	return p.gate(ctx, uncounted, request)
 }
 
 func (p *Plugin) gate(ctx context.Context, mode callMode, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
-	fault, err = p.consult(ctx, abi.KindGate, mode, request, &answer, func() error {
+	fault, err = p.callJSON(ctx, abi.KindGate, mode, request, &answer, func() error {
 		return cmp.Or(checkJobReports(request, &answer), checkGateAnswer(request, &answer))
 	})
 	if fault != nil || err != nil {
@@ -50,7 +50,7 @@ func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
 			return fmt.Errorf("an error names job %d of %d and the function %q: count from 0, and use %s",
 				e.Index, jobs, shorten(e.Function), strings.Join(functions, ", "))
 		}
-		if err := sentence(&e.Reason, true, "error"); err != nil {
+		if err := checkReason(&e.Reason, true, "error"); err != nil {
 			return err
 		}
 	}
@@ -67,7 +67,7 @@ func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	if !request.Starting || review.Allowed > jobs || slices.ContainsFunc(review.Lowered, isRefused) {
 		return fmt.Errorf("a review allows %d of %d starts: give it only for a request with starting, and list only allowed ones", review.Allowed, jobs)
 	}
-	return sentence(&review.Reason, review.Allowed < jobs, "review")
+	return checkReason(&review.Reason, review.Allowed < jobs, "review")
 }
 
 // checkGateAnswer checks that an answer names only jobs of its request, and makes its reasons printable.
@@ -94,7 +94,7 @@ func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
 				return fmt.Errorf("job %d is %s, but is not a pending job of the request", job, verdict)
 			}
 		}
-		return sentence(reason, verdict != "preferred", verdict)
+		return checkReason(reason, verdict != "preferred", verdict)
 	}
 	for _, p := range answer.Preferred {
 		if len(p.Scores) != len(request.Nodes) {

@@ -86,12 +86,12 @@ type grantedPath struct {
 }
 
 // open mounts the plugin's granted paths under their own names.
-func (g *grants) open(p *Plugin, t *tank) (wazero.FSConfig, error) {
+func (g *grants) open(p *Plugin, t *fuelMeter) (wazero.FSConfig, error) {
 	config := wazero.NewFSConfig()
 	deny := func(reason string) { p.denied.Store(&reason) }
 	if p.manifest.Kind == abi.KindCheck && p.minor >= minorOfExtraGrants {
 		// A path outside every mount would give the guest EBADF, without an explanation.
-		config = config.WithFSMount(publicFiles{dir: "/", grants: g, tank: t, deny: deny}, "/")
+		config = config.WithFSMount(publicFiles{dir: "/", grants: g, fuel: t, deny: deny}, "/")
 	}
 	for _, grant := range p.settings.Grants {
 		name, isRead := strings.CutPrefix(grant, abi.GrantReadPrefix)
@@ -103,7 +103,7 @@ func (g *grants) open(p *Plugin, t *tank) (wazero.FSConfig, error) {
 			return nil, fmt.Errorf("open the path of grant %q: %w", grant, err)
 		}
 		g.paths = append(g.paths, opened)
-		config = config.WithFSMount(publicFiles{dir: opened.mount, grants: g, tank: t, deny: deny}, opened.mount)
+		config = config.WithFSMount(publicFiles{dir: opened.mount, grants: g, fuel: t, deny: deny}, opened.mount)
 	}
 	// Of nested grants, the innermost decides.
 	slices.SortFunc(g.paths, func(a, b grantedPath) int { return len(b.name) - len(a.name) })

@@ -117,11 +117,11 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	}
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)
-	p.tank.pacer = h.pacer
+	p.fuel.pacer = h.pacer
 	if p.engine, p.symbols, err = h.engineFor(ctx, module, code, p.sha256); err != nil {
 		return nil, err
 	}
-	if err := p.introduce(ctx); err != nil {
+	if err := p.readManifest(ctx); err != nil {
 		p.discard(ctx)
 		p.engine.close(ctx)
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// offer puts the host's functions into the engine.
-func (e *engine) offer(ctx context.Context, out *output, data *dataImports) error {
+// provideImports puts the host's functions into the engine.
+func (e *engine) provideImports(ctx context.Context, out *output, data *dataImports) error {
 	log := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
 		level, pointer, size := api.DecodeI32(stack[0]), uint32(stack[1]), uint32(stack[2])
 		line, ok := guest.Memory().Read(pointer, min(size, maxLogLine))
@@ -27,7 +27,7 @@ func (e *engine) offer(ctx context.Context, out *output, data *dataImports) erro
 	builder.NewFunctionBuilder().
 		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).Export(abi.ImportLog)
 	ticks := e.runtime.NewHostModuleBuilder(meter.ImportModule).NewFunctionBuilder().
-		WithGoFunction(api.GoFunc(out.tank.tick), i64, i64).Export(meter.ImportTick)
+		WithGoFunction(api.GoFunc(out.fuel.tick), i64, i64).Export(meter.ImportTick)
 	e.imports = map[string]api.Module{}
 	for name, builder := range map[string]wazero.HostModuleBuilder{abi.ImportModule: builder, meter.ImportModule: ticks} {
 		compiled, err := builder.Compile(ctx)
@@ -56,13 +56,13 @@ func (e *engine) closeImports(ctx context.Context) {
 // random is where guests get their random numbers: the same in every instance.
 type random struct {
 	source *rand.ChaCha8
-	tank   *tank
+	fuel   *fuelMeter
 }
 
-func newRandom(t *tank) *random { return &random{source: rand.NewChaCha8([32]byte{}), tank: t} }
+func newRandom(t *fuelMeter) *random { return &random{source: rand.NewChaCha8([32]byte{}), fuel: t} }
 
 // Read implements io.Reader. A guest may ask for all of its memory at once.
 func (r *random) Read(p []byte) (int, error) {
-	r.tank.check()
+	r.fuel.check()
 	return r.source.Read(p[:min(len(p), 1<<20)])
 }

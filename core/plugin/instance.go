@@ -21,7 +21,7 @@ type instance struct {
 	alloc, describe api.Function
 	configure       api.Function // nil: it cannot
 	work            api.Function // of its kind; nil until the kind is known
-	settled         bool         // it has its configuration
+	configured      bool         // it has its configuration
 	grants          grants
 }
 
@@ -29,7 +29,7 @@ type instance struct {
 // error too, for its memory to be freed.
 func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, error) {
 	i := &instance{memory: &memory{limit: uint64(p.limits.Memory)}}
-	files, err := i.grants.open(p, out.tank)
+	files, err := i.grants.open(p, out.fuel)
 	if err != nil {
 		return i, &Fault{FaultConfig, err}
 	}
@@ -37,7 +37,7 @@ func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, 
 		return i, err
 	}
 	internal := i.module.(experimental.InternalModule)
-	out.tank.counter = internal.Global(internal.NumGlobal() - 1) // meter puts it last
+	out.fuel.counter = internal.Global(internal.NumGlobal() - 1) // meter puts it last
 	if initialize := i.module.ExportedFunction(abi.ExportInitialize); initialize != nil {
 		if _, err := initialize.Call(ctx); err != nil {
 			return i, err
@@ -76,7 +76,7 @@ func (i *instance) plan(ctx context.Context, picture *abi.Picture, most int64) (
 	if err := i.write(ctx, size, picture.Encode); err != nil {
 		return nil, err
 	}
-	answer, err := i.ask(ctx, i.work, uint32(min(most, maxMemory-1)), uint64(size))
+	answer, err := i.call(ctx, i.work, uint32(min(most, maxMemory-1)), uint64(size))
 	if err != nil {
 		return nil, err
 	}
@@ -111,9 +111,9 @@ func (i *instance) writeBytes(ctx context.Context, src []byte) error {
 	return i.write(ctx, len(src), func(dst []byte) { copy(dst, src) })
 }
 
-// ask calls a function that answers with a Result. The answer lies in guest memory: it
+// call calls a function that answers with a Result. The answer lies in guest memory: it
 // is gone after the next call.
-func (i *instance) ask(ctx context.Context, f api.Function, most uint32, params ...uint64) ([]byte, error) {
+func (i *instance) call(ctx context.Context, f api.Function, most uint32, params ...uint64) ([]byte, error) {
 	results, err := f.Call(ctx, params...)
 	if err != nil {
 		return nil, err

@@ -68,8 +68,8 @@ func picture(seed uint64) *abi.Picture {
 
 // recorder is a logger that keeps what it is told.
 func recorder() (hclog.Logger, *strings.Builder) {
-	var said strings.Builder
-	return hclog.New(&hclog.LoggerOptions{Output: &said, Level: hclog.Debug, DisableTime: true}), &said
+	var response strings.Builder
+	return hclog.New(&hclog.LoggerOptions{Output: &response, Level: hclog.Debug, DisableTime: true}), &response
 }
 
 // cacheFor returns the shared code cache for a Go guest. Small modules get none, so that every run validates them.

@@ -19,7 +19,7 @@ const (
 // output takes what a guest says in one call. Only the call's goroutine uses it.
 type output struct {
 	log  hclog.Logger
-	tank *tank
+	fuel *fuelMeter
 	tail []byte
 
 	lines    int // of this call
@@ -58,7 +58,7 @@ func (o *output) Write(p []byte) (int, error) {
 type printer struct{ *output }
 
 func (p printer) Write(b []byte) (int, error) {
-	p.tank.check()
+	p.fuel.check()
 	return p.output.Write(b)
 }
 
@@ -95,16 +95,16 @@ func hclogLevel(level int32) hclog.Level {
 	return hclog.Info
 }
 
-// words finds in the tail what a dying Go guest said and where: "panic: boom at main.go:7".
+// lastOutput finds in the tail what a dying Go guest said and where: "panic: boom at main.go:7".
 // Of other guests it is the last line.
-func (o *output) words() string {
+func (o *output) lastOutput() string {
 	tail := strings.TrimSpace(string(o.tail))
 	start := max(strings.LastIndex(tail, "panic: "), strings.LastIndex(tail, "fatal error: "))
 	if start < 0 {
 		return printable(shorten(tail[strings.LastIndexByte(tail, '\n')+1:]))
 	}
 	lines := strings.Split(tail[start:], "\n")
-	said, first := printable(shorten(strings.TrimSuffix(lines[0], " [recovered, repanicked]"))), 1
+	response, first := printable(shorten(strings.TrimSuffix(lines[0], " [recovered, repanicked]"))), 1
 	for i, line := range lines {
 		if strings.HasPrefix(line, "panic(") { // the frames above it have only passed the panic on
 			first = i
@@ -116,9 +116,9 @@ func (o *output) words() string {
 			continue
 		}
 		place, _, _ = strings.Cut(place, " ")
-		return said + " at " + printable(shorten(path.Base(place)))
+		return response + " at " + printable(shorten(path.Base(place)))
 	}
-	return said
+	return response
 }
 
 // printable keeps a guest from writing control characters into the log.

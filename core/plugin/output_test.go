@@ -23,7 +23,7 @@ func TestLastWordsOfAGuest(t *testing.T) {
 			if _, err := o.Write([]byte(test.tail)); err != nil {
 				t.Fatal(err)
 			}
-			if got := o.words(); got != test.want {
+			if got := o.lastOutput(); got != test.want {
 				t.Errorf("got %q, want %q", got, test.want)
 			}
 		})

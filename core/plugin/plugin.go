@@ -26,20 +26,20 @@ type Plugin struct {
 	limits   Limits
 	log      hclog.Logger
 	breaker  *breaker
-	ledger   ledger
+	stats    statsRecorder
 	symbols  symbols
 	schema   *jsonschema.Schema // nil: it takes no configuration
 	native   *nativePolicy      // see LoadNative
 	direct   *directPolicy      // see LoadDirect; without either, it is a WebAssembly guest
 	stale    atomic.Bool        // the next call throws the instance away first
 
-	turn    chan struct{} // holds a token while nobody calls; who has it owns what is below
-	closed  bool
-	engine  *engine   // nil: native or closed
-	current *instance // nil: the next call starts one
-	output  output
-	tank    tank
-	imports dataImports
+	callToken chan struct{} // holds a token while nobody calls; who has it owns what is below
+	closed    bool
+	engine    *engine   // nil: native or closed
+	current   *instance // nil: the next call starts one
+	output    output
+	fuel      fuelMeter
+	imports   dataImports
 
 	settings  Settings
 	onFailure atomic.Pointer[string] // that of settings, to read without the turn
@@ -49,26 +49,26 @@ type Plugin struct {
 }
 
 func newPlugin(sha string, limits Limits, log hclog.Logger) *Plugin {
-	p := &Plugin{sha256: sha, limits: limits, log: log, breaker: newBreaker(limits), turn: make(chan struct{}, 1)}
-	p.output.log, p.output.tank, p.output.perMinute, p.output.mostOnce = log, &p.tank, limits.LogLines, limits.LogBurst
-	p.imports.tank = &p.tank
-	p.turn <- struct{}{}
+	p := &Plugin{sha256: sha, limits: limits, log: log, breaker: newBreaker(limits), callToken: make(chan struct{}, 1)}
+	p.output.log, p.output.fuel, p.output.perMinute, p.output.mostOnce = log, &p.fuel, limits.LogLines, limits.LogBurst
+	p.imports.fuel = &p.fuel
+	p.callToken <- struct{}{}
 	return p
 }
 
-// introduce inspects the module, starts the first instance and takes its manifest.
-func (p *Plugin) introduce(ctx context.Context) error {
+// readManifest inspects the module, starts the first instance and takes its manifest.
+func (p *Plugin) readManifest(ctx context.Context) error {
 	if err := inspect(p.engine.module, p.limits.Memory); err != nil {
 		return err
 	}
-	if err := p.engine.offer(ctx, &p.output, &p.imports); err != nil {
+	if err := p.engine.provideImports(ctx, &p.output, &p.imports); err != nil {
 		return err
 	}
 	if err := p.engine.inspectImports(); err != nil {
 		return err
 	}
-	err := p.guarded(ctx, func(ctx context.Context, i *instance) error {
-		answer, err := i.ask(ctx, i.describe, maxManifest)
+	err := p.withInstance(ctx, func(ctx context.Context, i *instance) error {
+		answer, err := i.call(ctx, i.describe, maxManifest)
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture)
 	picture = picture.Select(p.manifest.Inputs)
 	var plan *abi.Plan
 	data := picture.Data.Select(p.manifest.Inputs)
-	err := p.work(ctx, mode, func(ctx context.Context, i *instance) (err error) {
+	err := p.invoke(ctx, mode, func(ctx context.Context, i *instance) (err error) {
 		p.imports.data = data
 		switch {
 		case p.direct != nil:
@@ -147,9 +147,9 @@ func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture)
 	return plan, nil
 }
 
-// work makes one call of the kind's own: it waits for its turn, runs f, keeps the figures
+// invoke makes one call of the kind's own: it waits for its turn, runs f, keeps the figures
 // and counts a fault as the mode says.
-func (p *Plugin) work(ctx context.Context, mode callMode, f func(context.Context, *instance) error) error {
+func (p *Plugin) invoke(ctx context.Context, mode callMode, f func(context.Context, *instance) error) error {
 	if err := p.acquire(ctx); err != nil {
 		return err
 	}
@@ -158,20 +158,20 @@ func (p *Plugin) work(ctx context.Context, mode callMode, f func(context.Context
 		p.discard(ctx)
 	}
 	began := time.Now()
-	err := p.guarded(ctx, f)
+	err := p.withInstance(ctx, f)
 	p.imports.data = nil
 	took := time.Since(began)
 	var pages uint32
 	if err == nil && !p.Native() {
 		pages = uint32(p.current.memory.usable / pageSize)
-		if p.isBloated() {
+		if p.usesTooMuchMemory() {
 			p.discard(ctx)
 		}
 	}
-	p.ledger.change(func(s *Stats) {
+	p.stats.change(func(s *Stats) {
 		s.Cycles++
 		s.Total += took
-		s.LastDuration, s.LastFuel = took, p.tank.used
+		s.LastDuration, s.LastFuel = took, p.fuel.used
 		if err == nil {
 			s.MemoryPages = pages
 		}
@@ -179,72 +179,72 @@ func (p *Plugin) work(ctx context.Context, mode callMode, f func(context.Context
 	switch fault, isFault := errors.AsType[*Fault](err); {
 	case isFault && mode == counted:
 		p.Strike(fault.Kind, fault.Cause)
-	case isFault && mode == excused:
-		p.ledger.strike(fault.Kind, fault.Cause)
+	case isFault && mode == uncounted:
+		p.stats.recordFailure(fault.Kind, fault.Cause)
 	}
 	return err
 }
 
-// isBloated reports whether the instance has grown so far that a fresh one is due. A
+// usesTooMuchMemory reports whether the instance has grown so far that a fresh one is due. A
 // guest's memory never shrinks, and the Go runtime in a guest, which cannot collect
 // between two calls, now and then lets it grow until the limit stops an innocent cycle. A
 // guest keeps nothing, so a fresh instance costs some milliseconds and nobody a strike.
-func (p *Plugin) isBloated() bool {
+func (p *Plugin) usesTooMuchMemory() bool {
 	return p.current.memory.usable > uint64(p.limits.Memory)/2
 }
 
-// guarded runs f on the current instance, or a fresh one, within the limits of fuel and
+// withInstance runs f on the current instance, or a fresh one, within the limits of fuel and
 // time, and throws the instance away after any error. Only who has the turn may call it.
-func (p *Plugin) guarded(ctx context.Context, f func(context.Context, *instance) error) error {
+func (p *Plugin) withInstance(ctx context.Context, f func(context.Context, *instance) error) error {
 	if p.Native() {
 		return f(ctx, nil) // native code has no instance
 	}
 	p.output.reset()
 	defer p.output.finish()
-	p.tank.begin(ctx, p.limits)
-	err := p.ensure(ctx)
+	p.fuel.begin(ctx, p.limits)
+	err := p.ensureInstance(ctx)
 	if err == nil && p.manifest.Kind != "" { // not while it is asked for its manifest
-		err = p.blame(ctx, p.settle(ctx, p.current))
+		err = p.classifyError(ctx, p.configureInstance(ctx, p.current))
 	}
 	if err == nil {
-		err = p.blame(ctx, f(ctx, p.current))
+		err = p.classifyError(ctx, f(ctx, p.current))
 	}
-	p.tank.end()
+	p.fuel.end()
 	if err != nil {
 		p.discard(ctx)
 	}
 	return err
 }
 
-// ensure starts an instance if there is none.
-func (p *Plugin) ensure(ctx context.Context) error {
+// ensureInstance starts an instance if there is none.
+func (p *Plugin) ensureInstance(ctx context.Context) error {
 	if p.current != nil {
 		return nil
 	}
 	var err error
 	p.current, err = p.engine.start(ctx, p, &p.output)
-	err = p.blame(ctx, err)
+	err = p.classifyError(ctx, err)
 	var fault *Fault
 	if errors.As(err, &fault) && fault.Kind != FaultConfig {
 		return &Fault{FaultStart, fmt.Errorf("it failed to start: %w", fault.Cause)}
 	}
 	if err == nil {
-		p.ledger.change(func(s *Stats) { s.Instances++ })
+		p.stats.change(func(s *Stats) { s.Instances++ })
 	}
 	return err
 }
 
-// blame says whose fault an error is: the caller's, if it gave up, or the guest's.
-func (p *Plugin) blame(ctx context.Context, err error) error {
+// classifyError says whose fault an error is: the caller's, if it gave up, or the guest's.
+func (p *Plugin) classifyError(ctx context.Context, err error) error {
 	var fault *Fault
 	if err == nil || errors.As(err, &fault) && err == error(fault) {
 		return err
 	}
-	if errors.Is(err, errCallerGone) {
+	if errors.Is(err, errCancelled) {
 		return fmt.Errorf("call the guest: %w", context.Cause(ctx))
 	}
 	if fault == nil { // otherwise a host function raised it, and wazero has added the stack
-		fault = classify(err, p.current.memory.denied, p.limits, p.output.words())
+		fault = classify(err, p.current.memory.denied, p.limits, p.output.lastOutput())
 	}
 	if trace := p.traceOf(err); trace != "" {
 		fault.Cause = &tracedError{fault.Cause, trace}
@@ -254,7 +254,7 @@ func (p *Plugin) blame(ctx context.Context, err error) error {
 }
 
 func (p *Plugin) discard(ctx context.Context) {
-	p.tank.drain()
+	p.fuel.detach()
 	if p.current != nil {
 		p.current.close(context.WithoutCancel(ctx))
 		p.current = nil
@@ -270,8 +270,8 @@ func (p *Plugin) Renew() { p.stale.Store(true) }
 // proposal that the state machine refuses. It does not touch the instance and logs only
 // that the circuit opens.
 func (p *Plugin) Strike(kind FaultKind, cause error) {
-	p.ledger.strike(kind, cause)
-	opened := p.breaker.strike()
+	p.stats.recordFailure(kind, cause)
+	opened := p.breaker.recordFailure()
 	if opened {
 		p.log.Error("plugin circuit breaker opened", "strikes", p.limits.Strikes, "window", p.limits.Window)
 	}
@@ -289,7 +289,7 @@ func (p *Plugin) Reset() { p.breaker.reset() }
 
 // Stats returns the figures so far. It does not wait for a call that runs.
 func (p *Plugin) Stats() Stats {
-	s := p.ledger.read()
+	s := p.stats.read()
 	s.Open, s.FuelLimit = p.breaker.isOpen(), p.limits.Fuel
 	return s
 }
@@ -312,7 +312,7 @@ func (p *Plugin) Close(ctx context.Context) error {
 }
 
 func (p *Plugin) acquire(ctx context.Context) error {
-	if !chans.Await(ctx, p.turn) {
+	if !chans.Await(ctx, p.callToken) {
 		return context.Cause(ctx)
 	}
 	if p.closed {
@@ -322,4 +322,4 @@ func (p *Plugin) acquire(ctx context.Context) error {
 	return nil
 }
 
-func (p *Plugin) release() { p.turn <- struct{}{} }
+func (p *Plugin) release() { p.callToken <- struct{}{} }

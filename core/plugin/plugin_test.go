@@ -78,7 +78,7 @@ func TestCallerThatGivesUpBlamesNobody(t *testing.T) {
 func TestCallerThatWaitsItsTurnCanGiveUp(t *testing.T) {
 	p := load(t, zooModule(t), zooLimits)
 	looping, stop := context.WithCancel(t.Context())
-	<-p.turn // as a call that runs holds it
+	<-p.callToken // as a call that runs holds it
 	stop()
 	if _, err := p.Cycle(looping, picture(seedGood)); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
@@ -87,7 +87,7 @@ func TestCallerThatWaitsItsTurnCanGiveUp(t *testing.T) {
 }
 
 func TestStrikesOpenTheCircuitAndResetClosesIt(t *testing.T) {
-	log, said := recorder()
+	log, response := recorder()
 	limits := zooLimits
 	limits.Strikes = 3
 	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
@@ -103,8 +103,8 @@ func TestStrikesOpenTheCircuitAndResetClosesIt(t *testing.T) {
 	if !p.Open() || !p.Stats().Open {
 		t.Fatal("closed after three strikes")
 	}
-	if !strings.Contains(said.String(), "plugin circuit breaker opened: plugin=zoo plugin_version=1.0.0") {
-		t.Errorf("the log says only %s", said)
+	if !strings.Contains(response.String(), "plugin circuit breaker opened: plugin=zoo plugin_version=1.0.0") {
+		t.Errorf("the log says only %s", response)
 	}
 	if _, err := p.Cycle(t.Context(), picture(seedGood)); err != nil {
 		t.Errorf("an open circuit stops who asks all the same: %v", err)
@@ -124,13 +124,13 @@ func TestStrikesFarApartDoNotOpenTheCircuit(t *testing.T) {
 	b := newBreaker(Limits{Strikes: 3, Window: time.Minute})
 	b.now = func() time.Time { return now }
 	for range 10 {
-		if b.strike() {
+		if b.recordFailure() {
 			t.Fatal("opened")
 		}
 		now = now.Add(31 * time.Second)
 	}
 	now = now.Add(-31 * time.Second)
-	if !b.strike() || !b.isOpen() {
+	if !b.recordFailure() || !b.isOpen() {
 		t.Error("three strikes within the window left it closed")
 	}
 }

@@ -35,11 +35,11 @@ func compileSchema(text string) (*jsonschema.Schema, error) {
 	compiler.AssertFormat()
 	compiler.UseLoader(jsonschema.SchemeURLLoader{}) // knows no scheme: nothing is fetched
 	if err := compiler.AddResource(schemaURL, doc); err != nil {
-		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", inSentence(err))
+		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", schemaErrorText(err))
 	}
 	schema, err := compiler.Compile(schemaURL)
 	if err != nil {
-		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", inSentence(err))
+		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", schemaErrorText(err))
 	}
 	return schema, nil
 }
@@ -91,7 +91,7 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 	}
 	if p.schema != nil {
 		if err := p.schema.Validate(value); err != nil {
-			return nil, fmt.Errorf("the configuration does not satisfy its schema: %w", inSentence(err))
+			return nil, fmt.Errorf("the configuration does not satisfy its schema: %w", schemaErrorText(err))
 		}
 	}
 	var compact bytes.Buffer
@@ -101,9 +101,9 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 	return compact.Bytes(), nil
 }
 
-// inSentence says what a schema holds against a value in one line: the leaves of its tree
+// schemaErrorText says what a schema holds against a value in one line: the leaves of its tree
 // of errors, the first few.
-func inSentence(err error) error {
+func schemaErrorText(err error) error {
 	const most = 3
 	var invalid *jsonschema.ValidationError
 	if schema := (*jsonschema.SchemaValidationError)(nil); errors.As(err, &schema) {
@@ -112,19 +112,19 @@ func inSentence(err error) error {
 	if !errors.As(err, &invalid) {
 		return errors.New(printable(shorten(err.Error())))
 	}
-	var said []string
+	var response []string
 	var walk func(jsonschema.OutputUnit)
 	walk = func(e jsonschema.OutputUnit) {
 		for _, cause := range e.Errors {
 			walk(cause)
 		}
-		if len(e.Errors) == 0 && len(said) <= most {
-			said = append(said, fmt.Sprintf("%s: %s", cmp.Or(e.InstanceLocation, "/"), e.Error))
+		if len(e.Errors) == 0 && len(response) <= most {
+			response = append(response, fmt.Sprintf("%s: %s", cmp.Or(e.InstanceLocation, "/"), e.Error))
 		}
 	}
 	walk(*invalid.DetailedOutput())
-	if len(said) > most {
-		said[most] = "and more"
+	if len(response) > most {
+		response[most] = "and more"
 	}
-	return errors.New(printable(shorten(strings.Join(said, "; "))))
+	return errors.New(printable(shorten(strings.Join(response, "; "))))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// maxSaid is the longest text that is taken from a guest which refuses its configuration.
-const maxSaid = 4 << 10
+// maxConfigError is the longest text that is taken from a guest which refuses its configuration.
+const maxConfigError = 4 << 10
 
 // Settings is what an operator gives a plugin when it is put to work.
 type Settings struct {
@@ -43,14 +43,14 @@ func (p *Plugin) Configure(ctx context.Context, settings Settings) error {
 // Takes returns why Configure would refuse these settings as they are, or nil. The guest is
 // not asked: what it is granted may be on another machine.
 func (p *Plugin) Takes(settings Settings) error {
-	if _, err := p.judge(settings); err != nil {
+	if _, err := p.validateSettings(settings); err != nil {
 		return fmt.Errorf("configure plugin %s %s: %w", p.manifest.Name, p.manifest.Version, err)
 	}
 	return nil
 }
 
-// judge returns the settings with the configuration as the schema completes it.
-func (p *Plugin) judge(settings Settings) (Settings, error) {
+// validateSettings returns the settings with the configuration as the schema completes it.
+func (p *Plugin) validateSettings(settings Settings) (Settings, error) {
 	config, err := p.validateConfig(settings.Config)
 	if err != nil {
 		return Settings{}, err
@@ -59,11 +59,11 @@ func (p *Plugin) judge(settings Settings) (Settings, error) {
 		return Settings{}, err
 	}
 	settings = Settings{Config: config, Grants: slices.Clone(settings.Grants), OnFailure: settings.OnFailure}
-	return settings, missing(p.manifest, settings)
+	return settings, checkRequestedGrants(p.manifest, settings)
 }
 
 func (p *Plugin) configure(ctx context.Context, settings Settings) error {
-	settings, err := p.judge(settings)
+	settings, err := p.validateSettings(settings)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (p *Plugin) configure(ctx context.Context, settings Settings) error {
 	before := p.settings
 	p.discard(ctx) // what it may read is decided when an instance starts
 	p.settings = settings
-	if err := p.guarded(ctx, func(context.Context, *instance) error { return nil }); err != nil {
+	if err := p.withInstance(ctx, func(context.Context, *instance) error { return nil }); err != nil {
 		p.settings = before
 		return err
 	}
@@ -97,8 +97,8 @@ func (p *Plugin) Settings(ctx context.Context) (Settings, error) {
 	return p.settings, nil
 }
 
-// missing names the first grant that a plugin asks for and is not given.
-func missing(m abi.Manifest, s Settings) error {
+// checkRequestedGrants names the first grant that a plugin asks for and is not given.
+func checkRequestedGrants(m abi.Manifest, s Settings) error {
 	for _, asked := range m.Grants {
 		if !slices.Contains(s.Grants, asked) {
 			return fmt.Errorf("it requests the grant %q, which was not given", asked)
@@ -107,13 +107,13 @@ func missing(m abi.Manifest, s Settings) error {
 	return nil
 }
 
-// settle gives an instance the plugin's configuration, once. A guest that takes none
+// configureInstance gives an instance the plugin's configuration, once. A guest that takes none
 // is not asked.
-func (p *Plugin) settle(ctx context.Context, i *instance) error {
-	if err := missing(p.manifest, p.settings); err != nil {
+func (p *Plugin) configureInstance(ctx context.Context, i *instance) error {
+	if err := checkRequestedGrants(p.manifest, p.settings); err != nil {
 		return &Fault{FaultConfig, err}
 	}
-	if p.schema == nil || i.settled {
+	if p.schema == nil || i.configured {
 		return nil
 	}
 	config := p.settings.Config
@@ -129,13 +129,13 @@ func (p *Plugin) settle(ctx context.Context, i *instance) error {
 	if err := i.writeBytes(ctx, config); err != nil {
 		return err
 	}
-	said, err := i.ask(ctx, i.configure, maxSaid, uint64(len(config)))
+	response, err := i.call(ctx, i.configure, maxConfigError, uint64(len(config)))
 	if err != nil {
 		return err
 	}
-	if len(said) > 0 {
-		return &Fault{FaultConfig, fmt.Errorf("it rejected its configuration: %s", printable(shorten(string(said))))}
+	if len(response) > 0 {
+		return &Fault{FaultConfig, fmt.Errorf("it rejected its configuration: %s", printable(shorten(string(response))))}
 	}
-	i.settled = true
+	i.configured = true
 	return nil
 }

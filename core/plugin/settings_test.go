@@ -14,14 +14,14 @@ import (
 const maxNodesSchema = `{"type":"object","additionalProperties":false,"required":["max_nodes"],"properties":{"max_nodes":{"type":"integer","minimum":1}}}`
 
 // picky has a schema, and answers every configuration with what it is given as said.
-func picky(said string) *asm {
+func picky(response string) *asm {
 	schema, _ := json.Marshal(maxNodesSchema)
 	a := cold(abi.KindAdmission, abi.OnFailureDeny, `{"verdict":"accept"}`, `,"config_schema":`+string(schema))
 	at := 1024 + len(a.data)
-	a.data += said
+	a.data += response
 	a.exports = append(a.exports, asmFunction{
 		name: abi.ExportConfigure, params: []byte{typeI32}, results: []byte{typeI64},
-		body: constI64(int64(abi.NewResult(uint32(at), uint32(len(said))))),
+		body: constI64(int64(abi.NewResult(uint32(at), uint32(len(response))))),
 	})
 	return a
 }
@@ -157,7 +157,7 @@ func TestSpyFindsOnlyWhatItWasGranted(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("ROWEL_SECRET", "x")
 	module := testguest.Module(t, "core/plugin/testdata/spy")
-	said := ""
+	response := ""
 	for _, kernel := range []string{"hide", "look"} {
 		t.Run(kernel, func(t *testing.T) { // at the end of which the memory is given back
 			p := load(t, module, Limits{Memory: 128 << 20, Deadline: time.Minute})
@@ -168,10 +168,10 @@ func TestSpyFindsOnlyWhatItWasGranted(t *testing.T) {
 			if err != nil || finding.Fault != nil {
 				t.Fatal(err, finding.Fault)
 			}
-			said = finding.Reason
+			response = finding.Reason
 		})
 	}
-	if want := "/proc/loadavg 2022-01-01"; said != want {
-		t.Errorf("it has found %q, want %q", said, want)
+	if want := "/proc/loadavg 2022-01-01"; response != want {
+		t.Errorf("it has found %q, want %q", response, want)
 	}
 }

@@ -29,26 +29,26 @@ type StrikeRecord struct {
 	Time  time.Time
 }
 
-// ledger keeps the figures. A cycle that runs does not hold up who reads them.
-type ledger struct {
+// statsRecorder keeps the figures. A cycle that runs does not hold up who reads them.
+type statsRecorder struct {
 	mu    sync.Mutex
 	stats Stats // guarded by mu
 }
 
-func (l *ledger) change(f func(*Stats)) {
+func (l *statsRecorder) change(f func(*Stats)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	f(&l.stats)
 }
 
-func (l *ledger) strike(kind FaultKind, cause error) {
+func (l *statsRecorder) recordFailure(kind FaultKind, cause error) {
 	l.change(func(s *Stats) {
 		lazymap.Set(&s.Strikes, kind, s.Strikes[kind]+1)
 		s.LastStrike = &StrikeRecord{Kind: kind, Cause: cause.Error(), Time: time.Now()}
 	})
 }
 
-func (l *ledger) read() Stats {
+func (l *statsRecorder) read() Stats {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.stats

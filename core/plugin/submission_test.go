@@ -96,7 +96,7 @@ func TestEveryJobFieldReachesAdmissionRules(t *testing.T) {
 
 func TestAdmissionMessageKeepsLineBreaks(t *testing.T) {
 	answer := sdk.Reject("one\ntwo\x1b")
-	if err := judgeAdmission(&answer); err != nil || answer.Message != "one\ntwo " {
+	if err := validateAdmissionAnswer(&answer); err != nil || answer.Message != "one\ntwo " {
 		t.Errorf("message %q, %v", answer.Message, err)
 	}
 }

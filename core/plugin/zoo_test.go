@@ -130,39 +130,39 @@ func TestGoroutinesGoOnWhereTheyWere(t *testing.T) {
 }
 
 func TestEndlessLogIsBounded(t *testing.T) {
-	log, said := recorder()
+	log, response := recorder()
 	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
 	p.limits.Deadline = 200 * time.Millisecond
 	if _, err := p.Cycle(t.Context(), picture(seedLogForever)); err == nil {
 		t.Fatal("no fault")
 	}
-	if size := said.Len(); size > 2*100*maxLogLine {
+	if size := response.Len(); size > 2*100*maxLogLine {
 		t.Errorf("the log has %d bytes", size)
 	}
-	if !strings.Contains(said.String(), "plugin output limit exceeded") {
+	if !strings.Contains(response.String(), "plugin output limit exceeded") {
 		t.Error("nothing says that lines were dropped")
 	}
-	if strings.Contains(said.String(), "\x1b") {
+	if strings.Contains(response.String(), "\x1b") {
 		t.Error("a control character reached the log")
 	}
 }
 
 func TestLogLinesBeyondTheBoundAreDroppedWithoutAFault(t *testing.T) {
-	log, said := recorder()
+	log, response := recorder()
 	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
 	if _, err := p.Cycle(t.Context(), picture(seedChatter)); err != nil {
 		t.Fatal(err)
 	}
-	if lines := strings.Count(said.String(), "text=chatter"); lines != 100 {
+	if lines := strings.Count(response.String(), "text=chatter"); lines != 100 {
 		t.Errorf("%d lines, want 100", lines)
 	}
-	if !strings.Contains(said.String(), "dropped_lines=400") {
-		t.Errorf("the log does not say that 400 lines were dropped:\n%s", said)
+	if !strings.Contains(response.String(), "dropped_lines=400") {
+		t.Errorf("the log does not say that 400 lines were dropped:\n%s", response)
 	}
 }
 
 func TestOperatorBoundsAnswersAndLog(t *testing.T) {
-	log, said := recorder()
+	log, response := recorder()
 	limits := zooLimits
 	limits.Answer, limits.LogLines, limits.LogBurst = 1<<20, 8, 5
 	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), limits)
@@ -170,7 +170,7 @@ func TestOperatorBoundsAnswersAndLog(t *testing.T) {
 		if _, err := p.Cycle(t.Context(), picture(seedChatter)); err != nil {
 			t.Fatal(err)
 		}
-		if lines := strings.Count(said.String(), "text=chatter"); lines != want {
+		if lines := strings.Count(response.String(), "text=chatter"); lines != want {
 			t.Errorf("%d lines after cycle %d, want %d", lines, cycle, want)
 		}
 	}
@@ -182,13 +182,13 @@ func TestOperatorBoundsAnswersAndLog(t *testing.T) {
 }
 
 func TestLogLineOutsideMemoryIsHarmless(t *testing.T) {
-	log, said := recorder()
+	log, response := recorder()
 	p := loadWith(t, Config{CacheDir: testguest.CodeCache(t), Logger: log}, zooModule(t), zooLimits)
 	if _, err := p.Cycle(t.Context(), picture(seedBadLog)); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(said.String(), "a line outside its memory") {
-		t.Errorf("the log says only %s", said)
+	if !strings.Contains(response.String(), "a line outside its memory") {
+		t.Errorf("the log says only %s", response)
 	}
 }
 

@@ -24,7 +24,7 @@ type simulation struct {
 	store    *state.Scratch
 	sched    *scheduler.Scheduler
 	policies *policies
-	room     *activation.Room // of the admission rules
+	registry *activation.Registry // of the admission rules
 
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
@@ -87,7 +87,7 @@ func begin(workload *Workload, config Config) (*simulation, error) {
 	}
 	s.arrivals.plan(s)
 	s.now, s.opens = s.epoch, workload.Start.Sub(s.epoch)
-	s.room = activation.ForSimulation(s.store.View, s.clock, config.Admissions)
+	s.registry = activation.ForSimulation(s.store.View, s.clock, config.Admissions)
 	s.sched = s.newScheduler(s, true)
 	s.account.begin(s)
 	return s, s.setUp()

@@ -50,7 +50,7 @@ func (s *simulation) admit(ctx context.Context, jobs []core.Submission) error {
 	}
 	admit.ShareLeadersPayload(jobs)
 	_, err := admit.Jobs(ctx, view, func(ctx context.Context, job *core.Submission) ([]string, error) {
-		return s.room.Admit(ctx, job.Spec.User, job)
+		return s.registry.Admit(ctx, job.Spec.User, job)
 	}, jobs)
 	return err
 }

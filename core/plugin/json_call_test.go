@@ -204,15 +204,15 @@ func TestOnlyAFaultWithoutJobsIsAStrikeOfARule(t *testing.T) {
 func TestRetriedBreakerOpensAtTheFirstStrikeAndWaitsLonger(t *testing.T) {
 	now, b := time.Now(), newBreaker(Limits{Strikes: 2, Window: 10 * time.Minute})
 	b.now = func() time.Time { return now }
-	b.strike()
-	b.strike()
+	b.recordFailure()
+	b.recordFailure()
 	for _, wait := range []time.Duration{time.Minute, 2 * time.Minute, 4 * time.Minute, 8 * time.Minute, 16 * time.Minute} {
 		now = now.Add(wait - time.Second)
 		if b.retry(); !b.isOpen() {
 			t.Fatalf("it is closed before %v", wait)
 		}
 		now = now.Add(time.Second)
-		if b.retry(); b.isOpen() || !b.strike() {
+		if b.retry(); b.isOpen() || !b.recordFailure() {
 			t.Fatalf("after %v, it is not retried, or not opened again", wait)
 		}
 	}
@@ -257,7 +257,7 @@ func FuzzCheckAnswer(f *testing.F) {
 	f.Add([]byte(`{"verdict":"unfit","reason":"x"}`))
 	f.Fuzz(func(t *testing.T, src []byte) {
 		var a abi.CheckAnswer
-		if decodeStrictly(src, &a) == nil && judgeCheck(&a) == nil && a.Verdict == abi.VerdictUnfit &&
+		if decodeStrictly(src, &a) == nil && validateCheckAnswer(&a) == nil && a.Verdict == abi.VerdictUnfit &&
 			(a.Reason == "" || len(a.Reason) > 3*abi.MaxSentence || strings.ContainsAny(a.Reason, "\x00\x1b\n")) {
 			t.Errorf("took %q", a.Reason)
 		}
@@ -268,7 +268,7 @@ func FuzzAdmissionAnswer(f *testing.F) {
 	f.Add([]byte(`{"verdict":"amend","set":{"nodes":2,"partition":"x","time_seconds":18446744073709551615}}`))
 	f.Fuzz(func(t *testing.T, src []byte) {
 		var a abi.AdmissionAnswer
-		if decodeStrictly(src, &a) != nil || judgeAdmission(&a) != nil {
+		if decodeStrictly(src, &a) != nil || validateAdmissionAnswer(&a) != nil {
 			return
 		}
 		if (a.Verdict == abi.VerdictAmend) != (a.Set != nil) {

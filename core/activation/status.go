@@ -27,18 +27,18 @@ type Standing = core.PluginStatus
 
 // Standings says how the plugins of this controller do: those of the state by slot, then
 // the policies outside it.
-func (r *Room) Standings() []Standing {
+func (r *Registry) Standings() []Standing {
 	view := r.config.View()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []Standing
 	deciding := map[*guest]bool{} // about some partition; nil: the standby does
 	for _, partition := range view.Rules().Spec().Partitions {
-		deciding[r.decides(partition.Name)] = true
+		deciding[r.policyFor(partition.Name)] = true
 	}
-	for _, slot := range slotsOf(view) {
+	for _, slot := range controllerSlots(view) {
 		if slot.Active != nil {
-			all = append(all, r.standingOf(slot, deciding))
+			all = append(all, r.statusOf(slot, deciding))
 		}
 	}
 	for i, policy := range r.config.Standby {
@@ -52,21 +52,21 @@ func (r *Room) Standings() []Standing {
 	return all
 }
 
-// standingOf describes what a slot wants. r.mu is held.
-func (r *Room) standingOf(slot *core.PluginSlot, deciding map[*guest]bool) Standing {
+// statusOf describes what a slot wants. r.mu is held.
+func (r *Registry) statusOf(slot *core.PluginSlot, deciding map[*guest]bool) Standing {
 	a := slot.Active
 	s := Standing{PluginRef: a.PluginRef, Kind: slot.Kind, Slot: slot.Name, Index: a.Index, SHA256: a.SHA256, State: StandingStarting}
-	at := r.seats[place{slot.Kind, slot.Name}]
+	at := r.slots[slotKey{slot.Kind, slot.Name}]
 	switch {
 	case at == nil:
-	case at.guest != nil && at.at.Index == a.Index:
+	case at.guest != nil && at.activation.Index == a.Index:
 		s.State = StandingActive
 		if slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot && !deciding[at.guest] {
 			s.State = StandingStandby
 		}
 		readStats(&s, at.guest.plugin)
-	case at.failed.holds(slot):
-		s.State, s.Fault, s.FaultAt = StandingFailed, at.failed.err.Error(), at.failed.at
+	case at.failure.appliesTo(slot):
+		s.State, s.Fault, s.FaultAt = StandingFailed, at.failure.err.Error(), at.failure.at
 	}
 	return s
 }

@@ -40,26 +40,26 @@ type Config struct {
 	Logger  hclog.Logger
 }
 
-// Room looks after the plugins of one controller. It is safe for concurrent use.
-type Room struct {
-	config Config // Standby is guarded by mu
-	log    hclog.Logger
-	turn   chan struct{} // holds a token while nobody loads or rehearses, which takes a core
+// Registry looks after the plugins of one controller. It is safe for concurrent use.
+type Registry struct {
+	config    Config // Standby is guarded by mu
+	log       hclog.Logger
+	loadToken chan struct{} // holds a token while nobody loads or rehearses, which takes a core
 
-	mu      sync.Mutex
-	seats   map[place]*seat // guarded by mu
-	spares  []*guest        // guarded by mu; loaded and idle, the last used first
-	edition *state.Edition  // guarded by mu; of the slots that were looked at last
-	settled bool            // guarded by mu; each of them has what it wants
-	reset   uint64          // guarded by mu; of the standby policies
-	changed chan struct{}   // guarded by mu; closes when a seat changes
+	mu              sync.Mutex
+	slots           map[slotKey]*slotState // guarded by mu
+	spares          []*guest               // guarded by mu; loaded and idle, the last used first
+	edition         *state.Edition         // guarded by mu; of the slots that were looked at last
+	upToDate        bool                   // guarded by mu; each of them has what it wants
+	localResetIndex uint64                 // guarded by mu; of the standby policies
+	changed         chan struct{}          // guarded by mu; closes when a seat changes
 
 	loading  []*core.PluginSlot // guarded by mu; the slots of that edition whose plugin has neither loaded nor failed to
 	expected []*expectation     // guarded by mu
 
 	ruleSlots  []*core.PluginSlot // guarded by mu; the admission slots of that edition, in order
 	gateSlots  []*core.PluginSlot // guarded by mu; likewise
-	rulings    map[Verdict]uint64 // guarded by mu
+	verdicts   map[Verdict]uint64 // guarded by mu
 	counted    []abi.Partition    // guarded by mu
 	countedFor *core.ClusterSpec  // guarded by mu
 	countedAt  time.Time          // guarded by mu
@@ -75,27 +75,27 @@ type Room struct {
 }
 
 // New returns a room; Run keeps it.
-func New(config Config) *Room {
+func New(config Config) *Registry {
 	config.Standby = slices.Clone(config.Standby)
-	r := &Room{
-		config: config, log: config.Logger, turn: make(chan struct{}, 1), transaction: make(chan struct{}, 1),
-		seats: map[place]*seat{}, changed: make(chan struct{}), rulings: map[Verdict]uint64{},
+	r := &Registry{
+		config: config, log: config.Logger, loadToken: make(chan struct{}, 1), transaction: make(chan struct{}, 1),
+		slots: map[slotKey]*slotState{}, changed: make(chan struct{}), verdicts: map[Verdict]uint64{},
 		findings: map[core.PluginKind]*core.ShadowFindings{}, clock: time.Now,
 	}
 	r.shadowed = make(chan *candidate, maxShadowed)
-	r.turn <- struct{}{}
+	r.loadToken <- struct{}{}
 	return r
 }
 
 // Run seats what the state wants, and follows it, until ctx is done. Then it returns nil.
-func (r *Room) Run(ctx context.Context) error {
+func (r *Registry) Run(ctx context.Context) error {
 	var shadow sync.WaitGroup
 	defer shadow.Wait()
 	shadow.Go(func() { r.runShadowRule(ctx) })
 	for ctx.Err() == nil {
-		view, missing := r.seat()
+		view, missing := r.reconcile()
 		if len(missing) > 0 {
-			r.prepare(ctx, view, slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return urgency(a) - urgency(b) }))
+			r.prepareSlot(ctx, view, slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return loadOrder(a) - loadOrder(b) }))
 			continue
 		}
 		select {
@@ -107,11 +107,11 @@ func (r *Room) Run(ctx context.Context) error {
 	return nil
 }
 
-// prepare makes a guest for a slot, or notes in its seat why there is none.
-func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginSlot) {
+// prepareSlot makes a guest for a slot, or notes in its seat why there is none.
+func (r *Registry) prepareSlot(ctx context.Context, view *state.View, slot *core.PluginSlot) {
 	began := time.Now()
 	a := slot.Active
-	err := r.ready(ctx, view, a, nil)
+	err := r.loadAndTest(ctx, view, a, nil)
 	if ctx.Err() != nil {
 		return
 	}
@@ -119,7 +119,7 @@ func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginS
 		r.log.Debug("plugin prepared", "plugin", a.Name, "plugin_version", a.Version, "duration", time.Since(began))
 		return
 	}
-	if r.fail(slot, err) {
+	if r.recordFailure(slot, err) {
 		r.log.Error("plugin activation failed, the previous version stays active",
 			"plugin", a.Name, "plugin_version", a.Version, "index", a.Index, "error", err)
 	}
@@ -127,28 +127,31 @@ func (r *Room) prepare(ctx context.Context, view *state.View, slot *core.PluginS
 
 // Changed returns a channel that closes when another guest takes a seat, or one that
 // should have does not start.
-func (r *Room) Changed() <-chan struct{} {
+func (r *Registry) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.changed
 }
 
-// tell wakes who waits for a change. r.mu is held.
-func (r *Room) tell() {
+// notifyChanged wakes who waits for a change. r.mu is held.
+func (r *Registry) notifyChanged() {
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
 
 // Close closes every guest. Nothing may be taken from the room afterwards.
-func (r *Room) Close(ctx context.Context) {
+func (r *Registry) Close(ctx context.Context) {
 	r.mu.Lock()
 	idle := r.spares
-	for _, s := range r.seats {
+	for _, s := range r.slots {
 		if s.guest != nil {
 			idle = append(idle, s.guest)
 		}
 	}
-	r.seats, r.spares = map[place]*seat{}, nil
+	r.slots, r.spares = map[slotKey]*slotState{}, nil
 	r.mu.Unlock()
 	closeAll(ctx, idle)
 }
+
+// Room is the released name of Registry.
+type Room = Registry

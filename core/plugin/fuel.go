@@ -12,9 +12,9 @@ import (
 
 // Why the host stops a guest in the middle of a call.
 var (
-	errOutOfFuel  = errors.New("out of fuel")
-	errDeadline   = errors.New("deadline exceeded")
-	errCallerGone = errors.New("the call was cancelled")
+	errOutOfFuel = errors.New("out of fuel")
+	errDeadline  = errors.New("deadline exceeded")
+	errCancelled = errors.New("the call was cancelled")
 )
 
 // The bounds of what a guest is granted at once, in units of fuel, and how long it should
@@ -29,10 +29,10 @@ const (
 // maxCharge bounds the CPU time that is charged between two checks. In a longer interval the thread was mostly waiting.
 const maxCharge = 5 * grantTime
 
-// tank meters one plugin's calls: it gives the guest fuel in small grants, and at each
+// fuelMeter meters one plugin's calls: it gives the guest fuel in small grants, and at each
 // looks at the clock and at the caller. That the guest comes here at all is what lets the
 // host's garbage collector begin. Only the goroutine that has the plugin's turn uses it.
-type tank struct {
+type fuelMeter struct {
 	counter api.Global // the guest's; nil while there is none
 	pacer   *pace.Pacer
 
@@ -50,7 +50,7 @@ type tank struct {
 }
 
 // begin starts to meter a call.
-func (t *tank) begin(ctx context.Context, limits Limits) {
+func (t *fuelMeter) begin(ctx context.Context, limits Limits) {
 	t.last = time.Now()
 	t.limit, t.used, t.deadline, t.caller = limits.Fuel, 0, t.last.Add(limits.Deadline), ctx.Err
 	t.grace, t.checked = limits.Deadline, t.last
@@ -58,7 +58,7 @@ func (t *tank) begin(ctx context.Context, limits Limits) {
 
 // end brings used up to date. It is within the limit: what a guest has left over from one
 // call was granted within the limit of that one.
-func (t *tank) end() {
+func (t *fuelMeter) end() {
 	if t.counter == nil { // ended before the instance was made
 		return
 	}
@@ -67,12 +67,12 @@ func (t *tank) end() {
 	t.granted = left
 }
 
-// drain forgets the guest.
-func (t *tank) drain() { t.counter, t.granted = nil, 0 }
+// detach forgets the guest.
+func (t *fuelMeter) detach() { t.counter, t.granted = nil, 0 }
 
 // tick is called by the guest when its counter is below zero, or before it calls the host. It answers with
 // the next grant or panics, which unwinds the guest.
-func (t *tank) tick(_ context.Context, stack []uint64) {
+func (t *fuelMeter) tick(_ context.Context, stack []uint64) {
 	left := int64(stack[0])
 	t.used += t.granted - left
 	t.granted = left
@@ -88,7 +88,7 @@ func (t *tank) tick(_ context.Context, stack []uint64) {
 	stack[0] = uint64(t.granted)
 }
 
-func (t *tank) adapt(took time.Duration) {
+func (t *fuelMeter) adapt(took time.Duration) {
 	if took < grantTime {
 		t.grant *= 2
 	} else if took > 2*grantTime {
@@ -99,7 +99,7 @@ func (t *tank) adapt(took time.Duration) {
 
 // check pauses when plugins have used their share of the CPU, and panics when the call must not go on.
 // Host functions that work long call it too.
-func (t *tank) check() time.Time {
+func (t *fuelMeter) check() time.Time {
 	now := time.Now()
 	if pause := t.pacer.Charge(now, min(now.Sub(t.checked), maxCharge)); pause > 0 {
 		time.Sleep(pause)
@@ -112,7 +112,7 @@ func (t *tank) check() time.Time {
 		panic(errDeadline)
 	}
 	if t.caller() != nil {
-		panic(errCallerGone)
+		panic(errCancelled)
 	}
 	return now
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// consult makes one call in JSON. The error is the caller's when ctx is done or the plugin
+// callJSON makes one call in JSON. The error is the caller's when ctx is done or the plugin
 // is closed or of another kind; anything else, an open circuit included, is fault.
 // A call without a fault commits its state changes to the request's Data. The open circuit of a check or an automation
 // admits trial calls, with backoff, and closes when one succeeds.
-func (p *Plugin) consult(ctx context.Context, kind string, mode callMode, request, answer any, check func() error) (fault, err error) {
+func (p *Plugin) callJSON(ctx context.Context, kind string, mode callMode, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
 		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
 	}
@@ -32,16 +32,16 @@ func (p *Plugin) consult(ctx context.Context, kind string, mode callMode, reques
 		return nil, fmt.Errorf("write the request for plugin %s: %w", p.manifest.Name, err)
 	}
 	data := dataOf(request).Select(p.manifest.Inputs)
-	err = p.work(ctx, mode, func(ctx context.Context, i *instance) error {
+	err = p.invoke(ctx, mode, func(ctx context.Context, i *instance) error {
 		p.imports.data = data
 		if err := i.writeBytes(ctx, text); err != nil {
 			return err
 		}
-		said, err := i.ask(ctx, i.work, uint32(min(p.limits.Verdict+amendmentRoom(request, len(text)), maxMemory-1)), uint64(len(text)))
+		response, err := i.call(ctx, i.work, uint32(min(p.limits.Verdict+extraAnswerBytes(request, len(text)), maxMemory-1)), uint64(len(text)))
 		if err != nil {
 			return err
 		}
-		if err := decodeStrictly(said, answer); err != nil {
+		if err := decodeStrictly(response, answer); err != nil {
 			return &Fault{FaultMalformed, err}
 		}
 		if err := check(); err != nil {
@@ -94,8 +94,8 @@ func decodeStrictly(src []byte, to any) error {
 	return nil
 }
 
-// sentence checks what a guest says to people, and makes it fit for a terminal.
-func sentence(text *string, needed bool, verdict string) error {
+// checkReason checks what a guest says to people, and makes it fit for a terminal.
+func checkReason(text *string, needed bool, verdict string) error {
 	if needed && *text == "" {
 		return fmt.Errorf("verdict %s requires a reason", verdict)
 	}
