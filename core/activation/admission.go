@@ -14,22 +14,22 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// rule is an admission rule that is active.
+// rule is an active admission rule, which is held open for one job.
 type rule struct {
 	activation core.Activation // of the guest
 	guest      *guest
 	release    func()
-	shadow     bool // its rulings are not counted
+	shadow     bool // its verdicts are not counted
 }
 
 func (r rule) readsGiven() bool {
 	return !slices.Contains(r.guest.plugin.Manifest().Inputs, abi.InputBrief)
 }
 
-// Admit asks the admission rules that are active about a job, in their order. Each sees
-// the job as those before it changed it, and so does the caller. notes are sentences for
-// who submits. An error that is Denied is a rule's refusal, and names the rule. The error is
-// Unavailable while a rule is not loaded. user is who asks, as the controller knows them.
+// Admit calls the active admission rules for a job, in their order. Each rule sees the amendments of the earlier ones,
+// and the caller sees all of them. user is the authenticated submitter, and notes are messages for that user.
+//
+// A Denied error is a rule's rejection, and names the rule. The error is Unavailable while a rule is not loaded.
 func (r *Registry) Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error) {
 	c := &candidate{user: user, job: job}
 	notes, err = r.admit(ctx, job, func(brief bool) *candidate {
@@ -69,7 +69,8 @@ func (r *Registry) admit(ctx context.Context, job *core.Submission, describe fun
 	if err := job.Spec.Validate(); err != nil { // an invalid request has no effective size
 		return nil, err
 	}
-	c := describe(shadow == nil && !slices.ContainsFunc(rules, rule.readsGiven))
+	brief := shadow == nil && !slices.ContainsFunc(rules, rule.readsGiven)
+	c := describe(brief)
 	for _, active := range rules {
 		view.Rules().Assign(&job.Spec)
 		if shadow != nil && shadow.Name == active.activation.Name { // it would take this rule's place
@@ -90,8 +91,8 @@ func (r *Registry) admit(ctx context.Context, job *core.Submission, describe fun
 	return notes, nil
 }
 
-// acquireRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only to
-// calls: a rule that was not called has not judged the job.
+// acquireRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only
+// to failed calls, not to a rule that could not be called.
 func (r *Registry) acquireRules() ([]rule, *state.View, error) {
 	if r.simulated != nil {
 		return r.simulated, r.config.View(), nil
@@ -132,7 +133,7 @@ func (r *Registry) applyRule(ctx context.Context, active rule, view *state.View,
 	var outcome plugin.Ruling // counted once, however many calls the review takes
 	reviewed := review{view: view, rule: active.activation.Name, inputs: inputs, given: c.given}
 	reviewed.call = func(job abi.Submission) (plugin.Ruling, error) {
-		if outcome.Fault != nil { // one job costs a failing rule at most one strike
+		if outcome.Fault != nil { // one job counts at most once toward a rule's circuit breaker
 			return plugin.Ruling{Admitted: outcome.Admitted, Message: outcome.Message}, nil
 		}
 		request.Job, request.Data = job, data.Clone()
@@ -153,7 +154,9 @@ func (r *Registry) applyRule(ctx context.Context, active rule, view *state.View,
 		err = c.amendUpdate(reviewed.rule, &amended, slices.Contains(inputs, abi.InputSubmitted))
 	}
 	c.fault = outcome.Fault
-	if outcome.Admitted = err == nil; !active.shadow && (err == nil || core.KindOf(err) == core.Denied) {
+	outcome.Admitted = err == nil
+	hasVerdict := err == nil || core.KindOf(err) == core.Denied
+	if hasVerdict && !active.shadow {
 		r.countVerdict(active.activation.PluginRef, outcome)
 	}
 	if err != nil {
@@ -173,12 +176,12 @@ func (r *Registry) callRule(ctx context.Context, active rule, request *abi.Admis
 		return ruling, core.Refuse(core.Unavailable, "admission_call_failed", active.activation.Name, err)
 	}
 	if fault, failed := errors.AsType[*plugin.Fault](ruling.Fault); failed && fault.Kind != plugin.FaultOpen {
-		_ = testAdmissionRule(ctx, p, r.Data(p)) // only its strike matters
+		_ = testAdmissionRule(ctx, p, r.Data(p)) // the circuit breaker counts its failure
 	}
 	return ruling, nil
 }
 
-// countVerdict keeps the figures of rulings, and logs a failure that is news.
+// countVerdict counts a rule's verdict for the metrics, and logs a failed call.
 func (r *Registry) countVerdict(active core.PluginRef, ruling plugin.Ruling) {
 	verdict := VerdictAccepted
 	switch {
@@ -199,7 +202,7 @@ func (r *Registry) countVerdict(active core.PluginRef, ruling plugin.Ruling) {
 	}
 }
 
-// Verdict is what came of asking a rule.
+// Verdict is the outcome of calling an admission rule for one job.
 type Verdict string
 
 // The verdicts.
@@ -210,7 +213,7 @@ const (
 	VerdictFailed   Verdict = "failed" // on_failure decided
 )
 
-// Rulings says how often rules came to each verdict.
+// Rulings returns the number of jobs that got each verdict.
 func (r *Registry) Rulings() map[Verdict]uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -221,7 +224,7 @@ func (r *Registry) Rulings() map[Verdict]uint64 {
 	return counts
 }
 
-// testAdmissionRule asks a rule about a job that is made up. Any ruling of its own will do.
+// testAdmissionRule calls a rule with a synthetic job. Any verdict passes; a fault does not.
 func testAdmissionRule(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	job := core.Submission{
 		Spec: core.JobSpec{

@@ -27,7 +27,9 @@ func (r *Registry) CheckPowerOrders() (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for at, s := range r.slots {
-		if at == (slotKey{core.PluginAutomation, core.ShadowSlot}) || s.guest == nil || !slices.Contains(s.activation.Grants, "action:"+core.ActionPower) {
+		isShadow := at == slotKey{core.PluginAutomation, core.ShadowSlot}
+		powersNodes := s.guest != nil && slices.Contains(s.activation.Grants, "action:"+core.ActionPower)
+		if isShadow || !powersNodes {
 			continue
 		}
 		if s.guest.plugin.KnowsPowerOrders() {

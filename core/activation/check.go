@@ -16,8 +16,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// testAgentCheck returns why a check cannot be put to work on agents, as far as that shows
-// here. It blocks while another plugin is loaded.
+// testAgentCheck tests a health check that will run on agents, as far as a controller can. It blocks while another
+// plugin is being loaded.
 func (r *Registry) testAgentCheck(ctx context.Context, view *state.View, a *core.Activation) error {
 	if !chans.Await(ctx, r.loadToken) {
 		return context.Cause(ctx)
@@ -70,7 +70,7 @@ func grantedPathsExist(grants []string) bool {
 	return true
 }
 
-// testCheck asks a check about a node that is made up. Any verdict of its own will do.
+// testCheck calls a health check with a synthetic node. Any verdict passes; a fault does not.
 func testCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	gib := uint64(1024)
 	found, err := p.Check(ctx, &abi.CheckRequest{Node: "drill", Data: data, Now: time.Now().UnixMilli(), Facts: abi.Facts{
@@ -83,8 +83,8 @@ func testCheck(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	return err
 }
 
-// Examine asks a check that is active on the leader about what was measured on a node, as
-// abi.Facts in JSON. It returns false where the check is not at work here, unless it failed to load, and after ctx is done.
+// Examine calls a health check that runs on the leader with a node's facts, which are abi.Facts in JSON. It returns
+// false if the check is still loading or no longer active, and after ctx is done.
 func (r *Registry) Examine(ctx context.Context, active *core.Activation, node string, facts []byte) (core.CheckReport, bool) {
 	r.mu.Lock()
 	s := r.slots[slotKey{core.PluginCheck, active.Name}]

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate is an active rule.
+// Gate is an active scheduling rule.
 type Gate struct {
 	core.Activation
 	Edition [2]uint64 // changes when another guest answers, or the circuit breaker is reset
@@ -39,12 +39,15 @@ func (r *Registry) Gates() (gates []Gate, done func()) {
 		}
 		s := r.slots[slotKey{slot.Kind, slot.Name}]
 		g := unloadedGate(view, slot, s)
-		if s != nil && s.guest != nil {
-			g, holds = r.loadedGate(view, s), append(holds, r.acquire(s.guest))
+		loaded := s != nil && s.guest != nil
+		if loaded {
+			g = r.loadedGate(view, s)
+			holds = append(holds, r.acquire(s.guest))
 		}
-		if g.Shadow = slot.Name == core.ShadowSlot; !g.Shadow {
+		g.Shadow = slot.Name == core.ShadowSlot
+		if !g.Shadow {
 			gates = append(gates, g)
-		} else if s != nil && s.guest != nil {
+		} else if loaded {
 			shadows = append(shadows, g)
 		}
 	}
@@ -65,7 +68,8 @@ func gateDenies(view *state.View, a *core.Activation) bool {
 func unloadedGate(view *state.View, slot *core.PluginSlot, s *slotState) Gate {
 	g := Gate{Activation: *slot.Active, Deny: true}
 	if s != nil && s.failure.appliesTo(slot) {
-		g.Edition[1], g.Deny = slot.Active.Index, gateDenies(view, slot.Active)
+		g.Edition = [2]uint64{0, slot.Active.Index} // differs from that while loading, and from every loaded one
+		g.Deny = gateDenies(view, slot.Active)
 	}
 	g.Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
 		return abi.GateAnswer{}, errors.New("the rule is not loaded")
@@ -73,7 +77,7 @@ func unloadedGate(view *state.View, slot *core.PluginSlot, s *slotState) Gate {
 	return g
 }
 
-// loadedGate describes the guest of a seat. r.mu is held.
+// loadedGate returns the rule in a slot that has a guest. r.mu is held.
 func (r *Registry) loadedGate(view *state.View, s *slotState) Gate {
 	p, a := s.guest.plugin, s.activation
 	g := Gate{Activation: a, Edition: [2]uint64{a.Index, s.resetIndex}, Inputs: p.Manifest().Inputs, Deny: gateDenies(view, &a)}

@@ -19,35 +19,35 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// maxSpares is how many guests are kept that no seat has: one that was prepared and is
-// about to take a seat, and the one that a rollback would bring back.
+// maxSpares is how many guests stay loaded without a slot: one that is about to be activated, and the one that a
+// rollback would bring back.
 const maxSpares = 2
 
-// guest is a plugin that was loaded and has its configuration.
+// guest is a loaded and configured plugin.
 type guest struct {
 	plugin *plugin.Plugin
 	key    string
 	data   plugindata.Reader
 
-	// Guarded by the room's mu.
-	tested  bool // since it was last at work
-	calls   int  // that it is in
-	evicted bool // neither in a seat nor a spare: to be closed after its calls
+	// Guarded by the registry's mu.
+	tested  bool // it has passed its activation test since it was last active
+	calls   int  // borrowers that have not released it yet
+	evicted bool // neither in a slot nor a spare: the last borrower closes it
 }
 
-// keyOf tells guests apart that are not interchangeable.
+// keyOf returns equal keys for activations that can share a guest.
 func keyOf(a *core.Activation) string {
 	return strings.Join(append([]string{a.SHA256, a.Config, a.OnFailure}, a.Grants...), "\x00")
 }
 
-// proposal is an activation that is not in the state yet.
+// proposal is an activation that has not been written to the log yet.
 type proposal struct {
-	spec     *core.ClusterSpec // that comes with it; nil: none
+	spec     *core.ClusterSpec // the specification that is applied with it, or nil
 	warnings []string          // from its trial jobs
 }
 
-// loadAndTest sees to a rehearsed spare for an activation. It blocks while another is made. One that is only
-// proposed must also pass the trial jobs.
+// loadAndTest provides a tested spare for an activation. It blocks while another plugin is being loaded. A proposed
+// activation must also pass the trial jobs.
 func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
 	if !chans.Await(ctx, r.loadToken) {
 		return context.Cause(ctx)
@@ -85,7 +85,7 @@ func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Ac
 	return nil
 }
 
-// selfTest returns why a plugin cannot be put to work, or nil.
+// selfTest calls a plugin with a synthetic input. Its error says why the plugin cannot be activated.
 func (r *Registry) selfTest(ctx context.Context, p *plugin.Plugin) error {
 	switch p.Manifest().Kind {
 	case abi.KindAdmission:
@@ -103,7 +103,7 @@ func (r *Registry) selfTest(ctx context.Context, p *plugin.Plugin) error {
 	return r.config.Rehearse(ctx, p)
 }
 
-// loadAndConfigure makes a plugin of the bytes in the state and gives it its configuration.
+// loadAndConfigure compiles an activation's module and applies its configuration.
 func (r *Registry) loadAndConfigure(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
 	loaded, err := r.compile(ctx, view, a)
 	if err != nil {
@@ -124,7 +124,7 @@ func settingsOf(a *core.Activation) plugin.Settings {
 	return plugin.Settings{Config: json.RawMessage(a.Config), Grants: a.Grants, OnFailure: a.OnFailure}
 }
 
-// compile makes a plugin of the bytes in the state.
+// compile verifies an activation's module, which the state stores, and loads it into the host.
 func (r *Registry) compile(ctx context.Context, view *state.View, a *core.Activation) (*plugin.Plugin, error) {
 	module, err := unpack(view, a)
 	if err != nil {
@@ -161,14 +161,14 @@ func unpack(view *state.View, a *core.Activation) ([]byte, error) {
 	return module, nil
 }
 
-// takeSpare returns the spare with a key, which is none from then on, or nil.
+// takeSpare removes and returns the spare with a key, or returns nil.
 func (r *Registry) takeSpare(key string) *guest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.removeSpare(func(g *guest) bool { return g.key == key })
 }
 
-// removeSpare takes the first such spare out. r.mu is held.
+// removeSpare removes and returns the first spare that matches, or returns nil. r.mu is held.
 func (r *Registry) removeSpare(is func(*guest) bool) *guest {
 	at := slices.IndexFunc(r.spares, is)
 	if at < 0 {
@@ -179,7 +179,7 @@ func (r *Registry) removeSpare(is func(*guest) bool) *guest {
 	return g
 }
 
-// addSpare makes a guest the first of the spares and returns those to close. r.mu is held.
+// addSpare makes a guest the first spare, and returns the evicted guests that the caller must close. r.mu is held.
 func (r *Registry) addSpare(g *guest) (idle []*guest) {
 	r.spares = slices.Insert(r.spares, 0, g)
 	for len(r.spares) > maxSpares {
@@ -194,8 +194,8 @@ func (r *Registry) addSpare(g *guest) (idle []*guest) {
 	return idle
 }
 
-// acquire keeps a guest from being closed until the function that it returns is called.
-// r.mu is held; it must not be for that function.
+// acquire keeps a guest open until the returned function is called. r.mu is held for acquire, and must not be held for
+// that function.
 func (r *Registry) acquire(g *guest) (done func()) {
 	g.calls++
 	return func() {
@@ -209,7 +209,7 @@ func (r *Registry) acquire(g *guest) (done func()) {
 	}
 }
 
-// closeAll closes guests that nobody calls, so that nothing can hold it up.
+// closeAll closes guests that have no borrower, so it does not block.
 func closeAll(ctx context.Context, guests []*guest) {
 	for _, g := range guests {
 		_ = g.plugin.Close(context.WithoutCancel(ctx)) // refuses only when its context ends

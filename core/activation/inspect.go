@@ -7,9 +7,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Inspect checks a module's signature if keys are trusted, compiles it, lets it describe itself within the limits, and returns what
-// the state is to keep of it; whoever installs it adds by whom. The error is Invalid and
-// says in a sentence what is wrong with the module.
+// Inspect verifies a module's signature if keys are trusted, compiles it and reads its manifest. It returns the record
+// for the state, without the installing user. The error is Invalid, and says what is wrong with the module.
 func (r *Registry) Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error) {
 	if err := r.config.Host.Verify(ctx, r.config.Trusted, module, signature); err != nil {
 		return core.Plugin{}, err
@@ -21,7 +20,7 @@ func (r *Registry) Inspect(ctx context.Context, module []byte, signature string)
 	if err != nil {
 		return core.Plugin{}, core.Errorf(core.Invalid, "%w", errors.Unwrap(err)) // the module has no name yet
 	}
-	defer loaded.Close(context.WithoutCancel(ctx)) // nobody else has it, so that nothing can hold it up
+	defer loaded.Close(context.WithoutCancel(ctx)) // it has no other user, so this does not block
 	m := loaded.Manifest()
 	if err := r.checkDataLevel(m); err != nil {
 		return core.Plugin{}, err

@@ -15,7 +15,7 @@ const ruleWait = 5 * time.Second
 // ErrLoading is the cause of an Unavailable error for a job that arrives before the admission rules have loaded.
 var ErrLoading = errors.New("still loading")
 
-// expectation stands for plugins that are not in the state, and are about to decide.
+// expectation stands for plugins that are not in the state yet, such as those of the controller's configuration.
 type expectation struct {
 	name  string
 	kinds []core.PluginKind
@@ -45,7 +45,7 @@ func (r *Registry) Loading(kind core.PluginKind) string {
 	return r.loadingOf(kind)
 }
 
-// loadingOf is Loading as of the last call of seat. r.mu is held.
+// loadingOf is Loading as of the last reconcile. r.mu is held.
 func (r *Registry) loadingOf(kind core.PluginKind) string {
 	for _, e := range r.expected {
 		if slices.Contains(e.kinds, kind) {

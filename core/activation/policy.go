@@ -7,8 +7,8 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// Take returns the policy that decides about a partition now, by the newest view, and what to
-// call when it has been asked. The policy stays open until then.
+// Take returns the policy that schedules a partition in the newest view, and a function to call after the cycle. The
+// policy stays open until then.
 func (r *Registry) Take(partition string) (*plugin.Plugin, func()) {
 	r.reconcile()
 	r.mu.Lock()
@@ -19,8 +19,8 @@ func (r *Registry) Take(partition string) (*plugin.Plugin, func()) {
 	return r.config.Standby[0], func() {}
 }
 
-// policyFor returns the guest whose policy decides about a partition: its own, else that of
-// the cluster, nil for the standby. r.mu is held.
+// policyFor returns the guest that schedules a partition: the partition's own policy, or else the cluster's. Nil means
+// the first local policy. r.mu is held.
 func (r *Registry) policyFor(partition string) *guest {
 	for _, name := range []string{partition, ""} {
 		if s := r.slots[slotKey{core.PluginPolicy, name}]; s != nil && s.guest != nil {
@@ -30,8 +30,8 @@ func (r *Registry) policyFor(partition string) *guest {
 	return nil
 }
 
-// Stalled returns the policy that should decide about a partition, if it failed to load and its on_failure lets no other
-// decide in its place.
+// Stalled returns the policy that should schedule a partition, if it failed to load and its on_failure forbids a
+// fallback.
 func (r *Registry) Stalled(partition string) (policy core.PluginRef, stalled bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -47,8 +47,8 @@ func (r *Registry) Stalled(partition string) (policy core.PluginRef, stalled boo
 	return policy, false
 }
 
-// Shadow returns the policy that is to be asked beside the one that decides, by which activation it is, and
-// what to call when it has been asked. The policy is nil where there is none.
+// Shadow returns the shadow policy, its activation, and a function to call after using it. The policy is nil if there
+// is none.
 func (r *Registry) Shadow() (*plugin.Plugin, core.Activation, func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,8 +58,7 @@ func (r *Registry) Shadow() (*plugin.Plugin, core.Activation, func()) {
 	return nil, core.Activation{}, func() {}
 }
 
-// Deciding returns the policy that decides about the default partition. It is for reading figures: it may be
-// closed at any time.
+// Deciding returns the policy of the default partition. Use it only for statistics: it may be closed at any time.
 func (r *Registry) Deciding() *plugin.Plugin {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -69,14 +68,14 @@ func (r *Registry) Deciding() *plugin.Plugin {
 	return r.config.Standby[0]
 }
 
-// StandsBy reports whether a policy of this name is outside the state.
+// StandsBy reports whether a local policy has this name.
 func (r *Registry) StandsBy(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.ContainsFunc(r.config.Standby, func(p *plugin.Plugin) bool { return p.Manifest().Name == name })
 }
 
-// ReplaceStandby puts next in the place of the standby policy old. It closes neither: old may be in a call.
+// ReplaceStandby replaces the local policy old by next. It closes neither, because old may be in a call.
 func (r *Registry) ReplaceStandby(old, next *plugin.Plugin) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,7 +85,7 @@ func (r *Registry) ReplaceStandby(old, next *plugin.Plugin) {
 	}
 }
 
-// PrependStandby makes a policy the first of those outside the state. The room does not close it.
+// PrependStandby makes a policy the first local policy. The registry does not close it.
 func (r *Registry) PrependStandby(policy *plugin.Plugin) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -9,9 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
-// Prepare loads what a command would put to work, gives it its configuration and tries
-// it, so that it can take its seat as soon as the state says so. Its error says why the
-// command is not to be proposed. It changes nothing that runs.
+// Prepare loads, configures and tests the plugin that a command would activate, so that it is ready when the command is
+// applied. After an error the command must not be proposed. Active plugins are not affected.
 func (r *Registry) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	_, err := r.PrepareFor(ctx, c, nil)
 	return err
@@ -76,7 +75,7 @@ func requireGrants(p *core.Plugin, given []string) error {
 		p.Ref(), strings.Join(missing, " --grant "))
 }
 
-// hasGuest reports whether a seat has such a guest.
+// hasGuest reports whether a slot's guest has this key.
 func (r *Registry) hasGuest(at slotKey, key string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -22,37 +22,44 @@ const (
 	lastRetry  = time.Minute
 )
 
-// Config is what a room is made of. All fields but Trusted are needed.
+// Config configures a Registry. Trusted and TryRule are optional.
 type Config struct {
 	Host   *plugin.Host
 	Limits plugin.Limits // of every guest
 	View   func() *state.View
-	// Standby holds the policies outside the state: the first decides where the state has
-	// none at work. The room does not close them.
+	// Standby lists the local policies: the default policy and the one in the controller's configuration, which are not
+	// in the replicated state. The first schedules the partitions that have no active policy. The registry does not
+	// close them.
 	Standby []*plugin.Plugin
-	// Trusted are the keys of which one must have signed a plugin that is installed or
-	// loaded; none: signatures are not asked for.
+	// Trusted lists the keys of which one must have signed a plugin that is installed or loaded. If it is empty, no
+	// signature is required.
 	Trusted []minisign.PublicKey
-	// Rehearse returns why a policy cannot be put to work, or nil.
+	// Rehearse runs the activation test of a policy, and returns why it failed.
 	Rehearse func(ctx context.Context, policy *plugin.Plugin) error
-	// TryRule is the test of a scheduling rule on a specification, which is the cluster's if nil. Nil: there is none.
+	// TryRule tests a scheduling rule on a specification, or on the cluster's if spec is nil.
 	TryRule func(ctx context.Context, rule Gate, spec *core.ClusterSpec) (warnings []string, err error)
 	Logger  hclog.Logger
 }
 
-// Registry looks after the plugins of one controller. It is safe for concurrent use.
+// Registry holds the loaded plugins of one controller. It is safe for concurrent use.
+//
+// A guest has one owner at a time. The goroutine that holds loadToken loads and tests it: Run for a slot of the state,
+// or an API request in Prepare. It then hands the guest to the registry as a spare, under mu. reconcile moves a spare
+// into the slot that names it, and the slot's previous guest back to the spares. Callers borrow a guest with acquire
+// and call it without mu. A guest that is evicted from the spares is closed by the goroutine that evicts it, or by its
+// last borrower.
 type Registry struct {
 	config    Config // Standby is guarded by mu
 	log       hclog.Logger
-	loadToken chan struct{} // holds a token while nobody loads or rehearses, which takes a core
+	loadToken chan struct{} // holds a token while no plugin is being loaded or tested, which takes a core
 
 	mu              sync.Mutex
 	slots           map[slotKey]*slotState // guarded by mu
-	spares          []*guest               // guarded by mu; loaded and idle, the last used first
-	edition         *state.Edition         // guarded by mu; of the slots that were looked at last
-	upToDate        bool                   // guarded by mu; each of them has what it wants
-	localResetIndex uint64                 // guarded by mu; of the standby policies
-	changed         chan struct{}          // guarded by mu; closes when a seat changes
+	spares          []*guest               // guarded by mu; loaded but in no slot, the most recently used first
+	edition         *state.Edition         // guarded by mu; of the slots at the last reconcile
+	upToDate        bool                   // guarded by mu; each of those slots has its guest
+	localResetIndex uint64                 // guarded by mu; the last reset of the local policies
+	changed         chan struct{}          // guarded by mu; closed when a slot's guest or failure changes
 
 	loading  []*core.PluginSlot // guarded by mu; the slots of that edition whose plugin has neither loaded nor failed to
 	expected []*expectation     // guarded by mu
@@ -74,7 +81,7 @@ type Registry struct {
 	simulated []rule           // not nil: the admission rules, in place of those of the state
 }
 
-// New returns a room; Run keeps it.
+// New returns a registry without guests. Run loads them.
 func New(config Config) *Registry {
 	config.Standby = slices.Clone(config.Standby)
 	r := &Registry{
@@ -87,7 +94,7 @@ func New(config Config) *Registry {
 	return r
 }
 
-// Run seats what the state wants, and follows it, until ctx is done. Then it returns nil.
+// Run loads the plugins that the state's slots name, and follows their changes. It returns nil when ctx is done.
 func (r *Registry) Run(ctx context.Context) error {
 	var shadow sync.WaitGroup
 	defer shadow.Wait()
@@ -95,7 +102,8 @@ func (r *Registry) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		view, missing := r.reconcile()
 		if len(missing) > 0 {
-			r.prepareSlot(ctx, view, slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return loadOrder(a) - loadOrder(b) }))
+			next := slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return loadOrder(a) - loadOrder(b) })
+			r.prepareSlot(ctx, view, next)
 			continue
 		}
 		select {
@@ -107,7 +115,7 @@ func (r *Registry) Run(ctx context.Context) error {
 	return nil
 }
 
-// prepareSlot makes a guest for a slot, or notes in its seat why there is none.
+// prepareSlot loads and tests a slot's plugin as a spare, or records why that failed.
 func (r *Registry) prepareSlot(ctx context.Context, view *state.View, slot *core.PluginSlot) {
 	began := time.Now()
 	a := slot.Active
@@ -125,21 +133,20 @@ func (r *Registry) prepareSlot(ctx context.Context, view *state.View, slot *core
 	}
 }
 
-// Changed returns a channel that closes when another guest takes a seat, or one that
-// should have does not start.
+// Changed returns a channel that closes when a slot gets another guest, or its plugin fails to load.
 func (r *Registry) Changed() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.changed
 }
 
-// notifyChanged wakes who waits for a change. r.mu is held.
+// notifyChanged wakes the goroutines that wait on Changed. r.mu is held.
 func (r *Registry) notifyChanged() {
 	close(r.changed)
 	r.changed = make(chan struct{})
 }
 
-// Close closes every guest. Nothing may be taken from the room afterwards.
+// Close closes every guest. The registry must not be used afterwards.
 func (r *Registry) Close(ctx context.Context) {
 	r.mu.Lock()
 	idle := r.spares

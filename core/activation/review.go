@@ -23,7 +23,7 @@ type review struct {
 
 	given    []string // grows with the rule's amendments
 	payload  core.Payload
-	approved []core.JobSpec // effective requests as the rule amended them, by essence
+	approved []core.JobSpec // effective requests as the rule amended them, reduced by allocationFields
 	amended  bool
 	notes    []string
 
@@ -43,7 +43,8 @@ func (r *review) run(job core.Submission) (core.Submission, error) {
 	if err != nil {
 		return job, err
 	}
-	if r.amended = set != nil && *set != (abi.Amendment{}); r.amended {
+	r.amended = set != nil && *set != (abi.Amendment{})
+	if r.amended {
 		if job, err = plugin.AmendSubmission(job, set); err != nil {
 			return job, core.Refuse(core.Denied, "admission_amendment_invalid", r.rule, err)
 		}
@@ -135,7 +136,7 @@ func (r *review) amend(spec core.JobSpec) (*abi.Amendment, error) {
 	return &merged, nil
 }
 
-// evaluate calls the rule and turns a rejection into an error.
+// evaluate calls the rule for one effective request, and turns a rejection into an error.
 func (r *review) evaluate(e *effective) (plugin.Ruling, error) {
 	shown := plugin.Submission(&core.Submission{Spec: e.spec, Payload: r.payload})
 	shown.Given, shown.EffectiveGres = r.given, string(e.gres)

@@ -10,8 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// ForSimulation returns a Room whose Admit calls these configured admission rules, in order and on a simulated clock. It
-// needs neither Run nor Close, and the rules remain the caller's.
+// ForSimulation returns a Registry whose Admit calls these configured admission rules, in order and on a simulated
+// clock. It needs neither Run nor Close, and the caller closes the rules.
 func ForSimulation(view func() *state.View, clock func() time.Time, admissions []*plugin.Plugin) *Registry {
 	r := New(Config{View: view, Logger: hclog.NewNullLogger()})
 	r.clock, r.simulated = clock, []rule{}

@@ -9,39 +9,38 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// slotKey names a slot of the state.
+// slotKey identifies a slot of the replicated state.
 type slotKey struct {
 	kind core.PluginKind
 	name string
 }
 
-// slotState is where the guest of one slot sits. The room's mu guards it.
+// slotState is what this controller has loaded for one slot. The registry's mu guards it.
 type slotState struct {
 	guest      *guest          // nil: none
-	activation core.Activation // whose work the guest does
-	resetIndex uint64          // the slot's ResetIndex when the circuit was last closed
+	activation core.Activation // under which the guest runs
+	resetIndex uint64          // the slot's ResetIndex when the circuit breaker was last reset
 
-	failure *loadFailure // nil: nothing is known against what the slot wants
+	failure *loadFailure // nil unless loading the slot's plugin has failed
 }
 
-// loadFailure is why a slot's activation is not at work here.
+// loadFailure records why a slot's activation did not load on this controller.
 type loadFailure struct {
-	index, resetIndex uint64 // of the activation, and of the slot then
+	index, resetIndex uint64 // of the activation, and the slot's ResetIndex at that time
 	at                time.Time
 	delay             time.Duration // until the next attempt
 	err               error
 	activation        *core.Activation
 }
 
-// appliesTo reports whether the failure is still the answer to a slot.
+// appliesTo reports whether the failure concerns the slot's current activation, and no reset has followed it.
 func (f *loadFailure) appliesTo(slot *core.PluginSlot) bool {
 	return f != nil && f.index == slot.Active.Index && f.resetIndex == slot.ResetIndex
 }
 
-// runsOnControllers reports whether the guest of an activation runs on controllers. Those of other
-// checks run on agents.
+// runsOnControllers reports whether an activation's guest runs on controllers. Most health checks run on agents.
 func runsOnControllers(kind core.PluginKind, a *core.Activation) bool {
-	return kind != core.PluginCheck || a != nil && a.Routine.On == core.CheckOnLeader
+	return kind != core.PluginCheck || (a != nil && a.Routine.On == core.CheckOnLeader)
 }
 
 // controllerSlots returns the slots whose guests run on controllers.
@@ -56,18 +55,21 @@ func controllerSlots(view *state.View) (slots []*core.PluginSlot) {
 	return slots
 }
 
-// reconcile gives each slot of the newest view its guest where one is ready. It returns that
-// view and the slots for which a guest is to be prepared.
+// reconcile gives each slot of the newest view its guest, if a spare is ready. It returns that view, and the slots
+// whose plugins must be loaded.
 func (r *Registry) reconcile() (view *state.View, missing []*core.PluginSlot) {
 	r.mu.Lock()
-	view = r.config.View() // under the lock, so that no older one comes after a newer
-	// So it is after nearly every entry, and for nearly every job that is submitted.
+	view = r.config.View() // under the lock, so that an older view never follows a newer one
+	// The fast path, for nearly every log entry and submission.
 	if r.upToDate && r.edition == view.PluginSlotsEdition() {
 		r.mu.Unlock()
 		return view, nil
 	}
-	r.edition, r.upToDate, r.ruleSlots = view.PluginSlotsEdition(), true, view.ActiveSlots(core.PluginAdmission)
-	r.loading, r.gateSlots = nil, view.PluginSlots(core.PluginGate)
+	r.edition = view.PluginSlotsEdition()
+	r.ruleSlots = view.ActiveSlots(core.PluginAdmission)
+	r.gateSlots = view.PluginSlots(core.PluginGate)
+	r.upToDate = true
+	r.loading = nil
 	var idle []*guest
 	moved := false
 	lost := maps.Clone(r.slots)
@@ -82,7 +84,8 @@ func (r *Registry) reconcile() (view *state.View, missing []*core.PluginSlot) {
 		switch {
 		case done:
 		case !s.failure.appliesTo(slot):
-			r.loading, missing = append(r.loading, slot), append(missing, slot)
+			r.loading = append(r.loading, slot)
+			missing = append(missing, slot)
 		case time.Since(s.failure.at) >= s.failure.delay:
 			missing = append(missing, slot)
 		}
@@ -101,7 +104,7 @@ func (r *Registry) reconcile() (view *state.View, missing []*core.PluginSlot) {
 	return view, missing
 }
 
-// stateOf returns the seat of a slot. r.mu is held.
+// stateOf returns the state of a slot, and creates it if necessary. r.mu is held.
 func (r *Registry) stateOf(slot *core.PluginSlot) *slotState {
 	at := slotKey{slot.Kind, slot.Name}
 	s := r.slots[at]
@@ -112,41 +115,43 @@ func (r *Registry) stateOf(slot *core.PluginSlot) *slotState {
 	return s
 }
 
-// reconcileSlot seats what a slot wants. It returns the guests to close, and whether the slot
-// has what it wants. r.mu is held.
+// reconcileSlot gives a slot the guest that its activation names. It returns the guests to close, and whether the slot
+// is now up to date. r.mu is held.
 func (r *Registry) reconcileSlot(s *slotState, slot *core.PluginSlot) (idle []*guest, done bool) {
 	a := slot.Active
 	if a == nil {
 		s.failure = nil
 		return r.deactivate(s), true
 	}
-	if s.guest != nil && s.activation.Index == a.Index && s.guest.key == keyOf(a) { // a restored state counts anew
+	if s.guest != nil && s.activation.Index == a.Index && s.guest.key == keyOf(a) { // a restored state may reuse an index
 		return nil, true
 	}
 	next := s.guest
 	if next == nil || next.key != keyOf(a) {
-		if next = r.removeSpare(func(g *guest) bool { return g.tested && g.key == keyOf(a) }); next == nil {
+		next = r.removeSpare(func(g *guest) bool { return g.tested && g.key == keyOf(a) })
+		if next == nil {
 			return nil, false
 		}
 		idle = r.deactivate(s)
 	}
 	next.plugin.Reset()
-	s.guest, s.activation, s.resetIndex, s.failure = next, *a, slot.ResetIndex, nil
+	*s = slotState{guest: next, activation: *a, resetIndex: slot.ResetIndex}
 	r.log.Info("plugin activated", "plugin", a.Name, "plugin_version", a.Version, "index", a.Index)
 	return idle, true
 }
 
-// deactivate makes a seat's guest a spare. r.mu is held.
+// deactivate makes a slot's guest a spare, and returns the guests to close. r.mu is held.
 func (r *Registry) deactivate(s *slotState) (idle []*guest) {
 	if s.guest == nil {
 		return nil
 	}
 	g := s.guest
-	s.guest, s.activation, g.tested = nil, core.Activation{}, false
+	g.tested = false
+	s.guest, s.activation = nil, core.Activation{}
 	return r.addSpare(g)
 }
 
-// applyReset does what an operator asked for with reset. r.mu is held.
+// applyReset closes the circuit breakers after a "rowel plugin reset". r.mu is held.
 func (r *Registry) applyReset(s *slotState, slot *core.PluginSlot) {
 	if slot.Kind == core.PluginPolicy && slot.Name == "" && slot.ResetIndex != r.localResetIndex {
 		r.localResetIndex = slot.ResetIndex
@@ -160,17 +165,17 @@ func (r *Registry) applyReset(s *slotState, slot *core.PluginSlot) {
 	}
 }
 
-// recordFailure notes why a slot's activation is not at work, and reports whether that is news.
-func (r *Registry) recordFailure(slot *core.PluginSlot, err error) (news bool) {
+// recordFailure notes why a slot's plugin did not load, and reports whether the error is new.
+func (r *Registry) recordFailure(slot *core.PluginSlot, err error) (isNew bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.stateOf(slot)
-	news = !s.failure.appliesTo(slot) || s.failure.err.Error() != err.Error()
+	isNew = !s.failure.appliesTo(slot) || s.failure.err.Error() != err.Error()
 	delay := firstRetry
 	if s.failure.appliesTo(slot) {
 		delay = min(2*s.failure.delay, lastRetry)
 	}
 	s.failure = &loadFailure{index: slot.Active.Index, resetIndex: slot.ResetIndex, at: time.Now(), delay: delay, err: err, activation: slot.Active}
 	r.notifyChanged()
-	return news
+	return isNew
 }

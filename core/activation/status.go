@@ -25,14 +25,13 @@ func StandingStates() []StandingState {
 // Standing is the status of one plugin on one controller.
 type Standing = core.PluginStatus
 
-// Standings says how the plugins of this controller do: those of the state by slot, then
-// the policies outside it.
+// Standings returns the status of this controller's plugins: those of the state by slot, then the local policies.
 func (r *Registry) Standings() []Standing {
 	view := r.config.View()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []Standing
-	deciding := map[*guest]bool{} // about some partition; nil: the standby does
+	deciding := map[*guest]bool{} // the policies that schedule some partition; nil stands for the first local one
 	for _, partition := range view.Rules().Spec().Partitions {
 		deciding[r.policyFor(partition.Name)] = true
 	}
@@ -52,26 +51,26 @@ func (r *Registry) Standings() []Standing {
 	return all
 }
 
-// statusOf describes what a slot wants. r.mu is held.
+// statusOf returns the status of a slot's activation. r.mu is held.
 func (r *Registry) statusOf(slot *core.PluginSlot, deciding map[*guest]bool) Standing {
 	a := slot.Active
 	s := Standing{PluginRef: a.PluginRef, Kind: slot.Kind, Slot: slot.Name, Index: a.Index, SHA256: a.SHA256, State: StandingStarting}
-	at := r.slots[slotKey{slot.Kind, slot.Name}]
+	local := r.slots[slotKey{slot.Kind, slot.Name}]
 	switch {
-	case at == nil:
-	case at.guest != nil && at.activation.Index == a.Index:
+	case local == nil:
+	case local.guest != nil && local.activation.Index == a.Index:
 		s.State = StandingActive
-		if slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot && !deciding[at.guest] {
+		if slot.Kind == core.PluginPolicy && slot.Name != core.ShadowSlot && !deciding[local.guest] {
 			s.State = StandingStandby
 		}
-		readStats(&s, at.guest.plugin)
-	case at.failure.appliesTo(slot):
-		s.State, s.Fault, s.FaultAt = StandingFailed, at.failure.err.Error(), at.failure.at
+		readStats(&s, local.guest.plugin)
+	case local.failure.appliesTo(slot):
+		s.State, s.Fault, s.FaultAt = StandingFailed, local.failure.err.Error(), local.failure.at
 	}
 	return s
 }
 
-// readStats takes a plugin's figures.
+// readStats copies a plugin's statistics into its status.
 func readStats(s *Standing, p *plugin.Plugin) {
 	stats := p.Stats()
 	manifest := p.Manifest()

@@ -29,7 +29,8 @@ func (r *Registry) tryJobs(ctx context.Context, view *state.View, p *plugin.Plug
 		view.Rules().Assign(&job.Spec)
 		request := r.admissionRequest(view, &candidate{user: job.Spec.User, job: &job}, inputs)
 		request.Job, request.Data, request.Trial = plugin.Submission(&job), r.Data(p), true
-		if request.Job.Given = given; slices.Contains(inputs, abi.InputEnvironment) {
+		request.Job.Given = given
+		if slices.Contains(inputs, abi.InputEnvironment) {
 			request.Job.Environment = job.Payload.Environment
 		}
 		ruling, err := p.Admit(ctx, request)

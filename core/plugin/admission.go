@@ -9,7 +9,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Ruling is what came of asking an admission rule.
+// Ruling is the result of calling an admission rule.
 type Ruling struct {
 	Admitted bool
 	Message  string         // lines for the submitter; a refusal always has one
@@ -18,15 +18,15 @@ type Ruling struct {
 	Failed   bool           // see abi.AdmissionAnswer.Failed
 }
 
-// Admit asks an admission rule about a submission. A rule that fails, or whose circuit is
-// open, gives what its on_failure says, with the fault. An error means that nobody was
-// asked: ctx was done, the plugin is closed or is no admission rule.
+// Admit calls an admission rule for a submission. If the rule fails or its circuit breaker is open, the ruling follows
+// its on_failure and has the fault. An error means that the rule was not called: ctx was done, or the plugin is closed
+// or of another kind.
 func (p *Plugin) Admit(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
 	return p.admit(ctx, counted, request)
 }
 
-// AdmitJob is Admit for a user's job, which may be the cause of a fault. So that is no strike: the caller follows it with
-// Admit for a job that is known to work.
+// AdmitJob is Admit for a user's job, which may itself cause a fault. The fault is therefore not counted: the caller
+// follows it with Admit for a job that is known to work.
 func (p *Plugin) AdmitJob(ctx context.Context, request *abi.AdmissionRequest) (Ruling, error) {
 	return p.admit(ctx, uncounted, request)
 }

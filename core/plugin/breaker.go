@@ -12,32 +12,32 @@ const firstTrial, lastTrial = time.Minute, 30 * time.Minute
 type callMode uint8
 
 const (
-	counted   callMode = iota // it is a strike
+	counted   callMode = iota // it counts as a failure
 	uncounted                 // a user's job may be the cause; the caller follows with a counted call without that job
-	probing                   // no strike either, and the call is made even while the breaker is open
+	probing                   // it does not count, and the call is made even while the breaker is open
 )
 
-// breaker counts strikes. It opens when so many fall within a window, and stays open until a trial call succeeds or
-// it is reset.
+// breaker is a circuit breaker. It opens when threshold failures fall within a window, and stays open until a trial
+// call succeeds or it is reset.
 type breaker struct {
 	threshold int
 	window    time.Duration
 	now       func() time.Time
 
 	mu      sync.Mutex
-	recent  []time.Time   // guarded by mu; the last strikes, at most as many as open it
+	recent  []time.Time   // guarded by mu; the times of the last failures, at most threshold
 	open    bool          // guarded by mu
 	tried   time.Time     // guarded by mu; when it opened, or admitted the last trial call
 	backoff time.Duration // guarded by mu; from then until the next one
 
-	onProbation bool // guarded by mu; it was closed for a retry, so that one strike opens it again
+	onProbation bool // guarded by mu; half-open: it was closed for a retry, and one failure opens it again
 }
 
 func newBreaker(limits Limits) *breaker {
 	return &breaker{threshold: limits.Strikes, window: limits.Window, now: time.Now}
 }
 
-// recordFailure counts one and reports whether it opened the breaker.
+// recordFailure counts a failure, and reports whether it opened the breaker.
 func (b *breaker) recordFailure() (opened bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -57,8 +57,8 @@ func (b *breaker) recordFailure() (opened bool) {
 	return true
 }
 
-// admitTrial reports whether a call may pass the open breaker now. The caller resets it if that call succeeds.
-// An excused call leaves the trial to the counted one that follows its fault.
+// admitTrial reports whether a call may pass the open breaker now. The caller resets it if that call succeeds. An
+// uncounted call leaves the trial to the counted one that follows its fault.
 func (b *breaker) admitTrial(mode callMode) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"github.com/tetratelabs/wazero/experimental"
 )
 
-// engine is one wazero runtime with one compiled module in it. Plugins with the same code have copies of one engine,
-// each with its own imports and stamp. How a guest is bounded in time is decided here and nowhere else.
+// engine is one wazero runtime with one compiled module. Plugins with the same code have copies of one engine, each
+// with its own imports and stamp.
 type engine struct {
 	runtime wazero.Runtime
 	module  wazero.CompiledModule
@@ -27,8 +27,8 @@ type engine struct {
 // in the host's heap, where no limit reaches them.
 const features = api.CoreFeaturesV2 &^ api.CoreFeatureReferenceTypes
 
-// validate returns an error for the author of a module that is not valid. wazero tells
-// through an engine only, and of those the interpreter takes a tenth of the time.
+// validate checks that a module is valid WebAssembly. wazero validates only while it compiles, and its interpreter does
+// that in a tenth of the time.
 func validate(ctx context.Context, module []byte) (err error) {
 	e := &engine{runtime: wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter().WithCoreFeatures(features))}
 	defer e.close(ctx)
@@ -38,9 +38,8 @@ func validate(ctx context.Context, module []byte) (err error) {
 // newEngine compiles the module. The error of a module that is not valid, or that makes
 // the compiler panic, is for its author.
 func newEngine(ctx context.Context, module []byte, cache wazero.CompilationCache) (*engine, error) {
-	// Guests come back to the host by themselves, because package meter made them so:
-	// interruption by wazero slows compiled code down several times.
-	// The memory limit is the allocator's, which can tell that it was reached.
+	// Package meter makes guests return to the host by themselves, because wazero's own interruption slows compiled
+	// code several times. The allocator enforces the memory limit, so that it can report reaching it.
 	config := wazero.NewRuntimeConfig().WithDebugInfoEnabled(false).WithCoreFeatures(features)
 	if cache != nil {
 		config = config.WithCompilationCache(cache)
@@ -67,7 +66,7 @@ func (e *engine) compile(ctx context.Context, module []byte) (err error) {
 
 // instantiate makes an instance whose memory is m. Its start section runs, nothing else.
 func (e *engine) instantiate(ctx context.Context, m *memory, files wazero.FSConfig, out *output) (_ module, err error) {
-	defer func() { // wazero panics when there is no memory to be had
+	defer func() { // wazero panics if it cannot allocate the memory
 		if r := recover(); r != nil {
 			err = fmt.Errorf("instantiate: %v", r)
 		}
@@ -82,8 +81,7 @@ func (e *engine) instantiate(ctx context.Context, m *memory, files wazero.FSConf
 	return instance, err
 }
 
-// close frees the code and every instance. Errors have nobody to act on them: what
-// wazero closes here is memory.
+// close frees the code and every instance. It ignores errors, because wazero only releases memory here.
 func (e *engine) close(ctx context.Context) {
 	if e.release != nil {
 		e.release(ctx)

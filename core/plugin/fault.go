@@ -12,33 +12,33 @@ import (
 // FaultKind is a way in which a guest fails. It is a metric's label.
 type FaultKind string
 
-// The kinds of fault that the host sees. The scheduler adds its own through Strike.
+// The kinds of fault that the host detects. The scheduler adds its own through Strike.
 const (
 	FaultStart     FaultKind = "start"     // an instance does not start
-	FaultTrap      FaultKind = "trap"      // a panic, or an instruction that cannot go on
-	FaultExit      FaultKind = "exit"      // the guest ended itself, with whatever code
-	FaultDeadline  FaultKind = "deadline"  // no answer in time
-	FaultFuel      FaultKind = "fuel"      // no answer within so much work
-	FaultMemory    FaultKind = "memory"    // died of asking for more than its limit
-	FaultMalformed FaultKind = "malformed" // an answer that is none
-	FaultOutput    FaultKind = "output"    // an answer that is too large
+	FaultTrap      FaultKind = "trap"      // a panic or a WebAssembly trap
+	FaultExit      FaultKind = "exit"      // the guest called exit, with any code
+	FaultDeadline  FaultKind = "deadline"  // the call timed out
+	FaultFuel      FaultKind = "fuel"      // the call exceeded its fuel limit
+	FaultMemory    FaultKind = "memory"    // the guest exceeded its memory limit
+	FaultMalformed FaultKind = "malformed" // an invalid response
+	FaultOutput    FaultKind = "output"    // a response that is too large
 	FaultConfig    FaultKind = "config"    // it refuses a configuration that its schema allows, or lacks a grant
-	FaultOpen      FaultKind = "open"      // not asked, because its circuit is open; no strike
+	FaultOpen      FaultKind = "open"      // not called, because its circuit breaker is open; not counted
 )
 
-// Fault is a guest's failure: not the controller's, and over once its instance is gone.
+// Fault is a guest's failure. It does not affect the controller or later instances.
 type Fault struct {
 	Kind  FaultKind
-	Cause error // with the guest's last words, where it left any
+	Cause error // includes the guest's last output, if any
 }
 
 // Error implements error.
 func (f *Fault) Error() string { return fmt.Sprintf("guest fault %s: %v", f.Kind, f.Cause) }
 
-// FaultKind returns the kind, for who knows faults by this method only.
+// FaultKind returns the kind, for packages that do not import this one.
 func (f *Fault) FaultKind() string { return string(f.Kind) }
 
-// FaultKinds returns the kinds that are strikes.
+// FaultKinds returns the kinds that count toward the circuit breaker.
 func FaultKinds() []FaultKind {
 	return []FaultKind{
 		FaultStart, FaultTrap, FaultExit, FaultDeadline, FaultFuel, FaultMemory, FaultMalformed, FaultOutput, FaultConfig,
@@ -48,7 +48,7 @@ func FaultKinds() []FaultKind {
 // Unwrap returns the cause.
 func (f *Fault) Unwrap() error { return f.Cause }
 
-// faultText is what a fault says in one line, for people who are not at the log.
+// faultText returns a fault as one line for users, who cannot read the log.
 func faultText(err error) string {
 	var fault *Fault
 	if errors.As(err, &fault) {
@@ -57,7 +57,7 @@ func faultText(err error) string {
 	return printable(shorten(err.Error()))
 }
 
-// classify turns the error of a call into the fault that it is.
+// classify turns the error of a call into a Fault of the right kind.
 func classify(err error, denied bool, limits Limits, words string) *Fault {
 	var exit *sys.ExitError
 	switch {

@@ -17,9 +17,8 @@ var (
 	errCancelled = errors.New("the call was cancelled")
 )
 
-// The bounds of what a guest is granted at once, in units of fuel, and how long it should
-// last. Fuel is worth more or less time: a grant grows while the guest is back early and
-// shrinks when it is late. What is counted does not depend on it.
+// A guest gets its fuel in grants of minGrant to maxGrant units, each meant to last grantTime. The size adapts to the
+// guest's speed, and does not affect how much fuel a call uses.
 const (
 	minGrant  = 1 << 10
 	maxGrant  = 1 << 16
@@ -29,9 +28,9 @@ const (
 // maxCharge bounds the CPU time that is charged between two checks. In a longer interval the thread was mostly waiting.
 const maxCharge = 5 * grantTime
 
-// fuelMeter meters one plugin's calls: it gives the guest fuel in small grants, and at each
-// looks at the clock and at the caller. That the guest comes here at all is what lets the
-// host's garbage collector begin. Only the goroutine that has the plugin's turn uses it.
+// fuelMeter limits the calls of one plugin. It gives the guest fuel in small grants, and checks the deadline and the
+// caller's context at each. These returns to the host also let the Go garbage collector stop the goroutine. Only the
+// holder of the plugin's call token uses it.
 type fuelMeter struct {
 	counter api.Global // the guest's; nil while there is none
 	pacer   *pace.Pacer
@@ -52,12 +51,15 @@ type fuelMeter struct {
 // begin starts to meter a call.
 func (t *fuelMeter) begin(ctx context.Context, limits Limits) {
 	t.last = time.Now()
-	t.limit, t.used, t.deadline, t.caller = limits.Fuel, 0, t.last.Add(limits.Deadline), ctx.Err
-	t.grace, t.checked = limits.Deadline, t.last
+	t.checked = t.last
+	t.limit = limits.Fuel
+	t.used = 0
+	t.deadline = t.last.Add(limits.Deadline)
+	t.grace = limits.Deadline
+	t.caller = ctx.Err
 }
 
-// end brings used up to date. It is within the limit: what a guest has left over from one
-// call was granted within the limit of that one.
+// end brings used up to date. It stays within the limit, because the last grant did.
 func (t *fuelMeter) end() {
 	if t.counter == nil { // ended before the instance was made
 		return
@@ -67,7 +69,7 @@ func (t *fuelMeter) end() {
 	t.granted = left
 }
 
-// detach forgets the guest.
+// detach forgets the counter of a discarded instance.
 func (t *fuelMeter) detach() { t.counter, t.granted = nil, 0 }
 
 // tick is called by the guest when its counter is below zero, or before it calls the host. It answers with

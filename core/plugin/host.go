@@ -19,10 +19,10 @@ import (
 // MaxModuleSize is the largest module that is accepted, in bytes.
 const MaxModuleSize = 32 << 20
 
-// Config is what a host needs.
+// Config configures a Host.
 type Config struct {
-	// CacheDir keeps compiled machine code between starts; empty: nowhere. What is in it is
-	// run without further question: nobody else may write there.
+	// CacheDir stores compiled machine code between starts; empty disables the cache. The code in it is trusted, so no
+	// other user may write there.
 	CacheDir string
 	Logger   hclog.Logger // nil: silent
 	// ShareCPU limits guests and the process of CompileInChild to half of a cgroup CPU quota below one CPU, so that
@@ -33,7 +33,7 @@ type Config struct {
 	KeepSharedCode bool
 }
 
-// Limits are the bounds of one plugin. What is zero has the default.
+// Limits are the resource limits of one plugin. A zero field has its default.
 type Limits struct {
 	Memory   int64         // bytes of one instance, default 256 MiB
 	Fuel     int64         // of one call, default 20e9 units; package meter says what one buys
@@ -42,7 +42,7 @@ type Limits struct {
 	Verdict  int64         // bytes of what a check or an admission rule answers, default 64 KiB
 	LogLines int           // in a minute, default 600
 	LogBurst int           // of these in one call, default 100
-	Strikes  int           // how many within Window open the circuit, default 3
+	Strikes  int           // failures within Window that open the circuit breaker, default 3
 	Window   time.Duration // default 10 min
 }
 
@@ -93,11 +93,11 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 	return h, nil
 }
 
-// Load compiles a module, starts an instance of it and asks it to describe itself. name
-// is only for messages about a module that has not said its own yet, such as a file's
-// path. An error says in a sentence what is wrong with the module; a *Fault in it says
-// that the module was run and failed. Compiling takes up to a second for each 2 MiB when the
-// cache does not know the module. If ctx ends first, Load returns and abandons the compilation.
+// Load compiles a module, starts an instance and reads its manifest. name, such as a file's path, identifies the module
+// in errors. An error says what is wrong with the module, and wraps a *Fault if the module ran and failed.
+//
+// Without a cache entry, compiling takes up to a second for each 2 MiB. If ctx ends first, Load returns and abandons
+// the compilation.
 func (h *Host) Load(ctx context.Context, name string, module []byte, limits Limits) (*Plugin, error) {
 	p, err := h.load(ctx, module, limits)
 	if err != nil {
@@ -145,8 +145,8 @@ func checkFormat(module []byte) ([]byte, error) {
 	return preflight(module)
 }
 
-// awaitBuild runs build in a goroutine that it can abandon, because wazero's compiler cannot be interrupted and a
-// process must not wait for it to stop.
+// awaitBuild runs build in a goroutine that it can abandon, because wazero's compiler cannot be interrupted. That
+// goroutine owns the engine until the send on built; if ctx ends first, it closes the engine itself.
 func (h *Host) awaitBuild(ctx context.Context, module []byte, sha string) (*engine, error) {
 	type result struct {
 		engine *engine
@@ -171,8 +171,8 @@ func (h *Host) awaitBuild(ctx context.Context, module []byte, sha string) (*engi
 	}
 }
 
-// build compiles the module with a fuel counter in it, from the cache where that works. A
-// cache that cannot be read or written costs time, never a plugin.
+// build compiles the module with a fuel counter in it, or loads it from the cache. A cache that cannot be read or
+// written only makes this slower.
 func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, error) {
 	h.compile.Lock()
 	defer h.compile.Unlock()

@@ -12,16 +12,16 @@ import (
 
 type module = api.Module
 
-// instance is one running guest. It serves one call at a time, and none after an error:
-// what a guest leaves behind when it dies is not to be trusted, and its memory may be gone.
+// instance is one running guest. It serves one call at a time, and none after an error, because its memory may then be
+// corrupt or freed.
 type instance struct {
 	module module
 	memory *memory
 
 	alloc, describe api.Function
 	configure       api.Function // nil: it cannot
-	work            api.Function // of its kind; nil until the kind is known
-	configured      bool         // it has its configuration
+	work            api.Function // the main export of its kind; nil until the kind is known
+	configured      bool         // it has received its configuration
 	grants          grants
 }
 
@@ -70,13 +70,14 @@ func (i *instance) close(ctx context.Context) {
 	i.memory.Free()
 }
 
-// plan runs one cycle and takes a plan of at most so many bytes. The picture is written straight into the guest's memory.
-func (i *instance) plan(ctx context.Context, picture *abi.Picture, most int64) (*abi.Plan, error) {
+// plan runs one cycle, and returns a plan of at most maxBytes. The scheduling input is encoded directly into the
+// guest's memory.
+func (i *instance) plan(ctx context.Context, picture *abi.Picture, maxBytes int64) (*abi.Plan, error) {
 	size := picture.Size()
 	if err := i.write(ctx, size, picture.Encode); err != nil {
 		return nil, err
 	}
-	answer, err := i.call(ctx, i.work, uint32(min(most, maxMemory-1)), uint64(size))
+	answer, err := i.call(ctx, i.work, uint32(min(maxBytes, maxMemory-1)), uint64(size))
 	if err != nil {
 		return nil, err
 	}
@@ -111,8 +112,8 @@ func (i *instance) writeBytes(ctx context.Context, src []byte) error {
 	return i.write(ctx, len(src), func(dst []byte) { copy(dst, src) })
 }
 
-// call calls a function that answers with a Result. The answer lies in guest memory: it
-// is gone after the next call.
+// call calls an export that returns an abi.Result. The returned bytes are in the guest's memory, and valid until the
+// next call.
 func (i *instance) call(ctx context.Context, f api.Function, most uint32, params ...uint64) ([]byte, error) {
 	results, err := f.Call(ctx, params...)
 	if err != nil {

@@ -13,10 +13,11 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// callJSON makes one call in JSON. The error is the caller's when ctx is done or the plugin
-// is closed or of another kind; anything else, an open circuit included, is fault.
-// A call without a fault commits its state changes to the request's Data. The open circuit of a check or an automation
-// admits trial calls, with backoff, and closes when one succeeds.
+// callJSON makes one call with a JSON request and response. err is set if ctx is done, or the plugin is closed or of
+// another kind. Every other failure, including an open circuit breaker, is returned as fault.
+//
+// A call without a fault commits its state changes to the request's Data. An open circuit breaker admits trial calls
+// with backoff, and closes when one succeeds.
 func (p *Plugin) callJSON(ctx context.Context, kind string, mode callMode, request, answer any, check func() error) (fault, err error) {
 	if p.manifest.Kind != kind {
 		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
@@ -37,7 +38,8 @@ func (p *Plugin) callJSON(ctx context.Context, kind string, mode callMode, reque
 		if err := i.writeBytes(ctx, text); err != nil {
 			return err
 		}
-		response, err := i.call(ctx, i.work, uint32(min(p.limits.Verdict+extraAnswerBytes(request, len(text)), maxMemory-1)), uint64(len(text)))
+		maxResponse := min(p.limits.Verdict+extraAnswerBytes(request, len(text)), maxMemory-1)
+		response, err := i.call(ctx, i.work, uint32(maxResponse), uint64(len(text)))
 		if err != nil {
 			return err
 		}
@@ -73,8 +75,7 @@ func encodeRequest(buffer *bytes.Buffer, request any) ([]byte, error) {
 	return bytes.TrimSuffix(buffer.Bytes(), []byte("\n")), err
 }
 
-// decodeStrictly reads an answer. What the host does not know in it was meant to say
-// something: a misspelt field must not become an answer without it.
+// decodeStrictly decodes a response. It refuses unknown fields, so that a misspelt one is not silently ignored.
 func decodeStrictly(src []byte, to any) error {
 	if answer, ok := to.(*abi.AdmissionAnswer); ok && string(src) == `{"verdict":"`+abi.VerdictAccept+`"}` { // most answers
 		answer.Verdict = abi.VerdictAccept
@@ -94,7 +95,7 @@ func decodeStrictly(src []byte, to any) error {
 	return nil
 }
 
-// checkReason checks what a guest says to people, and makes it fit for a terminal.
+// checkReason validates the reason that a guest gives for a verdict, and removes its control characters.
 func checkReason(text *string, needed bool, verdict string) error {
 	if needed && *text == "" {
 		return fmt.Errorf("verdict %s requires a reason", verdict)

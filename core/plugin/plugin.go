@@ -15,11 +15,15 @@ import (
 	"github.com/rowelhq/rowel/sdk/plancheck"
 )
 
-// ErrClosed is what a closed plugin answers.
+// ErrClosed is the error of every call to a closed plugin.
 var ErrClosed = errors.New("the plugin is closed")
 
-// Plugin is a module that was accepted. Its methods are safe for concurrent use; calls
-// into the guest wait for one another.
+// Plugin is a loaded module. Its methods are safe for concurrent use, and calls into the guest run one at a time.
+//
+// A call takes the token from callToken (acquire) and returns it (release). In between, its goroutine owns the
+// instance, the fuel meter and the other fields that follow callToken, except the atomic ones. The guest and its host
+// functions run on that goroutine. The circuit breaker and the statistics have their own locks, so readers never wait
+// for a call.
 type Plugin struct {
 	manifest abi.Manifest
 	sha256   string
@@ -31,9 +35,9 @@ type Plugin struct {
 	schema   *jsonschema.Schema // nil: it takes no configuration
 	native   *nativePolicy      // see LoadNative
 	direct   *directPolicy      // see LoadDirect; without either, it is a WebAssembly guest
-	stale    atomic.Bool        // the next call throws the instance away first
+	stale    atomic.Bool        // the next call discards the instance first
 
-	callToken chan struct{} // holds a token while nobody calls; who has it owns what is below
+	callToken chan struct{} // holds a token while no call runs
 	closed    bool
 	engine    *engine   // nil: native or closed
 	current   *instance // nil: the next call starts one
@@ -42,7 +46,7 @@ type Plugin struct {
 	imports   dataImports
 
 	settings  Settings
-	onFailure atomic.Pointer[string] // that of settings, to read without the turn
+	onFailure atomic.Pointer[string] // a copy of settings.OnFailure, for readers without the token
 
 	minor  int32                  // of the ABI that it is built for
 	denied atomic.Pointer[string] // why a check was last refused a file
@@ -50,13 +54,13 @@ type Plugin struct {
 
 func newPlugin(sha string, limits Limits, log hclog.Logger) *Plugin {
 	p := &Plugin{sha256: sha, limits: limits, log: log, breaker: newBreaker(limits), callToken: make(chan struct{}, 1)}
-	p.output.log, p.output.fuel, p.output.perMinute, p.output.mostOnce = log, &p.fuel, limits.LogLines, limits.LogBurst
+	p.output = output{log: log, fuel: &p.fuel, perMinute: limits.LogLines, mostOnce: limits.LogBurst}
 	p.imports.fuel = &p.fuel
 	p.callToken <- struct{}{}
 	return p
 }
 
-// readManifest inspects the module, starts the first instance and takes its manifest.
+// readManifest inspects the module, starts the first instance and reads its manifest.
 func (p *Plugin) readManifest(ctx context.Context) error {
 	if err := inspect(p.engine.module, p.limits.Memory); err != nil {
 		return err
@@ -93,24 +97,26 @@ func (p *Plugin) readManifest(ctx context.Context) error {
 	return nil
 }
 
-// Manifest returns how the plugin describes itself.
+// Manifest returns the plugin's description of itself.
 func (p *Plugin) Manifest() abi.Manifest { return p.manifest }
 
-// SHA256 returns the hexadecimal digest of the module's bytes, by which it is known. It is empty for native code.
+// SHA256 returns the hexadecimal digest of the module's bytes. It is empty for native code.
 func (p *Plugin) SHA256() string { return p.sha256 }
 
 // Limits returns the bounds of the plugin.
 func (p *Plugin) Limits() Limits { return p.limits }
 
-// Cycle runs one scheduling cycle. It blocks while another call runs, and then at most
-// for the deadline and one step of the guest. Any failure of the guest is a *Fault, counts as a strike, and costs the
-// instance: the next call has a fresh one. When ctx ends first, its error is returned
-// and nobody is blamed. An open circuit does not stop Cycle: whether to ask is the caller's decision.
+// Cycle calls a policy once. It blocks while another call runs, and then at most for the deadline and one step of the
+// guest.
+//
+// Any failure of the guest is a *Fault. It counts toward the circuit breaker, and the next call gets a fresh instance.
+// If ctx ends first, its error is returned and nothing is counted. An open circuit breaker does not stop Cycle: the
+// caller checks Open.
 func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
 	return p.cycle(ctx, counted, picture)
 }
 
-// ProbePolicy is Cycle without a strike or a plan.
+// ProbePolicy is Cycle without a plan, and a failure is not counted.
 func (p *Plugin) ProbePolicy(ctx context.Context, picture *abi.Picture) error {
 	_, err := p.cycle(ctx, probing, picture)
 	if fault, isFault := errors.AsType[*Fault](err); isFault {
@@ -147,8 +153,8 @@ func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture)
 	return plan, nil
 }
 
-// invoke makes one call of the kind's own: it waits for its turn, runs f, keeps the figures
-// and counts a fault as the mode says.
+// invoke makes one call of the plugin's main export. It takes the call token, runs f, updates the statistics and counts
+// a fault as the mode says.
 func (p *Plugin) invoke(ctx context.Context, mode callMode, f func(context.Context, *instance) error) error {
 	if err := p.acquire(ctx); err != nil {
 		return err
@@ -185,16 +191,15 @@ func (p *Plugin) invoke(ctx context.Context, mode callMode, f func(context.Conte
 	return err
 }
 
-// usesTooMuchMemory reports whether the instance has grown so far that a fresh one is due. A
-// guest's memory never shrinks, and the Go runtime in a guest, which cannot collect
-// between two calls, now and then lets it grow until the limit stops an innocent cycle. A
-// guest keeps nothing, so a fresh instance costs some milliseconds and nobody a strike.
+// usesTooMuchMemory reports whether the instance should be replaced. A guest's memory never shrinks, and the Go runtime
+// in a guest cannot collect garbage between calls, so it may grow until the limit stops an ordinary call. A guest keeps
+// no state, so a fresh instance only costs some milliseconds.
 func (p *Plugin) usesTooMuchMemory() bool {
 	return p.current.memory.usable > uint64(p.limits.Memory)/2
 }
 
-// withInstance runs f on the current instance, or a fresh one, within the limits of fuel and
-// time, and throws the instance away after any error. Only who has the turn may call it.
+// withInstance runs f on the current instance or a fresh one, within the limits of fuel and time. It discards the
+// instance after any error. The caller holds the call token.
 func (p *Plugin) withInstance(ctx context.Context, f func(context.Context, *instance) error) error {
 	if p.Native() {
 		return f(ctx, nil) // native code has no instance
@@ -203,7 +208,7 @@ func (p *Plugin) withInstance(ctx context.Context, f func(context.Context, *inst
 	defer p.output.finish()
 	p.fuel.begin(ctx, p.limits)
 	err := p.ensureInstance(ctx)
-	if err == nil && p.manifest.Kind != "" { // not while it is asked for its manifest
+	if err == nil && p.manifest.Kind != "" { // not during readManifest
 		err = p.classifyError(ctx, p.configureInstance(ctx, p.current))
 	}
 	if err == nil {
@@ -234,10 +239,11 @@ func (p *Plugin) ensureInstance(ctx context.Context) error {
 	return err
 }
 
-// classifyError says whose fault an error is: the caller's, if it gave up, or the guest's.
+// classifyError turns the error of a call into a *Fault, unless the caller has cancelled the call.
 func (p *Plugin) classifyError(ctx context.Context, err error) error {
 	var fault *Fault
-	if err == nil || errors.As(err, &fault) && err == error(fault) {
+	isPlainFault := errors.As(err, &fault) && err == error(fault)
+	if err == nil || isPlainFault {
 		return err
 	}
 	if errors.Is(err, errCancelled) {
@@ -261,14 +267,12 @@ func (p *Plugin) discard(ctx context.Context) {
 	}
 }
 
-// Renew has the next call start a fresh instance. What a call costs in fuel depends on
-// the earlier calls of its instance, whose heap they leave behind: who wants to have the
-// same figures again has to begin where an instance does.
+// Renew makes the next call start a fresh instance. A call's fuel depends on the heap that earlier calls have left, so
+// a repeatable measurement must begin with a fresh instance.
 func (p *Plugin) Renew() { p.stale.Store(true) }
 
-// Strike holds something against the plugin that only the caller can see, such as a
-// proposal that the state machine refuses. It does not touch the instance and logs only
-// that the circuit opens.
+// Strike counts a failure that only the caller can detect, such as a proposal that the state machine refuses. It keeps
+// the instance, and logs only if the circuit breaker opens.
 func (p *Plugin) Strike(kind FaultKind, cause error) {
 	p.stats.recordFailure(kind, cause)
 	opened := p.breaker.recordFailure()
@@ -277,25 +281,25 @@ func (p *Plugin) Strike(kind FaultKind, cause error) {
 	}
 }
 
-// Open reports whether the circuit is open: too many strikes, and nobody has reset it.
+// Open reports whether the circuit breaker is open.
 func (p *Plugin) Open() bool { return p.breaker.isOpen() }
 
-// Retry closes an open circuit if it has been open for long enough: a minute, and twice as long each time that a
-// strike follows. It is for a policy; the calls of other kinds retry by themselves.
+// Retry closes an open circuit breaker after its backoff: a minute, doubled each time that another failure follows. It
+// is for a policy; the calls of other kinds retry by themselves.
 func (p *Plugin) Retry() { p.breaker.retry() }
 
-// Reset closes the circuit and forgets the strikes that led to it. The totals in Stats stay.
+// Reset closes the circuit breaker and forgets the failures that opened it. The totals in Stats stay.
 func (p *Plugin) Reset() { p.breaker.reset() }
 
-// Stats returns the figures so far. It does not wait for a call that runs.
+// Stats returns the statistics so far. It does not wait for a running call.
 func (p *Plugin) Stats() Stats {
 	s := p.stats.read()
 	s.Open, s.FuelLimit = p.breaker.isOpen(), p.limits.Fuel
 	return s
 }
 
-// Close waits for a call that runs, or for ctx, and frees everything. Calls after it
-// answer ErrClosed; closing again does nothing.
+// Close waits for a running call or for ctx, and frees everything. Later calls return ErrClosed, and closing again does
+// nothing.
 func (p *Plugin) Close(ctx context.Context) error {
 	if err := p.acquire(ctx); errors.Is(err, ErrClosed) {
 		return nil

@@ -9,10 +9,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// maxConfigError is the longest text that is taken from a guest which refuses its configuration.
+// maxConfigError is the longest message that is accepted from a guest which refuses its configuration.
 const maxConfigError = 4 << 10
 
-// Settings is what an operator gives a plugin when it is put to work.
+// Settings are the configuration and permissions of an activation.
 type Settings struct {
 	Config json.RawMessage // by the manifest's schema; empty: {}
 	Grants []string        // by name; default none
@@ -28,11 +28,9 @@ func (p *Plugin) OnFailure() string {
 	return p.manifest.OnFailure
 }
 
-// Configure puts the plugin to work with these settings, which every later instance gets as
-// well. It judges the configuration by the schema, refuses unless the grants include those that the
-// manifest asks for, then starts an instance and lets the guest take the configuration. After
-// any error the plugin goes on as it was. A plugin that is never configured has the zero
-// Settings.
+// Configure applies these settings to the current instance and every later one. It validates the configuration against
+// the schema, requires the grants that the manifest requests, and passes the configuration to a fresh instance. After
+// an error the previous settings stay. A plugin that is never configured has the zero Settings.
 func (p *Plugin) Configure(ctx context.Context, settings Settings) error {
 	if err := p.configure(ctx, settings); err != nil {
 		return fmt.Errorf("configure plugin %s %s: %w", p.manifest.Name, p.manifest.Version, err)
@@ -40,8 +38,8 @@ func (p *Plugin) Configure(ctx context.Context, settings Settings) error {
 	return nil
 }
 
-// Takes returns why Configure would refuse these settings as they are, or nil. The guest is
-// not asked: what it is granted may be on another machine.
+// Takes validates settings as Configure does, but without calling the guest, whose granted paths may be on another
+// machine.
 func (p *Plugin) Takes(settings Settings) error {
 	if _, err := p.validateSettings(settings); err != nil {
 		return fmt.Errorf("configure plugin %s %s: %w", p.manifest.Name, p.manifest.Version, err)
@@ -49,7 +47,7 @@ func (p *Plugin) Takes(settings Settings) error {
 	return nil
 }
 
-// validateSettings returns the settings with the configuration as the schema completes it.
+// validateSettings returns the settings with the schema's defaults filled in.
 func (p *Plugin) validateSettings(settings Settings) (Settings, error) {
 	config, err := p.validateConfig(settings.Config)
 	if err != nil {
@@ -77,7 +75,7 @@ func (p *Plugin) configure(ctx context.Context, settings Settings) error {
 		}
 	}
 	before := p.settings
-	p.discard(ctx) // what it may read is decided when an instance starts
+	p.discard(ctx) // its grants are opened when an instance starts
 	p.settings = settings
 	if err := p.withInstance(ctx, func(context.Context, *instance) error { return nil }); err != nil {
 		p.settings = before
@@ -87,8 +85,7 @@ func (p *Plugin) configure(ctx context.Context, settings Settings) error {
 	return nil
 }
 
-// Settings returns what the plugin was put to work with. It waits for a call that runs, or
-// for ctx.
+// Settings returns the settings of the last successful Configure. It waits for a running call, or for ctx.
 func (p *Plugin) Settings(ctx context.Context) (Settings, error) {
 	if err := p.acquire(ctx); err != nil {
 		return Settings{}, err
@@ -97,7 +94,7 @@ func (p *Plugin) Settings(ctx context.Context) (Settings, error) {
 	return p.settings, nil
 }
 
-// checkRequestedGrants names the first grant that a plugin asks for and is not given.
+// checkRequestedGrants returns an error for the first grant that a plugin requests and is not given.
 func checkRequestedGrants(m abi.Manifest, s Settings) error {
 	for _, asked := range m.Grants {
 		if !slices.Contains(s.Grants, asked) {
@@ -107,8 +104,7 @@ func checkRequestedGrants(m abi.Manifest, s Settings) error {
 	return nil
 }
 
-// configureInstance gives an instance the plugin's configuration, once. A guest that takes none
-// is not asked.
+// configureInstance passes the plugin's configuration to an instance, once. A guest without a schema is not called.
 func (p *Plugin) configureInstance(ctx context.Context, i *instance) error {
 	if err := checkRequestedGrants(p.manifest, p.settings); err != nil {
 		return &Fault{FaultConfig, err}

@@ -8,28 +8,28 @@ import (
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 )
 
-// Stats is what a plugin has done since it was loaded.
+// Stats counts a plugin's calls and failures since it was loaded.
 type Stats struct {
-	Cycles       uint64               // asked for, whatever became of them
-	Strikes      map[FaultKind]uint64 // faults, and what the scheduler held against it
+	Cycles       uint64               // calls, including failed ones
+	Strikes      map[FaultKind]uint64 // faults, and failures reported through Strike
 	LastStrike   *StrikeRecord        // nil: none yet
 	Total        time.Duration        // of all cycles, as the host sees it
 	LastDuration time.Duration        // of the last cycle
 	LastFuel     int64                // units that the last cycle used, also where it failed
 	FuelLimit    int64                // that a cycle may use
-	Instances    uint64               // started; one more than were thrown away
+	Instances    uint64               // started so far
 	MemoryPages  uint32               // of 64 KiB, of the instance after its last good cycle
-	Open         bool                 // the circuit is open
+	Open         bool                 // the circuit breaker is open
 }
 
-// StrikeRecord is one strike.
+// StrikeRecord describes one failure.
 type StrikeRecord struct {
 	Kind  FaultKind
 	Cause string
 	Time  time.Time
 }
 
-// statsRecorder keeps the figures. A cycle that runs does not hold up who reads them.
+// statsRecorder holds the statistics under a lock of their own, so that readers do not wait for a call.
 type statsRecorder struct {
 	mu    sync.Mutex
 	stats Stats // guarded by mu
