@@ -52,7 +52,7 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		made = rpc.NewToken(pki.Fingerprint(s.server.config.Credentials.Root()))
 	}
 	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.server.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
-	answer := &wire.CreateTokenResponse{Token: s.toldToken(&token), Secret: made.String()}
+	answer := &wire.CreateTokenResponse{Token: s.tokenMessage(&token), Secret: made.String()}
 	writeOf(ctx).setReply(answer)
 	if _, err := s.server.config.Replica.Propose(ctx, core.CreateToken{Token: token}); err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 	if s.server.config.Credentials == nil && token.Role != core.TokenUser {
 		return core.Refuse(core.Conflict, "join_needs_tls", s.server.config.Name)
 	}
-	if id.User == stranger.User && id.Role < core.RoleAdmin {
+	if id.User == anonymous.User && id.Role < core.RoleAdmin {
 		return core.Refuse(core.Denied, "token_needs_authentication")
 	}
 	if token.Role != core.TokenUser {
@@ -119,8 +119,8 @@ func (s *Server) authority() (*pki.Authority, error) {
 	return s.config.Authority()
 }
 
-// toldToken is a token's message without its hash, and with the right that it has in effect.
-func (s accessService) toldToken(t *core.Token) *wire.Token {
+// tokenMessage is a token's message without its hash, and with the right that it has in effect.
+func (s accessService) tokenMessage(t *core.Token) *wire.Token {
 	m := wire.FromToken(t)
 	m.Hash, m.ActsFor = "", cmp.Or(t.ActsFor, s.server.formerRight(t))
 	return m
@@ -129,17 +129,17 @@ func (s accessService) toldToken(t *core.Token) *wire.Token {
 // listTokens lists tokens.
 func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 	answer := &wire.ListTokensResponse{Roles: map[string]string{}}
-	for _, token := range s.server.config.View().Tokens(ownAlone(callerOf(ctx))) {
-		answer.Tokens = append(answer.Tokens, s.toldToken(token))
+	for _, token := range s.server.config.View().Tokens(tokenOwnerFilter(callerOf(ctx))) {
+		answer.Tokens = append(answer.Tokens, s.tokenMessage(token))
 		if token.Role == core.TokenUser && token.ActsFor != core.ActsForUsers { // that has the role of whom it acts for
-			answer.Roles[token.ID] = s.server.holderOf(token, s.server.config.Credentials == nil).Role.String()
+			answer.Roles[token.ID] = s.server.storedTokenIdentity(token, s.server.config.Credentials == nil).Role.String()
 		}
 	}
 	return answer, nil
 }
 
-// ownAlone returns whose tokens somebody may touch, "" for everybody's.
-func ownAlone(id identity) string {
+// tokenOwnerFilter returns whose tokens somebody may touch, "" for everybody's.
+func tokenOwnerFilter(id identity) string {
 	if id.Role >= core.RoleAdmin {
 		return ""
 	}
@@ -148,7 +148,7 @@ func ownAlone(id identity) string {
 
 // revokeToken makes a token worth nothing.
 func (s accessService) revokeToken(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
-	_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: ownAlone(id), By: id.User})
+	_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: tokenOwnerFilter(id), By: id.User})
 	return &wire.RevokeTokenResponse{}, err
 }
 

@@ -151,7 +151,7 @@ func TestAuditTrailHasWhoDidWhatAndWhoMayNot(t *testing.T) {
 	for range 3 {
 		_ = r.client(r.address).Drain(t.Context(), []string{"n1"}, "test") // unauthenticated
 	}
-	if err := r.server.record(t.Context(), r.server.trail.take()); err != nil {
+	if err := r.server.sendAuditEvents(t.Context(), r.server.auditQueue.take()); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := save(t, client, false); err != nil {
@@ -187,7 +187,7 @@ func TestAuditTrailHasWhoDidWhatAndWhoMayNot(t *testing.T) {
 
 func TestFloodOfDenialsIsFewEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		gathered := &trail{ready: make(chan struct{}, 1)}
+		gathered := &auditQueue{ready: make(chan struct{}, 1)}
 		for i := range 100_000 {
 			gathered.add(core.AuditEvent{User: fmt.Sprint("u", i%1000), Denied: true, Refused: "no"})
 		}

@@ -134,13 +134,13 @@ func TestJobsGiveNoAccountThatIsNotTheUsers(t *testing.T) {
 		r.must(core.SubmitJobs{RequestKey: name, Jobs: []core.Submission{job}})
 	}
 	for name, want := range map[string]uint32{"was-root": noID, "was-rowel": noID, "tenant": noID, "deleted": noID, "away": 7030} {
-		if got := r.server.person(name).UID; got != want {
+		if got := r.server.userIdentity(name).UID; got != want {
 			t.Errorf("%s has the UID %d, want %d", name, got, want)
 		}
 	}
 	admin := identity{Role: core.RoleAdmin}
 	for name, want := range map[string]core.Code{"tenant": "", "away": "account_unavailable"} {
-		if err := r.server.delegate(admin, &core.JobSpec{User: name}); core.CodeOf(err) != want {
+		if err := r.server.setDelegatedOwner(admin, &core.JobSpec{User: name}); core.CodeOf(err) != want {
 			t.Errorf("an admin's job for %s: %v", name, err)
 		}
 	}
@@ -149,13 +149,13 @@ func TestJobsGiveNoAccountThatIsNotTheUsers(t *testing.T) {
 func TestLastKnownAccountSubmitsUnlessGroupsMatter(t *testing.T) {
 	r, _ := withNodes(t, newSite(t).credentials("ctl-1"), "")
 	r.server.accounts.fail("bob", otherUID, account{name: "bob", uid: otherUID, gid: otherUID}, errNoSuchUser)
-	id := r.server.person("bob")
+	id := r.server.userIdentity("bob")
 	job := core.JobSpec{GID: otherUID}
-	if err := errors.Join(r.server.authorize(wireconnect.JobServiceSubmitProcedure, id), r.server.sign(id, &job),
+	if err := errors.Join(r.server.authorize(wireconnect.JobServiceSubmitProcedure, id), r.server.setJobOwner(id, &job),
 		r.server.checkGroups(r.store.View(), &job)); err != nil || job.UID != otherUID {
 		t.Errorf("the job has the UID %d: %v", job.UID, err)
 	}
-	if err := r.server.sign(id, &core.JobSpec{GID: 500}); core.KindOf(err) != core.Unavailable {
+	if err := r.server.setJobOwner(id, &core.JobSpec{GID: 500}); core.KindOf(err) != core.Unavailable {
 		t.Errorf("with another group: %v", err)
 	}
 	_, seen := r.store.View().Spec()

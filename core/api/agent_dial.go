@@ -61,13 +61,13 @@ func connectionFailed(err error) failedStream {
 // upgradedStream reports the end of a leadership as a Connect stream does.
 type upgradedStream struct {
 	*agentconn.Client
-	successor func(deposed bool) *invitation // waits for an election; nil: the agent has no standby connections
+	awaitInvitation func(deposed bool) *invitation // waits for an election; nil: the agent has no standby connections
 }
 
 func (s upgradedStream) Receive() (*wire.ControllerMessage, error) {
 	message, err := s.Client.Receive()
-	if kind := core.KindOf(err); err != nil && s.successor != nil && (kind == core.NotLeader || kind == core.Unavailable) {
-		if next := s.successor(kind == core.NotLeader); next != nil {
+	if kind := core.KindOf(err); err != nil && s.awaitInvitation != nil && (kind == core.NotLeader || kind == core.Unavailable) {
+		if next := s.awaitInvitation(kind == core.NotLeader); next != nil {
 			return nil, fmt.Errorf("%w; %w", err, &agent.NotLeaderError{Leader: next.address})
 		}
 	}

@@ -139,7 +139,7 @@ func fakeController(t *testing.T, handler http.HandlerFunc) *httptest.Server {
 
 func TestAgentSocketDoesNotUseAnOldController(t *testing.T) {
 	old := fakeController(t, func(w http.ResponseWriter, r *http.Request) {
-		if _, known := rights[r.URL.Path]; known {
+		if _, known := callRules[r.URL.Path]; known {
 			t.Errorf("an old controller would run %s with the agent's permissions", r.URL.Path)
 		}
 		http.NotFound(w, r)

@@ -31,22 +31,22 @@ func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
 
 func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
 	s := &standbyDialer{dial: AgentDialer(options...), invitations: make(chan invitation), stop: map[string]context.CancelFunc{}}
-	s.hurry = make(chan time.Duration)
+	s.redialSoon = make(chan time.Duration)
 	for _, option := range options {
 		option(&s.options)
 	}
-	s.follow = func(wanted agentconn.Standbys) { s.keepAll(ctx, wanted) }
-	s.redial = func(address string) { s.offer(ctx, address, false) }
+	s.onFollowers = func(wanted agentconn.Standbys) { s.setFollowers(ctx, wanted) }
+	s.redial = func(address string) { s.connectAndOffer(ctx, address, false) }
 	return s
 }
 
 type standbyDialer struct {
 	dial        agent.Dialer
 	options     rpc.Options
-	follow      func(agentconn.Standbys)
+	onFollowers func(agentconn.Standbys)
 	redial      func(address string)
 	invitations chan invitation
-	hurry       chan time.Duration         // to keep, between its attempts: the delay of the next one
+	redialSoon  chan time.Duration         // to keep, between its attempts: the delay of the next one
 	accepted    atomic.Pointer[invitation] // for the next stream
 	connected   atomic.Int32               // connections that may bring an invitation
 
@@ -61,7 +61,7 @@ type invitation struct {
 }
 
 func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.Stream, err error) {
-	switch next := s.successor(ctx, 0); {
+	switch next := s.awaitInvitation(ctx, 0); {
 	case next == nil:
 		stream, err = s.dial(ctx, address)
 	case next.address != address:
@@ -72,25 +72,25 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 		stream = upgradedStream{Client: next.client}
 	}
 	if upgraded, ok := stream.(upgradedStream); ok {
-		upgraded.OnStandbys = s.follow
-		upgraded.successor = func(deposed bool) *invitation {
+		upgraded.OnStandbys = s.onFollowers
+		upgraded.awaitInvitation = func(deposed bool) *invitation {
 			_ = upgraded.CloseResponse() // before the next connection to this controller opens
 
 			if !deposed && upgraded.ElectionWait() > 0 && s.connected.Load() > 0 { // perhaps only this connection broke
 				defer time.AfterFunc(rand.N(redialSpread), func() { s.redial(address) }).Stop()
 			}
-			return s.successor(ctx, upgraded.ElectionWait())
+			return s.awaitInvitation(ctx, upgraded.ElectionWait())
 		}
 		return upgraded, nil
 	}
 	return stream, err
 }
 
-// successor returns the invitation that the agent is to follow, or nil if none comes in time.
-func (s *standbyDialer) successor(ctx context.Context, wait time.Duration) *invitation {
+// awaitInvitation returns the invitation that the agent is to follow, or nil if none comes in time.
+func (s *standbyDialer) awaitInvitation(ctx context.Context, wait time.Duration) *invitation {
 	if s.accepted.Load() == nil && s.connected.Load() > 0 {
 		for more := wait > 0; more; { // the next leader may be a follower without a standby connection
-			more = chans.Offer(s.hurry, rand.N(wait)/2)
+			more = chans.Offer(s.redialSoon, rand.N(wait)/2)
 		}
 		select {
 		case next := <-s.invitations:
@@ -102,7 +102,7 @@ func (s *standbyDialer) successor(ctx context.Context, wait time.Duration) *invi
 	return s.accepted.Load()
 }
 
-func (s *standbyDialer) keepAll(ctx context.Context, wanted agentconn.Standbys) {
+func (s *standbyDialer) setFollowers(ctx context.Context, wanted agentconn.Standbys) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for address, stop := range s.stop {
@@ -115,33 +115,33 @@ func (s *standbyDialer) keepAll(ctx context.Context, wanted agentconn.Standbys) 
 		if s.stop[address] == nil {
 			kept, stop := context.WithCancel(ctx)
 			s.stop[address] = stop
-			go s.keep(kept, address, max(time.Second, wanted.Within))
+			go s.maintain(kept, address, max(time.Second, wanted.Within))
 		}
 	}
 }
 
-// keep holds a standby connection until ctx is done. It reports no error, since the agent works without one.
-func (s *standbyDialer) keep(ctx context.Context, address string, within time.Duration) {
+// maintain holds a standby connection until ctx is done. It reports no error, since the agent works without one.
+func (s *standbyDialer) maintain(ctx context.Context, address string, within time.Duration) {
 	backoff := retry.New(within, max(within, 5*time.Minute), retry.FullJitter)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(backoff.Next()):
-		case delay := <-s.hurry:
+		case delay := <-s.redialSoon:
 			retry.Sleep(ctx, delay)
 		}
 		began := time.Now()
-		s.offer(ctx, address, true)
+		s.connectAndOffer(ctx, address, true)
 		if time.Since(began) > time.Minute {
 			backoff.Reset()
 		}
 	}
 }
 
-// offer connects to a controller, and passes the connection to successor if that controller leads. With standby it
+// connectAndOffer connects to a controller, and passes the connection to successor if that controller leads. With standby it
 // waits until the controller does.
-func (s *standbyDialer) offer(ctx context.Context, address string, standby bool) {
+func (s *standbyDialer) connectAndOffer(ctx context.Context, address string, standby bool) {
 	conn, request, err := rpc.DialHTTP1(ctx, address, s.options, wireconnect.AgentServiceConnectProcedure)
 	if err != nil {
 		return

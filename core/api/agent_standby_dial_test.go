@@ -106,7 +106,7 @@ func TestFollowerInvitesNoAgent(t *testing.T) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		s.offer(ctx, b.follower.address, true)
+		s.connectAndOffer(ctx, b.follower.address, true)
 	}()
 	b.awaitStandbys(t, 2)
 	time.Sleep(100 * time.Millisecond) // an invitation would be sent at once
@@ -120,11 +120,11 @@ func TestFollowerInvitesNoAgent(t *testing.T) {
 
 func TestSuccessorWaitsOnlyWhileAnInvitationCanCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &standbyDialer{invitations: make(chan invitation), hurry: make(chan time.Duration)}
+		s := &standbyDialer{invitations: make(chan invitation), redialSoon: make(chan time.Duration)}
 		waits := func(what string, want time.Duration, invited bool) {
 			t.Helper()
 			began := time.Now()
-			same(t, what+": invited", s.successor(t.Context(), time.Minute) != nil, invited)
+			same(t, what+": invited", s.awaitInvitation(t.Context(), time.Minute) != nil, invited)
 			same(t, what+": waited", time.Since(began), want)
 		}
 		waits("without a connection", 0, false)
@@ -142,9 +142,9 @@ func TestEachNamedFollowerHasOneKeeper(t *testing.T) {
 	for _, address := range []string{"kept", "dropped"} {
 		s.stop[address] = func() { stopped = append(stopped, address) }
 	}
-	s.keepAll(cancelled(t.Context()), agentconn.Standbys{Addresses: []string{"kept", "new"}, Within: time.Hour})
+	s.setFollowers(cancelled(t.Context()), agentconn.Standbys{Addresses: []string{"kept", "new"}, Within: time.Hour})
 	same(t, "keepers", slices.Sorted(maps.Keys(s.stop)), []string{"kept", "new"})
-	s.keepAll(t.Context(), agentconn.Standbys{})
+	s.setFollowers(t.Context(), agentconn.Standbys{})
 	same(t, "stopped", stopped, []string{"dropped", "kept"})
 }
 
@@ -199,9 +199,9 @@ func TestStandbyInvitationOutlastsTheOldLeadersTimeout(t *testing.T) {
 	b := newStandingBy(t)
 	b.follower.leads.Store(true)
 	s := &standbyDialer{options: b.options, invitations: make(chan invitation)}
-	go s.offer(t.Context(), b.follower.address, true)
-	s.offer(t.Context(), b.follower.address, false) // an ordinary connection is given up after a second
-	s.offer(t.Context(), b.follower.address, false)
+	go s.connectAndOffer(t.Context(), b.follower.address, true)
+	s.connectAndOffer(t.Context(), b.follower.address, false) // an ordinary connection is given up after a second
+	s.connectAndOffer(t.Context(), b.follower.address, false)
 	select {
 	case next := <-s.invitations:
 		same(t, "the invitation", next.address, b.follower.address)

@@ -199,9 +199,9 @@ func TestALostLeaderHurriesMissingStandbyConnections(t *testing.T) {
 	b.follower.leads.Store(true)
 	s := newStandbyDialer(t.Context(), WithTLS(b.options.TLS))
 	s.connected.Store(1) // to a follower that loses the election
-	s.follow(agentconn.Standbys{Addresses: []string{b.follower.address}, Within: 1000 * time.Hour})
+	s.onFollowers(agentconn.Standbys{Addresses: []string{b.follower.address}, Within: 1000 * time.Hour})
 	for range 20 {
-		if s.successor(t.Context(), time.Second) != nil {
+		if s.awaitInvitation(t.Context(), time.Second) != nil {
 			return
 		}
 	}

@@ -29,7 +29,7 @@ func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wi
 // upgradable serves the agents that ask for an upgrade, and passes other requests on.
 func (s agentService) upgradable(next http.Handler) http.Handler {
 	const procedure = wireconnect.AgentServiceConnectProcedure
-	refusals, guard := connect.NewErrorWriter(), &guard{s.server}
+	refusals, interceptor := connect.NewErrorWriter(), &interceptor{s.server}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, _ := r.Context().Value(connectionKey{}).(*connection)
 		if conn == nil || !agentconn.Requested(r) {
@@ -39,7 +39,7 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 		standby := r.Header.Get(agentconn.StandbyHeader) != ""
 		if !standby {
 			if err := s.redirect(r.Context()); err != nil {
-				guard.answered(procedure, time.Time{}, &err)
+				interceptor.recordOutcome(procedure, time.Time{}, &err)
 				_ = refusals.Write(w, r, err) // the agent may be gone
 				return
 			}
@@ -54,13 +54,13 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 		if !s.server.upgraded.start(func(serving context.Context) {
 			ctx := context.WithValue(context.WithValue(serving, connectionKey{}, conn), callerKey{}, id)
 			if standby {
-				if err := s.server.standBy(ctx, stream, header); err != nil {
+				if err := s.server.holdStandby(ctx, stream, header); err != nil {
 					stream.End(err)
 					return
 				}
 			}
 			stream.Start()
-			stream.End(rpc.FromStatus(guard.stream(ctx, procedure, header, func(ctx context.Context) error {
+			stream.End(rpc.FromStatus(interceptor.stream(ctx, procedure, header, func(ctx context.Context) error {
 				return s.serve(ctx, conn.address, stream, stream.Abort)
 			})))
 		}) {

@@ -19,8 +19,8 @@ const unacknowledgedTimeout = 10 * time.Second
 func (s attachedJobService) Attend(
 	ctx context.Context, request *connect.Request[wire.AttendRequest], stream *connect.ServerStream[wire.AttendResponse],
 ) error {
-	if conn, _ := ctx.Value(connectionKey{}).(*connection); conn != nil && conn.guest != nil {
-		rpc.LimitUnacknowledged(conn.guest, unacknowledgedTimeout) // unlike a ping, it tolerates a stopped process
+	if conn, _ := ctx.Value(connectionKey{}).(*connection); conn != nil && conn.preAuth != nil {
+		rpc.LimitUnacknowledged(conn.preAuth, unacknowledgedTimeout) // unlike a ping, it tolerates a stopped process
 	}
 	if here, err := readStream(ctx, s.server, false, request, wireconnect.AttachedJobServiceClient.Attend, stream); !here {
 		return err
@@ -29,7 +29,7 @@ func (s attachedJobService) Attend(
 	switch {
 	case job == nil || s.server.config.Attend == nil:
 		return nil
-	case !s.server.sightOf(ctx).owns(job):
+	case !s.server.jobAccessOf(ctx).owns(job):
 		return core.Refuse(core.Denied, "attend_denied", job.DisplayID())
 	}
 	return s.server.config.Attend(ctx, job.ID, func(notice string) error { return stream.Send(&wire.AttendResponse{Notice: notice}) })

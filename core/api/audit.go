@@ -17,26 +17,26 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// attempt is a call as the audit trail sees it.
-type attempt struct {
-	call     string
-	target   string      // what it is about, if that was heard
-	everyday bool        // told of if it is denied, and only then
-	aside    bool        // no command tells of it
-	told     atomic.Bool // with a command, or by the controller that it was passed on to
+// requestState is a call as the audit trail sees it.
+type requestState struct {
+	call            string
+	target          string      // what it is about, if that was heard
+	auditOnlyDenial bool        // told of if it is denied, and only then
+	ownEvent        bool        // no command tells of it
+	audited         atomic.Bool // with a command, or by the controller that it was passed on to
 
 	key   string // its idempotency key; empty: none
 	write *write // set on the leader if it has a key
 }
 
-// newAttempt returns a call that is everyday if it is what everybody does: to look, and to submit
+// newRequestState returns a call that is everyday if it is what everybody does: to look, and to submit
 // jobs and change their own. The jobs tell of that.
-func (s *Server) newAttempt(call string, id identity) *attempt {
-	r := rights[call]
+func (s *Server) newRequestState(call string, id identity) *requestState {
+	r := callRules[call]
 	others := r.scope == owned && (id.Role >= core.RoleOperator || s.config.View().Rules().Coordinator(id.User) ||
 		strings.HasPrefix(id.From, webOrigin))
-	everyday := r.takes < core.RoleOperator && !others && !r.recorded || r.agents || r.controllers
-	return &attempt{call: call, everyday: everyday, aside: r.aside}
+	everyday := r.role < core.RoleOperator && !others && !r.alwaysAudited || r.agents || r.controllers
+	return &requestState{call: call, auditOnlyDenial: everyday, ownEvent: r.ownEvent}
 }
 
 func eventOf(call string, id identity) core.AuditEvent {
@@ -45,42 +45,42 @@ func eventOf(call string, id identity) core.AuditEvent {
 }
 
 // event returns what the trail tells of the call, which somebody made.
-func (a *attempt) event(by identity) core.AuditEvent {
+func (a *requestState) event(by identity) core.AuditEvent {
 	event := eventOf(a.call, by)
 	event.Target = a.target
 	return event
 }
 
-// witnessed puts commands into the log together with who asked for them. Those that are proposed
+// auditingReplica puts commands into the log together with who asked for them. Those that are proposed
 // together are submissions, which tell of themselves.
-type witnessed struct{ Replica }
+type auditingReplica struct{ Replica }
 
 // Propose replicates a command with its audit event and its receipt, where the call has them.
-func (w witnessed) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+func (w auditingReplica) Propose(ctx context.Context, command core.Command) (core.Result, error) {
 	id := callerOf(ctx)
-	if id.attempt == nil || id.attempt.everyday && id.attempt.write == nil {
+	if id.request == nil || id.request.auditOnlyDenial && id.request.write == nil {
 		return w.Replica.Propose(ctx, command)
 	}
-	target, telling := targetOf(command)
-	if !telling {
+	target, audited := targetOf(command)
+	if !audited {
 		return w.Replica.Propose(ctx, command)
 	}
 	wrapped := command
-	if !id.attempt.everyday {
-		id.attempt.told.Store(true)
-		event := id.attempt.event(id)
+	if !id.request.auditOnlyDenial {
+		id.request.audited.Store(true)
+		event := id.request.event(id)
 		event.Target = target
 		wrapped = core.Audited{Command: command, Event: event}
 	}
-	if id.attempt.write != nil {
-		return id.attempt.write.propose(ctx, command, wrapped)
+	if id.request.write != nil {
+		return id.request.write.propose(ctx, command, wrapped)
 	}
 	return w.Replica.Propose(ctx, wrapped)
 }
 
 // targetOf says in words what a command is about; false for one that is a mere part of
 // another.
-func targetOf(command core.Command) (target string, telling bool) {
+func targetOf(command core.Command) (target string, audited bool) {
 	switch c := command.(type) {
 	case core.BeginUpload, core.UploadPiece:
 		return "", false
@@ -101,7 +101,7 @@ func targetOf(command core.Command) (target string, telling bool) {
 	case core.DrainNode:
 		return "node " + c.Name, true
 	case interface{ Selection() core.JobSelection }:
-		return selected(new(c.Selection())), true
+		return selectionText(new(c.Selection())), true
 	case core.InstallPlugin:
 		return "plugin " + c.Plugin.Ref().String(), true
 	case core.RemovePlugin:
@@ -148,8 +148,8 @@ func targetOf(command core.Command) (target string, telling bool) {
 	return "", true
 }
 
-// selected names jobs, or how they were picked.
-func selected(s *core.JobSelection) string {
+// selectionText names jobs, or how they were picked.
+func selectionText(s *core.JobSelection) string {
 	var words []string
 	for _, ref := range s.Refs {
 		name := fmt.Sprint(ref.ID)
@@ -172,45 +172,45 @@ func selected(s *core.JobSelection) string {
 	return "jobs " + strings.Join(words, " ")
 }
 
-// conclude tells of a call that no command has told of: if it did something beside the state,
+// auditOutcome tells of a call that no command has told of: if it did something beside the state,
 // or if somebody wanted what they may not have.
-func (s *Server) conclude(id identity, err error) {
-	if id.attempt == nil || id.attempt.told.Load() {
+func (s *Server) auditOutcome(id identity, err error) {
+	if id.request == nil || id.request.audited.Load() {
 		return
 	}
 	if err != nil {
-		s.denied(id, err)
-	} else if id.attempt.aside {
-		s.trail.add(id.attempt.event(id))
+		s.auditDenial(id, err)
+	} else if id.request.ownEvent {
+		s.auditQueue.add(id.request.event(id))
 	}
 }
 
-// denied tells of an error if it says that somebody may not do what they tried.
-func (s *Server) denied(id identity, err error) {
-	if id.attempt == nil || core.KindOf(err) != core.Denied {
+// auditDenial tells of an error if it says that somebody may not do what they tried.
+func (s *Server) auditDenial(id identity, err error) {
+	if id.request == nil || core.KindOf(err) != core.Denied {
 		return
 	}
-	event := id.attempt.event(id)
+	event := id.request.event(id)
 	event.Refused, event.Coded, event.Denied = err.Error(), core.MessageOf(err), true
-	s.trail.add(event)
+	s.auditQueue.add(event)
 }
 
 // Bounds on events that wait to be told.
 const (
 	maxWaitingEvents = 64
-	tellEvery        = 10 * time.Second
+	auditFlushEvery  = 10 * time.Second
 )
 
-// trail gathers events that no command carries: denials, and what changes something beside
+// auditQueue gathers events that no command carries: denials, and what changes something beside
 // the state. However many there are, the log gets few.
-type trail struct {
+type auditQueue struct {
 	mu      sync.Mutex
 	waiting []core.AuditEvent // guarded by mu; equal ones are one
-	others  uint32            // guarded by mu; denials for which there was no room
+	dropped uint32            // guarded by mu; denials for which there was no room
 	ready   chan struct{}     // a token once something waits that is no denial
 }
 
-func (t *trail) add(event core.AuditEvent) {
+func (t *auditQueue) add(event core.AuditEvent) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range t.waiting {
@@ -223,7 +223,7 @@ func (t *trail) add(event core.AuditEvent) {
 		}
 	}
 	if len(t.waiting) >= maxWaitingEvents && event.Denied {
-		t.others++
+		t.dropped++
 		return
 	}
 	event.At, event.Times = time.Now().UTC(), 1
@@ -234,31 +234,31 @@ func (t *trail) add(event core.AuditEvent) {
 }
 
 // take returns what waits.
-func (t *trail) take() []core.AuditEvent {
+func (t *auditQueue) take() []core.AuditEvent {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	events := t.waiting
-	if t.others > 0 {
+	if t.dropped > 0 {
 		events = append(events, core.AuditEvent{
-			At: time.Now().UTC(), User: "several", Denied: true, Refused: "further denials were not recorded individually", Times: t.others,
+			At: time.Now().UTC(), User: "several", Denied: true, Refused: "further denials were not recorded individually", Times: t.dropped,
 		})
 	}
-	t.waiting, t.others = nil, 0
+	t.waiting, t.dropped = nil, 0
 	return events
 }
 
-// tell has events recorded until ctx is done: at once, but for denials.
-func (s *Server) tell(ctx context.Context) error {
+// flushAuditQueue has events recorded until ctx is done: at once, but for denials.
+func (s *Server) flushAuditQueue(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(retry.UntilTick(tellEvery)):
-		case <-s.trail.ready:
+		case <-time.After(retry.UntilTick(auditFlushEvery)):
+		case <-s.auditQueue.ready:
 		}
-		for events := s.trail.take(); len(events) > 0; {
+		for events := s.auditQueue.take(); len(events) > 0; {
 			n := min(len(events), maxWaitingEvents)
-			if err := s.record(ctx, events[:n]); err != nil {
+			if err := s.sendAuditEvents(ctx, events[:n]); err != nil {
 				s.log.Warn("audit log events dropped", "events", len(events), "error", err)
 				break
 			}
@@ -270,12 +270,12 @@ func (s *Server) tell(ctx context.Context) error {
 // recordRetryDelay is the wait before events are sent again while there is no leader.
 const recordRetryDelay = 150 * time.Millisecond
 
-// record hands events to the leader.
-func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
-	ctx, cancel := context.WithTimeout(ctx, tellEvery)
+// sendAuditEvents hands events to the leader.
+func (s *Server) sendAuditEvents(ctx context.Context, events []core.AuditEvent) error {
+	ctx, cancel := context.WithTimeout(ctx, auditFlushEvery)
 	defer cancel()
 	for {
-		err := s.recordNow(ctx, events)
+		err := s.trySendAuditEvents(ctx, events)
 		if kind := core.KindOf(err); kind != core.Unavailable && kind != core.NotLeader {
 			return err
 		}
@@ -285,7 +285,7 @@ func (s *Server) record(ctx context.Context, events []core.AuditEvent) error {
 	}
 }
 
-func (s *Server) recordNow(ctx context.Context, events []core.AuditEvent) error {
+func (s *Server) trySendAuditEvents(ctx context.Context, events []core.AuditEvent) error {
 	leader, err := leaderConn(s, nil)
 	if err != nil {
 		return err

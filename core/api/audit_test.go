@@ -23,7 +23,7 @@ func TestEveryDenialIsInTheTrail(t *testing.T) {
 			r, job := populated(t, "")
 			answer := r.call(t, method, who.uid, job)
 			denied := strings.Contains(answer, "permission_denied") || strings.Contains(answer, "belongs to")
-			if told := r.server.trail.take(); denied && (len(told) != 1 || !told[0].Denied) {
+			if told := r.server.auditQueue.take(); denied && (len(told) != 1 || !told[0].Denied) {
 				t.Errorf("%s is denied %s, and the trail has %+v", who.name, method.FullName(), told)
 			}
 		}
@@ -47,7 +47,7 @@ func TestEverydayCallsAreThoseOfUsersOnTheirOwnJobs(t *testing.T) {
 		"a user creates a token":     {wireconnect.AccessServiceCreateTokenProcedure, asAlice, false},
 		"an agent renews":            {wireconnect.CertificateServiceRenewProcedure, identity{agent: "n1"}, true},
 	} {
-		same(t, name, f.server.newAttempt(c.call, c.caller).everyday, c.everyday)
+		same(t, name, f.server.newRequestState(c.call, c.caller).auditOnlyDenial, c.everyday)
 	}
 }
 
@@ -58,9 +58,9 @@ func TestCommandsCarryAnAuditEventAndAReceiptWhereTheCallHasThem(t *testing.T) {
 	}{{true, false, 0}, {true, true, 0}, {false, false, 1}, {false, true, 1}} {
 		f := newFixture(t)
 		caller := asAlice
-		caller.attempt = &attempt{everyday: c.everyday}
+		caller.request = &requestState{auditOnlyDenial: c.everyday}
 		if c.keyed {
-			caller.attempt.write = &write{server: f.server, secret: make([]byte, 32)}
+			caller.request.write = &write{server: f.server, secret: make([]byte, 32)}
 		}
 		valueOf(f.config.Replica.Propose(caller.context(), core.CancelJobs{JobSelection: selecting(f.pending()), By: "alice"}))
 		_, keyed := f.proposed[0].(core.Keyed)
@@ -111,15 +111,15 @@ func TestCallIsAuditedAtItsEndUnlessACommandHasBeen(t *testing.T) {
 		"one beside the state":   {true, false, nil, []bool{false}},
 	} {
 		s := newFixture(t).server
-		caller := identity{attempt: &attempt{aside: c.aside}}
+		caller := identity{request: &requestState{ownEvent: c.aside}}
 		if c.told {
-			s.carry(caller, http.Header{})
+			s.forwardIdentity(caller, http.Header{})
 		}
-		s.conclude(caller, c.err)
-		s.conclude(identity{}, c.err)
-		s.denied(identity{}, c.err)
+		s.auditOutcome(caller, c.err)
+		s.auditOutcome(identity{}, c.err)
+		s.auditDenial(identity{}, c.err)
 		var denied []bool
-		for _, event := range s.trail.take() {
+		for _, event := range s.auditQueue.take() {
 			denied = append(denied, event.Denied)
 		}
 		sameList(t, name, denied, c.denied...)
@@ -127,7 +127,7 @@ func TestCallIsAuditedAtItsEndUnlessACommandHasBeen(t *testing.T) {
 }
 
 func TestTrailMergesAndDropsOnlyDenials(t *testing.T) {
-	var waiting trail
+	var waiting auditQueue
 	for range maxWaitingEvents + 1 {
 		waiting.add(core.AuditEvent{User: "ann"})
 	}
@@ -149,10 +149,10 @@ func TestAuditEventsAreSentAgainOnlyWhileThereIsNoLeader(t *testing.T) {
 				}
 				return nil
 			}
-			same(t, "recorded after "+kind.String(), f.server.record(t.Context(), nil) == nil, attempts == 2)
+			same(t, "recorded after "+kind.String(), f.server.sendAuditEvents(t.Context(), nil) == nil, attempts == 2)
 			same(t, "attempts after "+kind.String(), n, attempts)
 			f.loseLeader()
-			coded(t, "a leader that never comes", f.server.record(t.Context(), nil), "no_leader")
+			coded(t, "a leader that never comes", f.server.sendAuditEvents(t.Context(), nil), "no_leader")
 		})
 	}
 }
@@ -162,11 +162,11 @@ func TestRestOfABatchOfAuditEventsIsDroppedAfterAFailure(t *testing.T) {
 		f, attempts := newFixture(t), 0
 		f.refuse = func(core.Command) error { attempts++; return core.Errorf(core.Unknown, "lost") }
 		for range maxWaitingEvents + 1 {
-			f.server.trail.add(core.AuditEvent{})
+			f.server.auditQueue.add(core.AuditEvent{})
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		must(t, f.server.tell(ctx))
+		must(t, f.server.flushAuditQueue(ctx))
 		same(t, "attempts", attempts, 1)
 	})
 }

@@ -26,7 +26,7 @@ func (s *Server) BeginAdmission(ctx context.Context) (*ActionAdmission, error) {
 	ctx, transaction := activation.Begin(ctx)
 	return &ActionAdmission{transaction, s, func(view *state.View, id identity, a *core.Action) error {
 		if a.Submit != nil {
-			return drafter{s, view, id}.admitSubmitAction(ctx, a.Submit)
+			return commandBuilder{s, view, id}.admitSubmitAction(ctx, a.Submit)
 		}
 		return s.admitUpdateAction(ctx, id, view, a.Update)
 	}}, nil
@@ -50,13 +50,13 @@ func (m *ActionAdmission) End() {
 	<-m.server.updates
 }
 
-func (d drafter) admitSubmitAction(ctx context.Context, job *core.Submission) error {
+func (d commandBuilder) admitSubmitAction(ctx context.Context, job *core.Submission) error {
 	s := d.server
 	if job.Spec.UID == core.DelegatedUID {
 		if found := s.accountNamed(job.Spec.User); found.uid == noID && !found.unverified {
 			return core.Refuse(core.Denied, "user_unknown", job.Spec.User, s.config.Name)
 		}
-		if err := s.delegate(d.caller, &job.Spec); err != nil {
+		if err := s.setDelegatedOwner(d.caller, &job.Spec); err != nil {
 			return err
 		}
 	}

@@ -39,9 +39,9 @@ func TestRestoredHistoryMustReachEveryMember(t *testing.T) {
 	f := newFixture(t)
 	s, dead := f.withHistoryFile(), deadAddress(t)
 	restore := func(job *core.Job) (stored uint32, audited bool, _ error) {
-		caller := with(asAdmin, func(id *identity) { id.User, id.attempt = NewRequestKey(), &attempt{} })
+		caller := with(asAdmin, func(id *identity) { id.User, id.request = NewRequestKey(), &requestState{} })
 		answer, err := s.importBatch(caller.context(), &wire.ImportBatch{Own: []*wire.ImportedJob{{Job: wire.FromJob(job)}}})
-		return answer.GetStored(), !caller.attempt.told.Load(), err
+		return answer.GetStored(), !caller.request.audited.Load(), err
 	}
 	expect := func(what string, job *core.Job, stored uint32, code core.Code) {
 		t.Helper()

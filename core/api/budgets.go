@@ -70,14 +70,14 @@ func ledgerOf(view *state.View, now time.Time) *ledger.Ledger {
 }
 
 // spentTime lists the usage of the holders that the caller may see.
-func spentTime(view *state.View, caller sight, now time.Time) (list []*wire.SpentTime) {
+func spentTime(view *state.View, caller access, now time.Time) (list []*wire.SpentTime) {
 	spent := ledgerOf(view, now)
 	if spent == nil {
 		return nil
 	}
 	list = append(list, &wire.SpentTime{Holder: core.AccountHolder}) // shows that usage is counted; a record replaces it
 	for _, holder := range spent.Holders() {
-		if count, account := cluster.CountOf(holder); caller.counted(count.User, account) {
+		if count, account := cluster.CountOf(holder); caller.seesUsage(count.User, account) {
 			list = append(list, &wire.SpentTime{Holder: holder, Seconds: spent.Spent(holder, now.UnixMilli())})
 		}
 	}
@@ -85,14 +85,14 @@ func spentTime(view *state.View, caller sight, now time.Time) (list []*wire.Spen
 }
 
 // budgetLimits lists the specification's budgets that the caller may see, in minutes.
-func budgetLimits(view *state.View, caller sight, now time.Time) (limits []*wire.LimitUsage) {
+func budgetLimits(view *state.View, caller access, now time.Time) (limits []*wire.LimitUsage) {
 	if !view.Rules().HasBudgets() {
 		return nil
 	}
 	spent := ledgerOf(view, now)
 	for h := range view.Rules().Budgeted() {
 		count, account := cluster.CountOf(h.Name)
-		if !caller.counted(count.User, account) {
+		if !caller.seesUsage(count.User, account) {
 			continue
 		}
 		for resource, minutes := range h.Minutes.Amounts() {

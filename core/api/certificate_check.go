@@ -22,8 +22,8 @@ func (c *connection) chain() []*x509.Certificate {
 	if c == nil {
 		return nil
 	}
-	if judged := c.judged.Load(); judged != nil {
-		return judged.chain
+	if checked := c.checked.Load(); checked != nil {
+		return checked.chain
 	}
 	return nil
 }
@@ -33,24 +33,24 @@ func (c *connection) wasRefused() bool { return c != nil && c.refused.Load() }
 // certificateHolder returns whom a connection's certificate names, no role without one. It logs refusals.
 func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 	trust := s.config.Credentials.Trust()
-	holder, err := conn.certified(trust)
-	judged := conn.judged.Load()
-	if len(judged.chain) == 0 {
+	holder, err := conn.verifyCertificate(trust)
+	checked := conn.checked.Load()
+	if len(checked.chain) == 0 {
 		return holder, err
 	}
-	if judged.err == nil || trust.Signed(judged.chain) { // also if it has expired: agents keep such streams
-		if revoked := s.config.View().CheckCertificate(judged.cert); revoked != nil {
+	if checked.err == nil || trust.Signed(checked.chain) { // also if it has expired: agents keep such streams
+		if revoked := s.config.View().CheckCertificate(checked.cert); revoked != nil {
 			holder, err = pki.Holder{}, revoked
 		}
 	}
-	if judged.err != nil && time.Now().After(judged.until) && !trust.Signed(judged.chain) { // renewal is no remedy
-		err = core.Refuse(core.Denied, "certificate_untrusted", judged.cert.Name)
+	if checked.err != nil && time.Now().After(checked.until) && !trust.Signed(checked.chain) { // renewal is no remedy
+		err = core.Refuse(core.Denied, "certificate_untrusted", checked.cert.Name)
 	}
 	if core.KindOf(err) != core.Denied {
 		return holder, err
 	}
 	conn.refused.Store(true)
-	if cert := judged.cert; s.refusals.First(cert.Serial) {
+	if cert := checked.cert; s.refusals.First(cert.Serial) {
 		key := cert.Role
 		if key == core.TokenAgent || key == "" {
 			key = "node"

@@ -13,8 +13,8 @@ import (
 // presenting returns a connection on which a certificate was accepted, for another hour.
 func (f *fixture) presenting(cert *x509.Certificate) *connection {
 	conn := f.shows(valueOf(pki.HolderOf(cert)))
-	judged := conn.judged.Load()
-	judged.chain, judged.cert = []*x509.Certificate{cert}, pki.Describe(cert)
+	checked := conn.checked.Load()
+	checked.chain, checked.cert = []*x509.Certificate{cert}, pki.Describe(cert)
 	return conn
 }
 
@@ -45,13 +45,13 @@ func TestRevocationCountsForEveryCertificateOfTheCA(t *testing.T) {
 		"invalid, foreign, on the list": {foreign, invalid, false, true, "not_authenticated"},
 	} {
 		conn := f.presenting(c.by.leaf(pki.Agent, "n1", 0))
-		judged := conn.judged.Load()
-		judged.err = c.err
+		checked := conn.checked.Load()
+		checked.err = c.err
 		if c.expired {
-			judged.until = time.Now().Add(-time.Hour)
+			checked.until = time.Now().Add(-time.Hour)
 		}
 		if c.revoked {
-			f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: judged.cert.Serial}}})
+			f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: checked.cert.Serial}}})
 		}
 		_, err := f.server.certificateHolder(conn)
 		coded(t, name, err, c.want)

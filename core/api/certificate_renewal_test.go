@@ -120,7 +120,7 @@ func TestStreamRecordsAMachinesCertificateUnlessANewerOneIsKnown(t *testing.T) {
 		{"an older one with another key", s.leaf(pki.Agent, "n1", 20*time.Minute), 1},
 	} {
 		f.proposed = nil
-		f.server.noteStreamCertificate(stranger.on(f.presenting(c.cert)))
+		f.server.noteStreamCertificate(anonymous.on(f.presenting(c.cert)))
 		same(t, c.name, len(f.proposed), c.want)
 	}
 }

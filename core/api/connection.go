@@ -22,20 +22,20 @@ type connection struct {
 	credentials *unix.Ucred // of a Unix socket's other end, by the kernel's word
 	secure      *tls.Conn   // nil: in the clear
 	address     string      // of the other end
-	guest       *lobby.Guest
+	preAuth     *lobby.Guest
 
-	known atomic.Bool // it has been let in
+	authenticated atomic.Bool // it has been let in
 
 	admitting sync.Mutex // held by the request that may let it in
 	release   func()     // frees its file descriptor's place; set before it is let in
 
-	refused atomic.Bool             // its certificate was denied
-	judged  atomic.Pointer[verdict] // on its certificate; nil: none yet
+	refused atomic.Bool                      // its certificate was denied
+	checked atomic.Pointer[certificateCheck] // on its certificate; nil: none yet
 }
 
-// verdict is what a certificate was worth to those who judged it.
-type verdict struct {
-	by     *pki.Trust
+// certificateCheck is what a certificate was worth to those who judged it.
+type certificateCheck struct {
+	trust  *pki.Trust
 	holder pki.Holder // no role: none was shown
 	until  time.Time
 	chain  []*x509.Certificate // as presented, valid or not
@@ -51,18 +51,18 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	if c.secure, _ = conn.(*tls.Conn); c.secure != nil {
 		conn = c.secure.NetConn()
 	}
-	if c.guest, _ = conn.(*lobby.Guest); c.guest != nil {
-		conn = c.guest.Conn
+	if c.preAuth, _ = conn.(*lobby.Guest); c.preAuth != nil {
+		conn = c.preAuth.Conn
 	}
 	c.credentials = credentialsOf(conn)
 	return context.WithValue(ctx, connectionKey{}, c)
 }
 
-// letIn lets the connection stay: somebody who is known has used it. closed is called once when
+// markAuthenticated lets the connection stay: somebody who is known has used it. closed is called once when
 // it ends.
-func (c *connection) letIn(closed func()) {
-	if c != nil && c.guest != nil && c.known.CompareAndSwap(false, true) {
-		c.guest.LetIn(func() {
+func (c *connection) markAuthenticated(closed func()) {
+	if c != nil && c.preAuth != nil && c.authenticated.CompareAndSwap(false, true) {
+		c.preAuth.LetIn(func() {
 			if closed != nil {
 				closed()
 			}
@@ -79,8 +79,8 @@ func (c *connection) ofController() bool {
 	if c == nil {
 		return false
 	}
-	judged := c.judged.Load()
-	return judged != nil && judged.err == nil && judged.holder.Role == pki.Controller
+	checked := c.checked.Load()
+	return checked != nil && checked.err == nil && checked.holder.Role == pki.Controller
 }
 
 // from returns the machine at the other end.
@@ -92,29 +92,29 @@ func (c *connection) from() string {
 	return host
 }
 
-// certified returns whom the other end's certificate names, no role if it has shown none. It is
+// verifyCertificate returns whom the other end's certificate names, no role if it has shown none. It is
 // judged again when other authorities count than before. One that has expired since it was shown is
 // no denial: its holder may have the next one already, and shows it on another connection.
-func (c *connection) certified(trust *pki.Trust) (pki.Holder, error) {
-	judged := c.judged.Load()
-	if judged != nil && judged.by != trust && c.expired() && len(judged.chain) > 0 && trust.Signed(judged.chain) {
-		kept := *judged // verifying it again would turn its expiry into a denial
-		kept.by = trust
-		judged = &kept
-		c.judged.Store(judged)
+func (c *connection) verifyCertificate(trust *pki.Trust) (pki.Holder, error) {
+	checked := c.checked.Load()
+	if checked != nil && checked.trust != trust && c.expired() && len(checked.chain) > 0 && trust.Signed(checked.chain) {
+		kept := *checked // verifying it again would turn its expiry into a denial
+		kept.trust = trust
+		checked = &kept
+		c.checked.Store(checked)
 	}
-	if judged == nil || judged.by != trust {
-		judged = &verdict{by: trust}
+	if checked == nil || checked.trust != trust {
+		checked = &certificateCheck{trust: trust}
 		if shown := c.secure.ConnectionState().PeerCertificates; len(shown) > 0 {
-			judged.until, judged.chain, judged.cert = shown[0].NotAfter, shown, pki.Describe(shown[0])
-			judged.holder, judged.err = trust.Verify(shown, x509.ExtKeyUsageClientAuth)
+			checked.until, checked.chain, checked.cert = shown[0].NotAfter, shown, pki.Describe(shown[0])
+			checked.holder, checked.err = trust.Verify(shown, x509.ExtKeyUsageClientAuth)
 		}
-		c.judged.Store(judged)
+		c.checked.Store(checked)
 	}
 	if c.expired() {
-		return pki.Holder{}, core.Refuse(core.Unavailable, "certificate_expired", judged.holder)
+		return pki.Holder{}, core.Refuse(core.Unavailable, "certificate_expired", checked.holder)
 	}
-	return judged.holder, judged.err
+	return checked.holder, checked.err
 }
 
 // expired reports whether the other end has shown a certificate whose time is over.
@@ -122,8 +122,8 @@ func (c *connection) expired() bool {
 	if c == nil {
 		return false
 	}
-	judged := c.judged.Load()
-	return judged != nil && judged.err == nil && judged.holder.Role != "" && time.Now().After(judged.until)
+	checked := c.checked.Load()
+	return checked != nil && checked.err == nil && checked.holder.Role != "" && time.Now().After(checked.until)
 }
 
 func credentialsOf(conn net.Conn) *unix.Ucred {

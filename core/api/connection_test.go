@@ -31,10 +31,10 @@ func (pipeListener) Accept() (net.Conn, error) {
 func TestConnectionIsLetInOnceAndCountedUntilItCloses(t *testing.T) {
 	conn := guests(t)()
 	var closed []string
-	conn.letIn(func() { closed = append(closed, "first") })
-	conn.letIn(func() { closed = append(closed, "second") })
+	conn.markAuthenticated(func() { closed = append(closed, "first") })
+	conn.markAuthenticated(func() { closed = append(closed, "second") })
 	sameList(t, "while it is open", closed, "second")
-	conn.guest.Close()
+	conn.preAuth.Close()
 	sameList(t, "afterwards", closed, "second", "first")
 	same(t, "an address without a port", conn.from(), "pipe")
 }
@@ -42,7 +42,7 @@ func TestConnectionIsLetInOnceAndCountedUntilItCloses(t *testing.T) {
 func TestRefusedCertificateProvesNoController(t *testing.T) {
 	for err, want := range map[error]bool{nil: true, errInjected: false} {
 		conn := &connection{}
-		conn.judged.Store(&verdict{holder: pki.Holder{Role: pki.Controller}, err: err})
+		conn.checked.Store(&certificateCheck{holder: pki.Holder{Role: pki.Controller}, err: err})
 		same(t, fmt.Sprint(err), conn.ofController(), want)
 	}
 }
@@ -56,8 +56,8 @@ func TestVerdictOutlastsAReloadOnlyForAnExpiredCertificateOfTheCA(t *testing.T) 
 		kept bool
 	}{"expired": {s, -time.Hour, true}, "valid": {s, time.Hour, false}, "of a CA that is gone": {newSite(t), -time.Hour, false}} {
 		conn := f.presenting(c.by.leaf(pki.Agent, "n1", 0))
-		conn.secure, conn.judged.Load().until = tls.Server(nil, &tls.Config{}), time.Now().Add(c.left)
-		_, _ = conn.certified(s.trust)
+		conn.secure, conn.checked.Load().until = tls.Server(nil, &tls.Config{}), time.Now().Add(c.left)
+		_, _ = conn.verifyCertificate(s.trust)
 		same(t, name, len(conn.chain()) > 0, c.kept)
 	}
 }

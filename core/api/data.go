@@ -31,7 +31,7 @@ func (s *Server) feedPatterns(id identity) []string {
 	switch {
 	case id.Role == core.RoleAdmin:
 		return []string{"*"}
-	case id.User == stranger.User, id.Role < min(rules.RoleOf(id.User), core.RoleUser): // a read-only token
+	case id.User == anonymous.User, id.Role < min(rules.RoleOf(id.User), core.RoleUser): // a read-only token
 		return nil
 	}
 	for _, writer := range rules.Spec().Rights.FeedWriters {

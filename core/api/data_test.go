@@ -39,9 +39,9 @@ func TestFeedWritersReachOnlyTheirFeeds(t *testing.T) {
 			t.Errorf("%+v writes %s: %v", tc.id, tc.feed, allowed)
 		}
 	}
-	for call, right := range rights {
-		if right.takes > core.RoleViewer && !right.feedWriters && r.server.authorize(call, cron) == nil {
-			t.Errorf("a feed writer can %s", right.does)
+	for call, right := range callRules {
+		if right.role > core.RoleViewer && !right.feedWriters && r.server.authorize(call, cron) == nil {
+			t.Errorf("a feed writer can %s", right.action)
 		}
 	}
 }

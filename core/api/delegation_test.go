@@ -43,7 +43,7 @@ func TestTokenFromBeforeTLSIsVoid(t *testing.T) {
 		ID: token.ID, Hash: token.Hash(), Role: core.TokenUser, Name: "ann", CreatedBy: "ann", ExpiresAt: time.Now().Add(time.Hour),
 	}})
 	for _, token.Pin = range []string{rpc.NoPin, pki.Fingerprint(r.server.config.Credentials.Root())[:32]} {
-		if _, err := r.server.bearer(token.String()); core.KindOf(err) != core.Denied {
+		if _, err := r.server.apiTokenIdentity(token.String()); core.KindOf(err) != core.Denied {
 			t.Errorf("with the pin %s: %v", token.Pin, err)
 		}
 	}

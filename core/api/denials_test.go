@@ -36,7 +36,7 @@ func TestDenialsOfCredentialsAndCalls(t *testing.T) {
 	}
 	forward := func(from pki.Role, controller bool) error {
 		conn := r.shows(pki.Holder{Role: from, Name: "m"})
-		conn.judged.Load().chain = []*x509.Certificate{{}}
+		conn.checked.Load().chain = []*x509.Certificate{{}}
 		ctx := context.WithValue(context.WithValue(t.Context(), connectionKey{}, conn), callerKey{}, identity{controller: controller})
 		_, err := r.server.chainToRenew(ctx, [][]byte{{0}})
 		return err
@@ -48,8 +48,8 @@ func TestDenialsOfCredentialsAndCalls(t *testing.T) {
 	}
 	foreign := func(until time.Time) error {
 		conn := r.shows(pki.Holder{})
-		judged := conn.judged.Load()
-		judged.chain, judged.until, judged.err = []*x509.Certificate{other.Leaf}, until, core.Refuse(core.Denied, "not_authenticated")
+		checked := conn.checked.Load()
+		checked.chain, checked.until, checked.err = []*x509.Certificate{other.Leaf}, until, core.Refuse(core.Denied, "not_authenticated")
 		_, err := r.server.certificateHolder(conn)
 		return err
 	}
@@ -60,7 +60,7 @@ func TestDenialsOfCredentialsAndCalls(t *testing.T) {
 		"a join token enrols":               {enrol(core.TokenAgent), ""},
 		"an API token does not":             {enrol(core.TokenUser), "api_token_for_join"},
 		"an operator creates no join token": {create(core.RoleOperator), "join_token_needs_admin"},
-		"a call without a rule":             {allow("/rowel.Unknown/Call", callerNamed("root", core.RoleAdmin)), "call_has_no_rule"},
+		"a call without a rule":             {checkRole("/rowel.Unknown/Call", callerNamed("root", core.RoleAdmin)), "call_has_no_rule"},
 		"a controller forwards a renewal":   {forward(pki.Controller, true), "certificate_invalid"},
 		"not one of a user's requests":      {forward(pki.Controller, false), "renewal_forward_denied"},
 		"an agent forwards none":            {forward(pki.Agent, true), "renewal_forward_denied"},

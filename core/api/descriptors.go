@@ -10,8 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// newLobby adds the limit on unauthenticated connections to a listener.
-func (s *Server) newLobby(listener net.Listener) net.Listener {
+// limitUnauthenticated adds the limit on unauthenticated connections to a listener.
+func (s *Server) limitUnauthenticated(listener net.Listener) net.Listener {
 	limited := lobby.New(listener, s.descriptors.API)
 	if s.descriptors.IsLow() {
 		limited.Grace = time.Second
@@ -22,12 +22,12 @@ func (s *Server) newLobby(listener net.Listener) net.Listener {
 // limitCall is limit for a request that may be the first of its connection, which then needs one of the controller's
 // file descriptors. This applies to all roles.
 func (s *Server) limitCall(call string, id identity, conn *connection) (*ratelimit.Request, error) {
-	if conn == nil || conn.guest == nil || conn.known.Load() {
+	if conn == nil || conn.preAuth == nil || conn.authenticated.Load() {
 		return s.limit(id, conn)
 	}
 	conn.admitting.Lock()
 	defer conn.admitting.Unlock()
-	if conn.known.Load() {
+	if conn.authenticated.Load() {
 		return s.limit(id, conn)
 	}
 	release, err := s.takeDescriptor(call, id, conn)
@@ -38,7 +38,7 @@ func (s *Server) limitCall(call string, id identity, conn *connection) (*ratelim
 	}
 	conn.release = release
 	request, err := s.limit(id, conn)
-	if !conn.known.Load() {
+	if !conn.authenticated.Load() {
 		release()
 	}
 	return request, err
@@ -51,7 +51,7 @@ func (s *Server) takeDescriptor(call string, id identity, conn *connection) (rel
 	switch {
 	case conn.ofController(), call == echoPath && id.controller: // a few, which have reserved descriptors
 		return func() {}, nil
-	case !agent && id.User == stranger.User && id.Role < core.RoleOperator: // it stays an unauthenticated connection
+	case !agent && id.User == anonymous.User && id.Role < core.RoleOperator: // it stays an unauthenticated connection
 		return func() {}, nil
 	}
 	limit, releaseClient := s.descriptors.Connections, func() {}

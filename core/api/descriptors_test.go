@@ -15,14 +15,14 @@ func TestLobbyGivesAGraceOnlyWhenDescriptorsAreScarce(t *testing.T) {
 	s := newFixture(t).server
 	for limit, want := range map[int]time.Duration{1024: time.Second, fdlimit.Recommended: lobby.New(pipeListener{}, 1).Grace} {
 		s.descriptors = fdlimit.For(limit)
-		same(t, fmt.Sprint(limit), s.newLobby(pipeListener{}).(*lobby.Listener).Grace, want)
+		same(t, fmt.Sprint(limit), s.limitUnauthenticated(pipeListener{}).(*lobby.Listener).Grace, want)
 	}
 }
 
 func TestClientsLeaveDescriptorsToAgentsAndControllers(t *testing.T) {
 	const list, connecting = wireconnect.JobServiceListProcedure, wireconnect.AgentServiceConnectProcedure
 	const client, node, exempt = 7, 8, 9 // connections that are accepted, of nine
-	unnamed := func(role core.Role) identity { return callerNamed(stranger.User, role) }
+	unnamed := func(role core.Role) identity { return callerNamed(anonymous.User, role) }
 	for name, c := range map[string]struct {
 		call   string
 		caller identity
@@ -30,7 +30,7 @@ func TestClientsLeaveDescriptorsToAgentsAndControllers(t *testing.T) {
 	}{
 		"a user":                    {list, asAlice, client},
 		"an admin":                  {list, asAdmin, client},
-		"an agent":                  {list, with(stranger, func(id *identity) { id.agent = "n1" }), node},
+		"an agent":                  {list, with(anonymous, func(id *identity) { id.agent = "n1" }), node},
 		"a node's user":             {list, identity{User: "alice", Node: "n1"}, node},
 		"an agent without TLS":      {connecting, asAdmin, node},
 		"an operator as an agent":   {connecting, asOperator, client},
@@ -68,7 +68,7 @@ func TestDescriptorIsTakenOnceForAConnectionThatStays(t *testing.T) {
 	coded(t, "the second connection", call(list, asAdmin, second), "descriptors_exhausted")
 	coded(t, "its status request", call(wireconnect.ClusterServiceStatusProcedure, asAdmin, second), "")
 	coded(t, "a connection outside the lobby", call(list, asAdmin, &connection{}), "")
-	first.guest.Close()
+	first.preAuth.Close()
 	coded(t, "the second after the first has closed", call(wireconnect.ClusterServiceStatusProcedure, asAdmin, second), "")
-	same(t, "it stays", second.known.Load(), true)
+	same(t, "it stays", second.authenticated.Load(), true)
 }

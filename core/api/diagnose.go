@@ -13,8 +13,8 @@ import (
 
 // diagnose describes one of the records that a reference names, none of which is pending.
 func (s *Server) diagnose(ctx context.Context, jobs []*core.Job) (*wire.ExplainResponse, error) {
-	job, sight := slices.MinFunc(jobs, byInterest), s.sightOf(ctx)
-	if !sight.whole(job) {
+	job, access := slices.MinFunc(jobs, byInterest), s.jobAccessOf(ctx)
+	if !access.seesFullRecord(job) {
 		return &wire.ExplainResponse{Job: redacted(job), Diagnosis: &wire.Diagnosis{}}, nil
 	}
 	diagnosis := &core.Diagnosis{}
@@ -24,11 +24,11 @@ func (s *Server) diagnose(ctx context.Context, jobs []*core.Job) (*wire.ExplainR
 			return nil, err
 		}
 		defer release()
-		diagnosis, job = diagnose.Attempt(ctx, nodes, job, sight.Role >= core.RoleUser && sight.owns(job))
+		diagnosis, job = diagnose.Attempt(ctx, nodes, job, access.Role >= core.RoleUser && access.owns(job))
 	}
 	diagnosis.Previous = s.previousAttempt(ctx, job)
 	answer := wire.FromExplanation(&core.Explanation{Job: job, Diagnosis: diagnosis})
-	answer.Job = sight.record(job)
+	answer.Job = access.fullRecord(job)
 	wire.RepairText(answer.GetDiagnosis())
 	return answer, nil
 }
@@ -55,7 +55,7 @@ func (s *Server) previousAttempt(ctx context.Context, job *core.Job) string {
 		return ""
 	}
 	filter := history.Filter{IDs: []core.JobID{job.ID}, Attempts: true, Limit: defaultHistoryLimit}
-	live := s.live(filter)
+	live := s.unarchivedJobs(filter)
 	past, _, _ := s.config.History.Query(ctx, filter) // without it, the diagnosis lacks a sentence
 	earlier := slices.DeleteFunc(history.Merge(past, live), func(a *core.Job) bool {
 		return a.ID != job.ID || !a.QueuedAgain() || a.Attempt >= number || len(a.Placements) == 0

@@ -45,7 +45,7 @@ func TestEnrolmentChecksEverythingBeforeItUsesTheToken(t *testing.T) {
 		_, request, _ := pki.NewRequest()
 		_, other, _ := pki.NewRequest()
 		enrol := func(name string, request []byte) error {
-			return errOf(ask(stranger, s.Enrol, &wire.EnrolRequest{Secret: secret, Name: name, Request: request}))
+			return errOf(ask(anonymous, s.Enrol, &wire.EnrolRequest{Secret: secret, Name: name, Request: request}))
 		}
 		forged := with(slices.Clone(request), func(r *[]byte) { (*r)[len(*r)-1]++ })
 		coded(t, "a wrong signature", enrol("n1", forged), "signing_request_invalid")
@@ -69,7 +69,7 @@ func TestSingleUseTokenEnrolsOnlyItsOwnNameAndRole(t *testing.T) {
 	secret := valueOf(ask(asAdmin, s.CreateToken, &wire.CreateTokenRequest{Role: "agent", Name: "n1"})).Secret
 	_, request, _ := pki.NewRequest()
 	enrol := func(role, name string) error {
-		return errOf(ask(stranger, s.Enrol, &wire.EnrolRequest{Secret: secret, Role: role, Name: name, Request: request}))
+		return errOf(ask(anonymous, s.Enrol, &wire.EnrolRequest{Secret: secret, Role: role, Name: name, Request: request}))
 	}
 	coded(t, "another name", enrol("agent", "n2"), "join_token_scope")
 	coded(t, "another role", enrol("controller", "n1"), "join_token_scope")

@@ -23,8 +23,8 @@ const eventsEvery = 100 * time.Millisecond
 func (s clusterService) events(ctx context.Context, q *wire.EventsRequest, stream *connect.ServerStream[wire.EventsResponse]) error {
 	view, leader := s.server.config.View(), s.server.config.Leader()
 	after := moment(q.GetAfter())
-	sight := sight{callerOf(ctx), view.Rules()}
-	events := slices.DeleteFunc(sight.eventsOf(state.New().View(), view), func(e *wire.Event) bool { return !e.GetAt().AsTime().After(after) })
+	access := access{callerOf(ctx), view.Rules()}
+	events := slices.DeleteFunc(access.eventsOf(state.New().View(), view), func(e *wire.Event) bool { return !e.GetAt().AsTime().After(after) })
 	for first := true; ; first = false {
 		if first || len(events) > 0 { // an empty first answer says that nothing is missed from here on
 			if err := stream.Send(&wire.EventsResponse{Events: events}); err != nil {
@@ -44,8 +44,8 @@ func (s clusterService) events(ctx context.Context, q *wire.EventsRequest, strea
 			return nil
 		}
 		next, now := s.server.config.View(), s.server.config.Leader()
-		sight.rules = next.Rules()
-		events = sight.eventsOf(view, next)
+		access.rules = next.Rules()
+		events = access.eventsOf(view, next)
 		if now.Name != leader.Name && now.Name != "" {
 			events = append(events, &wire.Event{At: wire.FromTime(time.Now()), Kind: "controller", Name: now.Name, State: "LEADER"})
 		}
@@ -55,18 +55,18 @@ func (s clusterService) events(ctx context.Context, q *wire.EventsRequest, strea
 
 // eventsOf returns what happened between two views of the state, as far as the caller may
 // know. Records say when each step was, so that nothing between the two is passed over.
-func (v sight) eventsOf(before, after *state.View) []*wire.Event {
+func (v access) eventsOf(before, after *state.View) []*wire.Event {
 	if after.Restored() > before.Index() && before.Index() > 0 {
 		return []*wire.Event{{At: wire.FromTime(after.Time()), Kind: "cluster", Name: "state", State: "RESTORED", Text: "the state was restored from a snapshot"}}
 	}
 	var events []*wire.Event
 	for attempt := range after.AttemptsEndedSince(before.Index()) {
-		if v.whole(attempt) {
+		if v.seesFullRecord(attempt) {
 			events = append(events, attemptEvents(before.Job(attempt.ID), attempt)...)
 		}
 	}
 	for job := range after.JobsModifiedSince(before.Index()) {
-		if v.whole(job) {
+		if v.seesFullRecord(job) {
 			events = append(events, jobEvents(before.Job(job.ID), job, after.Time())...)
 		}
 	}

@@ -133,7 +133,7 @@ func TestNodeEventTellsOfAvailabilityAndNotOfLoad(t *testing.T) {
 
 func TestRemovalAndRestoreAreEvents(t *testing.T) {
 	f := newFixture(t)
-	caller := sight{asAdmin, f.view().Rules()}
+	caller := access{asAdmin, f.view().Rules()}
 	f.register("n1", "n2")
 	before, saved := f.view(), f.saved()
 	f.must(core.RemoveNodes{Names: []string{"n2"}})

@@ -23,9 +23,9 @@ func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequ
 		return nil, err
 	}
 	jobs, err := s.server.resolve(ctx, s.server.config.View(), wire.ToJobRef(q.GetRef()))
-	sight := s.server.sightOf(ctx)
+	access := s.server.jobAccessOf(ctx)
 	if err == nil {
-		err = sight.look(jobs)
+		err = access.checkVisible(jobs)
 	}
 	if err != nil {
 		return nil, err
@@ -34,8 +34,8 @@ func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequ
 		if job.State == core.JobPending {
 			explanation := s.server.config.Forecast.Explain(job)
 			answer := wire.FromExplanation(&explanation)
-			answer.Job = sight.record(explanation.Job)
-			if !sight.whole(job) {
+			answer.Job = access.fullRecord(explanation.Job)
+			if !access.seesFullRecord(job) {
 				answer.Job, answer.Message, answer.Coded = redacted(job), "", nil
 			} else if q.GetDiagnose() && job.Attempt > 0 {
 				answer.Diagnosis = &wire.Diagnosis{Previous: s.server.previousAttempt(ctx, job)}
@@ -51,9 +51,9 @@ func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequ
 
 // expected lists the starts that the last plan expects, and the estimates for further jobs if the Forecast has any.
 func (s jobService) expected(ctx context.Context, _ identity, _ *wire.ExpectedRequest) (*wire.ExpectedResponse, error) {
-	answer, view, sight := &wire.ExpectedResponse{}, s.server.config.View(), s.server.sightOf(ctx)
+	answer, view, access := &wire.ExpectedResponse{}, s.server.config.View(), s.server.jobAccessOf(ctx)
 	for _, start := range s.server.expectedStarts() {
-		if job := view.Job(start.Job); job == nil || sight.look([]*core.Job{job}) != nil {
+		if job := view.Job(start.Job); job == nil || access.checkVisible([]*core.Job{job}) != nil {
 			continue
 		}
 		answer.Starts = append(answer.Starts, wire.FromExpectedStart(start))

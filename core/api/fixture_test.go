@@ -45,7 +45,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{replica: unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)}
 	f.config, f.server.replica, f.server.self = &f.server.config, f, 990
-	f.config.Replica, f.config.Forecast = witnessed{f}, foreseen(nil)
+	f.config.Replica, f.config.Forecast = auditingReplica{f}, foreseen(nil)
 	leader := f.config.Leader
 	f.config.Leader = func() Leader { // a channel from outside would stop the clock of a synctest bubble
 		return with(leader(), func(l *Leader) { l.Changed = nil })

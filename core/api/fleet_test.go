@@ -121,11 +121,11 @@ func TestExpiredAgentStreamSurvivesAReloadButNotRevocation(t *testing.T) {
 		cert, _ := s.aged(pki.Agent, "n1", 0)
 		holder, _ := pki.HolderOf(cert)
 		conn := r.shows(holder)
-		conn.judged.Store(&verdict{ // by CAs that have been reloaded since
+		conn.checked.Store(&certificateCheck{ // by CAs that have been reloaded since
 			holder: holder, until: time.Now().Add(-time.Second), chain: []*x509.Certificate{cert}, cert: pki.Describe(cert),
 		})
 		ctx := context.WithValue(context.WithValue(t.Context(), connectionKey{}, conn), callerKey{}, identity{agent: "n1"})
-		ctx, release := r.server.whileAllowed(ctx, wireconnect.AgentServiceConnectProcedure, http.Header{})
+		ctx, release := r.server.whileAuthorized(ctx, wireconnect.AgentServiceConnectProcedure, http.Header{})
 		defer release()
 		go func() { _ = r.server.watchRevocations(ctx) }()
 		if time.Sleep(time.Minute + time.Second); ctx.Err() != nil {
@@ -153,7 +153,7 @@ func TestReusableTokenNeverTakesTheNameOfARunningAgent(t *testing.T) {
 		}
 		enrol := func(role, name string) error {
 			_, request, _ := pki.NewRequest()
-			_, err := accessService{r.server}.enrol(t.Context(), stranger,
+			_, err := accessService{r.server}.enrol(t.Context(), anonymous,
 				&wire.EnrolRequest{Secret: token.GetSecret(), Request: request, Role: role, Name: name})
 			return err
 		}

@@ -25,7 +25,7 @@ func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.server.lookAt(ctx, wire.ToJobRef(q.GetRef())); err != nil {
+	if err := s.server.checkRefVisible(ctx, wire.ToJobRef(q.GetRef())); err != nil {
 		return nil, err
 	}
 	limit := min(time.Duration(q.GetTimeoutSeconds())*time.Second, maxWait)
@@ -38,7 +38,7 @@ func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (
 	if err != nil {
 		return nil, err
 	}
-	return &wire.WaitResponse{Done: true, Jobs: s.server.sightOf(ctx).show(jobs)}, nil
+	return &wire.WaitResponse{Done: true, Jobs: s.server.jobAccessOf(ctx).visibleRecords(jobs)}, nil
 }
 
 // until follows the view until every record of a job has come so far.
@@ -85,7 +85,7 @@ func (s jobService) logs(ctx context.Context, q *wire.LogsRequest, stream *conne
 	ref := wire.ToJobRef(q.GetRef())
 	job, err := s.server.oneJob(ctx, s.server.config.View(), ref)
 	if err == nil {
-		err = s.server.sightOf(ctx).touch(job)
+		err = s.server.jobAccessOf(ctx).checkOutputAccess(job)
 	}
 	if err == nil && q.GetFollow() && job.State == core.JobPending {
 		if _, err = s.server.until(ctx, core.JobRef{ID: job.ID}, placed); err == nil {

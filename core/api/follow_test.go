@@ -116,7 +116,7 @@ func TestWaitEndsWithItsTimeoutItsCallerOrTheLeadership(t *testing.T) {
 		}
 		same(t, "done after the timeout", valueOf(wait(asAlice.context(), id)).Done, false)
 		coded(t, "a hidden job", errOf(wait(asAlice.context(), others)), "job_private")
-		coded(t, "an unknown job", f.server.lookAt(asAlice.context(), core.JobRef{ID: 99}), "job_not_found")
+		coded(t, "an unknown job", f.server.checkRefVisible(asAlice.context(), core.JobRef{ID: 99}), "job_not_found")
 		coded(t, "one that vanishes", errOf(f.server.until(t.Context(), core.JobRef{ID: 99}, over)), "job_not_found")
 		same(t, "a caller that is gone", errOf(wait(cancelled(asAlice.context()), id)), context.Canceled)
 		f.loseLeader()

@@ -110,7 +110,7 @@ func onLeaderWithin[C, Q, A any](
 		return respond(once(ctx, s, request.Msg, nil, func(ctx context.Context) (*A, error) { return here(ctx, id, request.Msg) }))
 	}
 	outgoing := connect.NewRequest(request.Msg)
-	s.carry(id, outgoing.Header())
+	s.forwardIdentity(id, outgoing.Header())
 	passed, release := bound(withCallersKey(ctx))
 	defer release()
 	response, err := remote(clientOf[C](leader), passed, outgoing)
@@ -148,7 +148,7 @@ func forwardStream[C, Q, A any](
 		return err == nil, err
 	}
 	outgoing := connect.NewRequest(request.Msg)
-	s.carry(callerOf(ctx), outgoing.Header())
+	s.forwardIdentity(callerOf(ctx), outgoing.Header())
 	ctx, release := s.whileLeading(ctx)
 	defer release()
 	from, err := remote(clientOf[C](leader), ctx, outgoing)
@@ -197,7 +197,7 @@ func uploadOnLeader[C, H, Q, A any](
 	ctx, release := s.whileLeading(withCallersKey(ctx))
 	defer release()
 	stream := open(clientOf[C](leader), ctx)
-	s.carry(callerOf(ctx), stream.RequestHeader())
+	s.forwardIdentity(callerOf(ctx), stream.RequestHeader())
 	response, err := upload.Send(stream, header, data, nil)
 	if err != nil {
 		return nil, fromLeader(ctx, err)

@@ -32,8 +32,8 @@ type forwarder struct {
 
 func (s *Server) forwardSubmission(ctx context.Context, q *wire.SubmitRequest) (*wire.SubmitResponse, error) {
 	caller := callerOf(ctx)
-	caller.attempt.told.Store(true) // the leader audits it
-	caller.attempt = nil
+	caller.request.audited.Store(true) // the leader audits it
+	caller.request = nil
 	f := s.forwarders.join(s, caller)
 	defer time.AfterFunc(batchdelay.Max, func() { s.forwarders.leave(f) })
 	return f.batcher.Submit(ctx, q)
@@ -79,7 +79,7 @@ func forwardQueued[Q, A any](
 	if leader == nil {
 		return nil, cmp.Or(err, core.Refuse(core.Unavailable, "leader_changed"))
 	}
-	f.server.carry(f.caller, q.Header())
+	f.server.forwardIdentity(f.caller, q.Header())
 	response, err := remote(leader.JobService(), ctx, q)
 	if err != nil {
 		return nil, fromLeader(ctx, err)

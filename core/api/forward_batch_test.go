@@ -25,7 +25,7 @@ func TestFollowerBatchesEachCallersSubmissions(t *testing.T) {
 		for i := range each {
 			callers.Go(func() {
 				job, caller, denied := sleepJob(0), id, i == each/2
-				if job.Spec.Name, caller.attempt = fmt.Sprint(i), new(attempt); denied {
+				if job.Spec.Name, caller.request = fmt.Sprint(i), new(requestState); denied {
 					job.Spec.Terms = &core.Terms{Priority: 1}
 				}
 				request := &wire.SubmitRequest{Jobs: []*wire.Submission{wire.FromSubmission(&job)}}

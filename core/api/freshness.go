@@ -51,12 +51,12 @@ func (s *Server) leaderless() string {
 	return ""
 }
 
-// judge authenticates and authorizes a call, or returns Unavailable if the state is too old for either.
-func (s *Server) judge(ctx context.Context, call string, header http.Header) (identity, error) {
+// checkAccess authenticates and authorizes a call, or returns Unavailable if the state is too old for either.
+func (s *Server) checkAccess(ctx context.Context, call string, header http.Header) (identity, error) {
 	caughtUp, stale := s.staleness() // first, so that the views below are at least this recent
 	id, err := s.identify(ctx, header)
 	if stale != nil && (err == nil || deniedByState(id, err)) {
-		if err != nil || id.revocable() || !caughtUp && !rights[call].recovery {
+		if err != nil || id.revocable() || !caughtUp && !callRules[call].recovery {
 			return id, staleError{stale}
 		}
 		if id.RoleFromSpec {
@@ -76,11 +76,11 @@ func (e staleError) Unwrap() error { return e.error }
 
 // deniedByState reports whether a newer state could reverse a denial. Revocations and expiry are permanent.
 func deniedByState(id identity, err error) bool {
-	return errors.Is(err, errUnknownToken) || core.KindOf(err) == core.Denied && id.User != stranger.User
+	return errors.Is(err, errUnknownToken) || core.KindOf(err) == core.Denied && id.User != anonymous.User
 }
 
-// settle returns the final verdict on a call that judge has refused after the time arrived.
-func (s *Server) settle(ctx context.Context, call string, header http.Header, arrived time.Time, id identity, err error) (identity, error) {
+// retryAccessCheck returns the final verdict on a call that judge has refused after the time arrived.
+func (s *Server) retryAccessCheck(ctx context.Context, call string, header http.Header, arrived time.Time, id identity, err error) (identity, error) {
 	switch {
 	case deniedByState(id, err):
 		if (s.config.Leader().Name == "" || !s.awaitSync(ctx, arrived)) && s.config.SyncedAt().Before(arrived) {
@@ -91,7 +91,7 @@ func (s *Server) settle(ctx context.Context, call string, header http.Header, ar
 	default:
 		return id, err
 	}
-	return s.judge(ctx, call, header)
+	return s.checkAccess(ctx, call, header)
 }
 
 // awaitSync reports whether the state soon has every write that was acknowledged before a time.
@@ -104,9 +104,9 @@ func (s *Server) awaitSync(ctx context.Context, since time.Time) bool {
 	return true
 }
 
-// recheck applies the leader's state to the caller of a forwarded request, because the follower's may lag.
-func (s *Server) recheck(id identity) (identity, error) {
-	view, refused := s.config.View(), stranger
+// recheckForwarded applies the leader's state to the caller of a forwarded request, because the follower's may lag.
+func (s *Server) recheckForwarded(id identity) (identity, error) {
+	view, refused := s.config.View(), anonymous
 	refused.From = id.From
 	if id.TokenID != "" && view.Token(id.TokenID) == nil {
 		return refused, errUnknownToken

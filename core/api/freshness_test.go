@@ -44,14 +44,14 @@ func (c credential) context() context.Context {
 }
 
 func (r *replica) admitted(c credential, call string) (identity, error) {
-	ctx, request, err := r.server.admit(c.context(), call, c.header)
+	ctx, request, err := r.server.admitCall(c.context(), call, c.header)
 	request.End()
 	return callerOf(ctx), err
 }
 
 func (r *replica) certified(role pki.Role, name string) *connection {
 	conn := r.shows(pki.Holder{Role: role, Name: name})
-	conn.judged.Load().cert = core.Certificate{Role: string(role), Name: name, Serial: "01"}
+	conn.checked.Load().cert = core.Certificate{Role: string(role), Name: name, Serial: "01"}
 	return conn
 }
 
@@ -83,7 +83,7 @@ func TestReplicaThatHasNotCaughtUpServesOnlyLocalRecovery(t *testing.T) {
 	credentials["an unknown token"] = credential{r.shows(pki.Holder{}), http.Header{
 		rpc.TokenHeader: {rpc.TokenScheme + rpc.NewToken(pki.Fingerprint(r.server.config.Credentials.Root())).String()},
 	}}
-	for call := range rights {
+	for call := range callRules {
 		if call == wireconnect.AgentServiceConnectProcedure { // it waits for an election
 			continue
 		}
@@ -92,7 +92,7 @@ func TestReplicaThatHasNotCaughtUpServesOnlyLocalRecovery(t *testing.T) {
 				t.Errorf("%s with %s: %v", call, name, err)
 			}
 		}
-		if _, err := r.admitted(onSocket(0), call); rights[call].recovery != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
+		if _, err := r.admitted(onSocket(0), call); callRules[call].recovery != (err == nil) || err != nil && core.KindOf(err) != core.Unavailable {
 			t.Errorf("%s as root on the socket: %v", call, err)
 		}
 	}
@@ -200,7 +200,7 @@ func TestRecoveryCallsAreTheOnlyOnesBeforeCatchingUp(t *testing.T) {
 		wireconnect.SnapshotServiceSaveProcedure: "", wireconnect.BackupServiceHistoryProcedure: "",
 		wireconnect.JobServiceListProcedure: "controller_not_caught_up",
 	} {
-		coded(t, call, errOf(f.server.judge(onSocket(0).context(), call, nil)), want)
+		coded(t, call, errOf(f.server.checkAccess(onSocket(0).context(), call, nil)), want)
 	}
 	same(t, "a leader is blamed", f.server.leaderless() != "", false)
 	f.loseLeader()
@@ -232,7 +232,7 @@ func TestStaleReplicaGivesOnlyDenialsThatNoStateReverses(t *testing.T) {
 		unknown: "controller_stale", void: "token_predates_tls", f.issueToken("alice"): "controller_stale",
 	} {
 		coded(t, string(want),
-			errOf(f.server.judge(stranger.on(f.shows(pki.Holder{})), wireconnect.JobServiceListProcedure, bearing(token.String()))), want)
+			errOf(f.server.checkAccess(anonymous.on(f.shows(pki.Holder{})), wireconnect.JobServiceListProcedure, bearing(token.String()))), want)
 	}
 	for id, want := range map[identity]bool{
 		{}: false, {ByToken: true}: true, {Node: "n1"}: true, {Certificate: core.Certificate{Serial: "01"}}: true,
@@ -266,7 +266,7 @@ func TestRefusalWaitsForANewerStateOnlyIfThatCanCome(t *testing.T) {
 			if !c.synced {
 				f.config.SyncedAt = func() time.Time { return arrived.Add(-1) }
 			}
-			coded(t, name, errOf(f.server.settle(onSocket(0).context(), c.call, nil, arrived, asAlice, c.err)), c.want)
+			coded(t, name, errOf(f.server.retryAccessCheck(onSocket(0).context(), c.call, nil, arrived, asAlice, c.err)), c.want)
 			same(t, name+" waits", time.Since(arrived), c.wait)
 			same(t, name+" syncs for a caller that is gone", f.server.awaitSync(cancelled(t.Context()), time.Now()), c.synced)
 		})

@@ -17,7 +17,9 @@ func (r *replica) respecify(change func(*core.ClusterSpec)) {
 	r.must(core.ReplaceSpec{Spec: spec, Seen: seen, By: "root"})
 }
 
-func (r *replica) drafterAs(id identity) drafter { return drafter{r.server, r.store.View(), id} }
+func (r *replica) drafterAs(id identity) commandBuilder {
+	return commandBuilder{r.server, r.store.View(), id}
+}
 
 func TestOnlyRootAdoptsJobsUnderAnyIdentity(t *testing.T) {
 	r, _ := populated(t, "")
@@ -28,7 +30,7 @@ func TestOnlyRootAdoptsJobsUnderAnyIdentity(t *testing.T) {
 	uid, _ := strconv.Atoi(daemon.Uid)
 	gid, _ := strconv.Atoi(daemon.Gid)
 	var admin, root identity
-	admin.Role, root.Role, root.Anybody = core.RoleAdmin, core.RoleAdmin, true
+	admin.Role, root.Role, root.SubmitsForAnyone = core.RoleAdmin, core.RoleAdmin, true
 	for name, c := range map[string]struct {
 		caller   identity
 		user     string
@@ -92,7 +94,7 @@ func TestUsagePlotsAreAsPrivateAsTheirJob(t *testing.T) {
 	for others, want := range map[string]core.Code{"": "", core.OthersHidden: "job_private"} {
 		r, id := populated(t, others)
 		r.server.config.Steps = &StepConfig{Managers: plotter{}}
-		other := sight{rules: r.store.View().Rules()}
+		other := access{rules: r.store.View().Rules()}
 		other.User, other.UID, other.Role = "eve", 7003, core.RoleUser
 		series, _, err := stepService{server: r.server}.usageSeries(t.Context(), id, other)
 		if core.CodeOf(err) != want || (len(series) > 0) != (want == "") {

@@ -41,7 +41,7 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	for _, state := range q.GetStates() {
 		filter.States = append(filter.States, core.JobState(state))
 	}
-	from, err := s.server.past(q.GetArchive())
+	from, err := s.server.historyStore(q.GetArchive())
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 	if q.GetPaged() {
 		filter.Limit = min(max(limit, defaultHistoryLimit), historyPage)
 	}
-	live := s.server.live(filter) // first, because a job passes from the state to the history
+	live := s.server.unarchivedJobs(filter) // first, because a job passes from the state to the history
 	past, truncated, err := from.Query(ctx, filter)
 	if err != nil {
 		return nil, err
@@ -68,15 +68,15 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 		limit = len(live) + len(past)
 	}
 	jobs := history.Merge(past, live)
-	sight := s.server.sightOf(ctx)
+	access := s.server.jobAccessOf(ctx)
 	if len(filter.Users)+len(filter.Accounts)+len(filter.Names) > 0 { // to list jobs by user would tell whose they are
-		jobs = slices.DeleteFunc(jobs, func(job *core.Job) bool { return !sight.whole(job) })
+		jobs = slices.DeleteFunc(jobs, func(job *core.Job) bool { return !access.seesFullRecord(job) })
 	}
 	slices.SortStableFunc(jobs, newestSubmission)
 	if len(jobs) > limit {
 		jobs, truncated = jobs[:limit], true
 	}
-	return &wire.HistoryResponse{Jobs: sight.show(jobs), Truncated: truncated, Next: next}, nil
+	return &wire.HistoryResponse{Jobs: access.visibleRecords(jobs), Truncated: truncated, Next: next}, nil
 }
 
 func newestSubmission(a, b *core.Job) int {
@@ -92,19 +92,19 @@ func (s jobService) ended(ctx context.Context, q *wire.EndedRequest) (*wire.Ende
 	if err != nil {
 		return nil, err
 	}
-	answer, sight := &wire.EndedResponse{Last: last}, s.server.sightOf(ctx)
+	answer, access := &wire.EndedResponse{Last: last}, s.server.jobAccessOf(ctx)
 	for _, job := range jobs {
-		if !sight.whole(job) { // a copy with parts left out would be a false one
+		if !access.seesFullRecord(job) { // a copy with parts left out would be a false one
 			return nil, core.Refuse(core.Denied, "job_history_private")
 		}
-		answer.Jobs = append(answer.Jobs, sight.record(job))
+		answer.Jobs = append(answer.Jobs, access.fullRecord(job))
 	}
 	return answer, nil
 }
 
-// live returns the jobs of the state that a filter takes: those that run or wait, and
+// unarchivedJobs returns the jobs of the state that a filter takes: those that run or wait, and
 // those that are over but perhaps not in the history file yet.
-func (s *Server) live(filter history.Filter) []*core.Job {
+func (s *Server) unarchivedJobs(filter history.Filter) []*core.Job {
 	var jobs []*core.Job
 	view := s.config.View()
 	for _, records := range append(candidatesOf(view, &filter), view.AttemptsEndedSince(0)) {
@@ -137,8 +137,8 @@ func candidatesOf(view *state.View, filter *history.Filter) []iter.Seq[*core.Job
 	return candidates
 }
 
-// past returns where jobs are looked up that are over.
-func (s *Server) past(archive bool) (Past, error) {
+// historyStore returns where jobs are looked up that are over.
+func (s *Server) historyStore(archive bool) (Past, error) {
 	if !archive {
 		return s.config.History, nil
 	}

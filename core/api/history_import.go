@@ -140,7 +140,7 @@ func (s historyService) limitAudit(caller identity, changed bool) {
 	defer s.mu.Unlock()
 	if changed && (caller.User != s.audited || time.Since(s.auditedAt) > importAuditInterval) {
 		s.audited, s.auditedAt = caller.User, time.Now()
-	} else if caller.attempt != nil {
-		caller.attempt.told.Store(true)
+	} else if caller.request != nil {
+		caller.request.audited.Store(true)
 	}
 }

@@ -131,9 +131,9 @@ func TestImportIsAuditedOncePerUserAndInterval(t *testing.T) {
 	t.Cleanup(r.server.peers.Close)
 	r.server.config.Imports.OtherVoters = func() []string { return []string{address} }
 	for _, name := range []string{"first", "second"} {
-		caller := identity{User: name, attempt: &attempt{}}
+		caller := identity{User: name, request: &requestState{}}
 		valueOf(s.importBatch(caller.context(), batch))
-		same(t, "the "+name+" import of a batch is audited", !caller.attempt.told.Load(), name == "first")
+		same(t, "the "+name+" import of a batch is audited", !caller.request.audited.Load(), name == "first")
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s := historyService{importAudit: new(importAudit)}
@@ -143,9 +143,9 @@ func TestImportIsAuditedOncePerUserAndInterval(t *testing.T) {
 			audited bool
 		}{{"ann", 0, true}, {"ann", importAuditInterval, false}, {"ann", 1, true}, {"bob", 0, true}} {
 			time.Sleep(c.after)
-			caller := identity{User: c.user, attempt: &attempt{}}
+			caller := identity{User: c.user, request: &requestState{}}
 			s.limitAudit(caller, true)
-			same(t, fmt.Sprint("batch ", i), !caller.attempt.told.Load(), c.audited)
+			same(t, fmt.Sprint("batch ", i), !caller.request.audited.Load(), c.audited)
 		}
 	})
 }

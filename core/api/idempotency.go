@@ -49,7 +49,7 @@ func keyOf(call string, header http.Header) (string, error) {
 
 // withCallersKey returns the context for forwarding a call to the leader.
 func withCallersKey(ctx context.Context) context.Context {
-	if attempt := callerOf(ctx).attempt; attempt != nil && writes[attempt.call] != submission {
+	if attempt := callerOf(ctx).request; attempt != nil && writes[attempt.call] != submission {
 		return rpc.WithKey(ctx, attempt.key)
 	}
 	return ctx
@@ -57,10 +57,10 @@ func withCallersKey(ctx context.Context) context.Context {
 
 // submissionKey returns the key for a submission that has none in its message.
 func submissionKey(id identity, position int) string {
-	if id.attempt == nil || id.attempt.key == "" {
+	if id.request == nil || id.request.key == "" {
 		return ""
 	}
-	sum := hashParts([]byte(id.User), []byte(id.attempt.key), []byte{byte(position >> 8), byte(position)})
+	sum := hashParts([]byte(id.User), []byte(id.request.key), []byte{byte(position >> 8), byte(position)})
 	return hex.EncodeToString(sum[:sha256.Size/2])
 }
 
@@ -69,7 +69,7 @@ var errKeysUnsupported = errors.New("not all controllers support idempotency key
 // once answers a request on the leader. If it repeats a write that was applied, once returns the first reply instead
 // of calling do. upload is the data that followed the request, if any.
 func once[A any](ctx context.Context, s *Server, request any, upload []byte, do func(context.Context) (*A, error)) (*A, error) {
-	if attempt := callerOf(ctx).attempt; attempt == nil || attempt.key == "" || writes[attempt.call] == submission {
+	if attempt := callerOf(ctx).request; attempt == nil || attempt.key == "" || writes[attempt.call] == submission {
 		return do(ctx)
 	}
 	answer, err := s.writeOnce(ctx, request.(proto.Message), upload, any(new(A)).(proto.Message), func(ctx context.Context) (proto.Message, error) {
@@ -86,7 +86,7 @@ func once[A any](ctx context.Context, s *Server, request any, upload []byte, do 
 func (s *Server) writeOnce(
 	ctx context.Context, request proto.Message, upload []byte, empty proto.Message, do func(context.Context) (proto.Message, error),
 ) (proto.Message, error) {
-	attempt := callerOf(ctx).attempt
+	attempt := callerOf(ctx).request
 	w, err := newWrite(s, callerOf(ctx), request, upload)
 	if err != nil {
 		return nil, err
@@ -104,7 +104,7 @@ func (s *Server) writeOnce(
 		return nil, connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
 	}
 	if receipt := w.receipt(""); receipt != nil {
-		attempt.told.Store(true) // the first attempt is in the audit log
+		attempt.audited.Store(true) // the first attempt is in the audit log
 		return empty, w.decode(receipt, empty)
 	}
 	attempt.write = w

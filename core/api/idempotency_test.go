@@ -36,7 +36,7 @@ func TestKeyIsBoundedAndHashedUnlessItCanBeForwarded(t *testing.T) {
 
 // keyed returns the caller as the gate admits it for a call with an idempotency key.
 func (id identity) keyed(call string) identity {
-	id.attempt = &attempt{call: call, key: "key", everyday: true}
+	id.request = &requestState{call: call, key: "key", auditOnlyDenial: true}
 	return id
 }
 
@@ -46,7 +46,7 @@ func TestOnlyKeysOfOtherWritesThanSubmissionsAreForwarded(t *testing.T) {
 		asAlice: false, asAlice.keyed(wireconnect.JobServiceCancelProcedure): true,
 		asAlice.keyed(wireconnect.JobServiceSubmitProcedure): false,
 	} {
-		same(t, fmt.Sprint(caller.attempt), rpc.IsKeyUnsupported(withCallersKey(caller.context()), older), want)
+		same(t, fmt.Sprint(caller.request), rpc.IsKeyUnsupported(withCallersKey(caller.context()), older), want)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestWriteIsDoneOnceIfItHasAKey(t *testing.T) {
 		f, done := newFixture(t), 0
 		c.setUp(f)
 		send := func(failure error) error {
-			caller := identity{attempt: &attempt{call: c.call, key: c.key}}
+			caller := identity{request: &requestState{call: c.call, key: c.key}}
 			return errOf(once(caller.context(), f.server, &wire.ReloadRequest{}, nil, func(context.Context) (*wire.ReloadResponse, error) {
 				done++
 				return &wire.ReloadResponse{Notes: []string{"done"}}, failure

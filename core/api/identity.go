@@ -22,13 +22,13 @@ const noID = math.MaxUint32
 // identity is who sends a request. What it says as JSON is what a controller tells another
 // one.
 type identity struct {
-	User    string    `json:"user"` // "unknown" where nobody vouches for a name
-	UID     uint32    `json:"uid"`  // noID: not known here, like the group
-	GID     uint32    `json:"gid"`
-	Role    core.Role `json:"role"`
-	From    string    `json:"from"`    // address of the machine, "socket", or "node NAME"
-	Anybody bool      `json:"anybody"` // may submit jobs as whom it likes
-	ByToken bool      `json:"by_token"`
+	User             string    `json:"user"` // "unknown" where nobody vouches for a name
+	UID              uint32    `json:"uid"`  // noID: not known here, like the group
+	GID              uint32    `json:"gid"`
+	Role             core.Role `json:"role"`
+	From             string    `json:"from"`    // address of the machine, "socket", or "node NAME"
+	SubmitsForAnyone bool      `json:"anybody"` // may submit jobs as whom it likes
+	ByToken          bool      `json:"by_token"`
 
 	Node      string            `json:"node,omitempty"`      // whose agent authenticated the user; empty: none did
 	NodeRoot  bool              `json:"node_root,omitempty"` // root on that node, unless it is an admin node
@@ -43,10 +43,10 @@ type identity struct {
 	controller bool   // that speaks for itself
 	local      bool   // the kernel of this machine vouches for it
 	unverified bool   // see account
-	attempt    *attempt
+	request    *requestState
 }
 
-var stranger = identity{User: "unknown", UID: noID, GID: noID}
+var anonymous = identity{User: "unknown", UID: noID, GID: noID}
 
 // webOrigin precedes identity.From if "rowel web" passed the request on.
 const webOrigin = "web via "
@@ -58,12 +58,12 @@ func callerOf(ctx context.Context) identity {
 	if id, ok := ctx.Value(callerKey{}).(identity); ok {
 		return id
 	}
-	return stranger
+	return anonymous
 }
 
 // identify returns who sends a request on a connection, or why what it shows does not count.
 func (s *Server) identify(ctx context.Context, header http.Header) (identity, error) {
-	id, err := s.sender(ctx, header)
+	id, err := s.connectionIdentity(ctx, header)
 	if header.Get(rpc.DelegatedHeader) != "" && err == nil {
 		return s.delegated(ctx, header, id.From)
 	}
@@ -75,8 +75,8 @@ func (s *Server) identify(ctx context.Context, header http.Header) (identity, er
 	return id, err
 }
 
-// sender is identify without regard to the user for whom an agent forwards the request.
-func (s *Server) sender(ctx context.Context, header http.Header) (identity, error) {
+// connectionIdentity is identify without regard to the user for whom an agent forwards the request.
+func (s *Server) connectionIdentity(ctx context.Context, header http.Header) (identity, error) {
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
 	switch {
 	case conn != nil && conn.credentials != nil:
@@ -84,14 +84,14 @@ func (s *Server) sender(ctx context.Context, header http.Header) (identity, erro
 	case conn != nil && conn.secure != nil:
 		return s.remoteIdentity(ctx, conn, header)
 	case s.config.Insecure:
-		id := claimed(header)
+		id := claimedIdentity(header)
 		if conn != nil && id.From == "" {
 			id.From = conn.from()
 		}
-		return s.recheck(id)
+		return s.recheckForwarded(id)
 	}
 	// Without TLS a controller listens to its own machine alone, whose users may look.
-	id := stranger
+	id := anonymous
 	id.Role = core.RoleViewer
 	if conn != nil {
 		id.From = conn.from()
@@ -103,50 +103,50 @@ func (s *Server) sender(ctx context.Context, header http.Header) (identity, erro
 func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header http.Header) (identity, error) {
 	holder, err := s.certificateHolder(conn)
 	if err != nil {
-		id := stranger
+		id := anonymous
 		id.From = conn.from()
 		return id, err
 	}
 	if holder.Role == pki.Controller && header.Get(rpc.ForwardedHeader) != "" {
-		return s.recheck(carried(header))
+		return s.recheckForwarded(forwardedIdentity(header))
 	}
-	id, err := s.shown(ctx, holder, header)
+	id, err := s.credentialIdentity(ctx, holder, header)
 	id.From = conn.from()
 	if holder.Role != "" {
-		id.Certificate = conn.judged.Load().cert
+		id.Certificate = conn.checked.Load().cert
 	}
 	return id, err
 }
 
-// shown returns whom a certificate or a token names.
-func (s *Server) shown(ctx context.Context, holder pki.Holder, header http.Header) (identity, error) {
-	id := stranger
+// credentialIdentity returns whom a certificate or a token names.
+func (s *Server) credentialIdentity(ctx context.Context, holder pki.Holder, header http.Header) (identity, error) {
+	id := anonymous
 	switch holder.Role {
 	case pki.Controller:
 		id.User, id.Role, id.controller = string(pki.Controller)+" "+holder.Name, core.RoleAdmin, true
 	case pki.Agent:
 		id.agent = holder.Name
 	case pki.User:
-		id = s.person(holder.Name)
+		id = s.userIdentity(holder.Name)
 	default:
 		if token, ok := strings.CutPrefix(header.Get(rpc.TokenHeader), rpc.TokenScheme); ok {
-			return s.tokenHolder(ctx, token)
+			return s.tokenIdentity(ctx, token)
 		}
 	}
 	return id, nil
 }
 
-// tokenHolder returns the user of an API token or an ID token.
-func (s *Server) tokenHolder(ctx context.Context, token string) (identity, error) {
+// tokenIdentity returns the user of an API token or an ID token.
+func (s *Server) tokenIdentity(ctx context.Context, token string) (identity, error) {
 	if s.config.IDToken != nil && !strings.HasPrefix(token, rpc.TokenPrefix+"_") {
-		return s.signedIn(ctx, token)
+		return s.idTokenIdentity(ctx, token)
 	}
-	return s.bearer(token)
+	return s.apiTokenIdentity(token)
 }
 
-// person returns somebody who is known by name alone, with the account of that name on this
+// userIdentity returns somebody who is known by name alone, with the account of that name on this
 // machine, if it has one.
-func (s *Server) person(name string) identity {
+func (s *Server) userIdentity(name string) identity {
 	found, role := s.accountNamed(name), s.config.View().Rules().RoleOf(name)
 	return identity{User: name, UID: found.uid, GID: found.gid, Role: role, RoleFromSpec: true, unverified: found.unverified}
 }
@@ -175,25 +175,25 @@ func (s *Server) localIdentity(conn *connection) identity {
 	if s.privileged(id.UID) {
 		id.Role, id.RoleFromSpec, id.unverified = core.RoleAdmin, false, false
 	}
-	id.Anybody = id.UID == 0
+	id.SubmitsForAnyone = id.UID == 0
 	return id
 }
 
-// bearer returns whom a token stands for.
-func (s *Server) bearer(text string) (identity, error) {
+// apiTokenIdentity returns whom a token stands for.
+func (s *Server) apiTokenIdentity(text string) (identity, error) {
 	token, shown, err := s.tokenOf(text)
 	if err != nil {
-		return stranger, err
+		return anonymous, err
 	}
 	if token.Role != core.TokenUser {
-		return stranger, core.Refuse(core.Denied, "join_token_for_api", token.Role, token.Name)
+		return anonymous, core.Refuse(core.Denied, "join_token_for_api", token.Role, token.Name)
 	}
-	return s.holderOf(token, shown.Pin == rpc.NoPin), nil
+	return s.storedTokenIdentity(token, shown.Pin == rpc.NoPin), nil
 }
 
-// holderOf returns the caller who shows an API token. One without a pin was issued by a controller without TLS.
-func (s *Server) holderOf(token *core.Token, withoutPin bool) identity {
-	id := s.person(token.Name)
+// storedTokenIdentity returns the caller who shows an API token. One without a pin was issued by a controller without TLS.
+func (s *Server) storedTokenIdentity(token *core.Token, withoutPin bool) identity {
+	id := s.userIdentity(token.Name)
 	id.ByToken, id.TokenID = true, token.ID
 	if withoutPin && s.privileged(id.UID) { // as on the socket, so that "rowel dev" needs no rights
 		id.Role, id.RoleFromSpec = core.RoleAdmin, false
@@ -207,55 +207,55 @@ func (s *Server) holderOf(token *core.Token, withoutPin bool) identity {
 	return id
 }
 
-// signedIn returns whom the site's OpenID provider vouches for. That is never root or the
+// idTokenIdentity returns whom the site's OpenID provider vouches for. That is never root or the
 // controller's user.
-func (s *Server) signedIn(ctx context.Context, token string) (identity, error) {
+func (s *Server) idTokenIdentity(ctx context.Context, token string) (identity, error) {
 	name, err := s.config.IDToken(ctx, token)
 	if err != nil {
-		return stranger, err
+		return anonymous, err
 	}
 	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.User, Name: name}
 	if err := holder.Validate(); err != nil {
-		return stranger, core.Refuse(core.Denied, "id_token_name_invalid", err)
+		return anonymous, core.Refuse(core.Denied, "id_token_name_invalid", err)
 	}
-	id := s.person(name)
+	id := s.userIdentity(name)
 	if s.privileged(id.UID) || name == "root" {
-		return stranger, core.Refuse(core.Denied, "id_token_root", name)
+		return anonymous, core.Refuse(core.Denied, "id_token_root", name)
 	}
 	if err := s.requireAccountOrRole(id); err != nil {
-		return stranger, err
+		return anonymous, err
 	}
 	id.ByToken = true
 	return id, nil
 }
 
-// carried returns whom another controller says a request is from.
-func carried(header http.Header) identity {
+// forwardedIdentity returns whom another controller says a request is from.
+func forwardedIdentity(header http.Header) identity {
 	id := identity{}
 	if json.Unmarshal([]byte(header.Get(rpc.CallerHeader)), &id) != nil {
-		return stranger
+		return anonymous
 	}
 	return id
 }
 
-// claimed returns whom a client says it is, where the configuration says that this is enough.
-func claimed(header http.Header) identity {
+// claimedIdentity returns whom a client says it is, where the configuration says that this is enough.
+func claimedIdentity(header http.Header) identity {
 	if header.Get(rpc.CallerHeader) != "" {
-		return carried(header)
+		return forwardedIdentity(header)
 	}
-	id := stranger
+	id := anonymous
 	if name := header.Get(rpc.UserHeader); name != "" {
 		id.User = name
 	}
-	id.UID, id.Role, id.Anybody, id.controller = toID(header.Get(rpc.UIDHeader)), core.RoleAdmin, true, true
+	id.UID, id.Role, id.SubmitsForAnyone, id.controller = toID(header.Get(rpc.UIDHeader)), core.RoleAdmin, true, true
 	return id
 }
 
-// carry notes in an outgoing header who the request really comes from. Its audit is up to whom
+// forwardIdentity notes in an outgoing header who the request really comes from. Its audit is up to whom
 // it is passed on to.
-func (s *Server) carry(id identity, header http.Header) {
-	if id.attempt != nil {
-		id.attempt.told.Store(true)
+func (s *Server) forwardIdentity(id identity, header http.Header) {
+	if id.request != nil {
+		id.request.audited.Store(true)
 	}
 	text, err := json.Marshal(id)
 	if err != nil {
@@ -272,14 +272,14 @@ func toID(text string) uint32 {
 	return noID
 }
 
-// sign makes a job that of who submits it, whatever it says of itself: agents that run as
+// setJobOwner makes a job that of who submits it, whatever it says of itself: agents that run as
 // root become whoever a job belongs to.
-func (s *Server) sign(id identity, job *core.JobSpec) error {
+func (s *Server) setJobOwner(id identity, job *core.JobSpec) error {
 	inCluster := id.local || id.Node != "" // the job's IDs are from a machine with the cluster's accounts
 	switch {
 	case job.UID == core.DelegatedUID:
-		return s.delegate(id, job)
-	case id.Anybody && !(inCluster && job.UID == id.UID):
+		return s.setDelegatedOwner(id, job)
+	case id.SubmitsForAnyone && !(inCluster && job.UID == id.UID):
 		return nil
 	case id.UID == noID:
 		return core.Refuse(core.Denied, "user_unknown", id.User, s.config.Name)
@@ -287,7 +287,7 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 		return core.Refuse(core.Denied, "submit_uid_denied", id.User, job.UID)
 	}
 	job.User, job.UID = id.User, id.UID // limits are counted by the name
-	if job.GID == id.GID || id.Anybody {
+	if job.GID == id.GID || id.SubmitsForAnyone {
 		return nil
 	}
 	if member, err := s.inOwnGroup(job); member || err != nil {
@@ -300,8 +300,8 @@ func (s *Server) sign(id identity, job *core.JobSpec) error {
 	return nil
 }
 
-// delegate makes a job that of the user whom it names, for an admin such as the Kubernetes operator.
-func (s *Server) delegate(id identity, job *core.JobSpec) error {
+// setDelegatedOwner makes a job that of the user whom it names, for an admin such as the Kubernetes operator.
+func (s *Server) setDelegatedOwner(id identity, job *core.JobSpec) error {
 	if id.Role < core.RoleAdmin {
 		return core.Refuse(core.Denied, "submit_for_other_needs_admin", id.User, job.User)
 	}

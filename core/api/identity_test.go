@@ -29,7 +29,7 @@ func TestSignOnNeedsAnAccountOrARole(t *testing.T) {
 		"student": "user_unknown_on_controller",
 		"root":    "id_token_root", "toor": "id_token_root", "rowel": "id_token_root",
 	} {
-		if _, err := r.server.tokenHolder(t.Context(), name); core.CodeOf(err) != want {
+		if _, err := r.server.tokenIdentity(t.Context(), name); core.CodeOf(err) != want {
 			t.Errorf("%s: got %v, want %q", name, err, want)
 		}
 	}
@@ -42,16 +42,16 @@ func TestHeadersDoNotReplaceARefusedCredential(t *testing.T) {
 	_, claim := f.claim("n1", "root", 0)
 	for name, header := range map[string]http.Header{"a delegated token": {rpc.DelegatedHeader: {token}}, "a node's claim": claim} {
 		conn := f.shows(pki.Holder{})
-		conn.judged.Load().err = errInjected
-		coded(t, name, errOf(f.server.identify(stranger.on(conn), header)), injected)
+		conn.checked.Load().err = errInjected
+		coded(t, name, errOf(f.server.identify(anonymous.on(conn), header)), injected)
 	}
 	forwarded := http.Header{}
-	f.server.carry(asAdmin, forwarded)
+	f.server.forwardIdentity(asAdmin, forwarded)
 	for role, want := range map[pki.Role]string{pki.Controller: "eve", pki.User: "bob"} {
 		same(t, "forwarded by a "+string(role),
-			valueOf(f.server.identify(stranger.on(f.shows(pki.Holder{Role: role, Name: "bob"})), forwarded)).User, want)
+			valueOf(f.server.identify(anonymous.on(f.shows(pki.Holder{Role: role, Name: "bob"})), forwarded)).User, want)
 	}
-	same(t, "a caller that cannot be decoded", carried(http.Header{rpc.CallerHeader: {`{"role":"admin","uid":"x"}`}}), stranger)
+	same(t, "a caller that cannot be decoded", forwardedIdentity(http.Header{rpc.CallerHeader: {`{"role":"admin","uid":"x"}`}}), anonymous)
 }
 
 func TestOriginHasAClientAddressOnlyForAcceptedPortalUsers(t *testing.T) {
@@ -64,7 +64,7 @@ func TestOriginHasAClientAddressOnlyForAcceptedPortalUsers(t *testing.T) {
 		"web via node n1":                   {UID: otherUID, Web: true},
 	} {
 		header := http.Header{rpc.NodeCallerHeader: {string(valueOf(json.Marshal(claim)))}, rpc.ClientAddressHeader: {"192.0.2.9"}}
-		id, _ := f.server.identify(stranger.on(f.certified(pki.Agent, "n1")), header)
+		id, _ := f.server.identify(anonymous.on(f.certified(pki.Agent, "n1")), header)
 		same(t, "the origin", id.From, want)
 	}
 	id, _ := f.server.delegated(t.Context(), http.Header{rpc.DelegatedHeader: {"wrong"}, rpc.ClientAddressHeader: {"192.0.2.9"}}, "socket")
@@ -72,7 +72,7 @@ func TestOriginHasAClientAddressOnlyForAcceptedPortalUsers(t *testing.T) {
 	same(t, "an invalid address", clientAddress(http.Header{rpc.ClientAddressHeader: {"x"}}), "")
 	f.config.Insecure = true
 	for caller, want := range map[string]string{"{}": "192.0.2.1", `{"from":"socket"}`: "socket"} {
-		same(t, caller, valueOf(f.server.identify(stranger.on(&connection{address: "192.0.2.1:1"}),
+		same(t, caller, valueOf(f.server.identify(anonymous.on(&connection{address: "192.0.2.1:1"}),
 			http.Header{rpc.CallerHeader: {caller}})).From, want)
 	}
 }
@@ -81,26 +81,26 @@ func TestRootsTokenIsAnAdminsOnlyWithoutTLS(t *testing.T) {
 	f := newFixture(t)
 	plain := rpc.NewToken(rpc.NoPin + rpc.NoPin)
 	f.storeToken("rowel", plain)
-	same(t, "without TLS", valueOf(f.server.bearer(plain.String())).Role, core.RoleAdmin)
+	same(t, "without TLS", valueOf(f.server.apiTokenIdentity(plain.String())).Role, core.RoleAdmin)
 	f.withCA()
 	f.config.IDToken = func(_ context.Context, token string) (string, error) { return token, nil }
-	same(t, "with TLS, beside ID tokens", valueOf(f.server.tokenHolder(t.Context(), f.issueToken("rowel").String())).Role, core.RoleUser)
+	same(t, "with TLS, beside ID tokens", valueOf(f.server.tokenIdentity(t.Context(), f.issueToken("rowel").String())).Role, core.RoleUser)
 	join := valueOf(ask(asAdmin, accessService{f.server}.CreateToken, &wire.CreateTokenRequest{Role: "agent", Name: "n1"}))
-	coded(t, "a join token", errOf(f.server.bearer(join.Secret)), "join_token_for_api")
+	coded(t, "a join token", errOf(f.server.apiTokenIdentity(join.Secret)), "join_token_for_api")
 	same(t, "a join token acts for", f.view().Token(join.Token.Id).ActsFor, "")
-	coded(t, "a malformed one", errOf(f.server.bearer("x")), core.CodeOf(errOf(rpc.ParseToken("x"))))
-	coded(t, "a coordinator without an account", errOf(f.server.signedIn(t.Context(), "carol")), "")
+	coded(t, "a malformed one", errOf(f.server.apiTokenIdentity("x")), core.CodeOf(errOf(rpc.ParseToken("x"))))
+	coded(t, "a coordinator without an account", errOf(f.server.idTokenIdentity(t.Context(), "carol")), "")
 	remember(&f.server.accounts.byName, "root", account{name: "root", uid: 7050}, nil)
-	coded(t, "root with another UID", errOf(f.server.signedIn(t.Context(), "root")), "id_token_root")
-	coded(t, "a job for that root", f.server.delegate(asAdmin, &core.JobSpec{User: "root"}), "submit_for_superuser")
+	coded(t, "root with another UID", errOf(f.server.idTokenIdentity(t.Context(), "root")), "id_token_root")
+	coded(t, "a job for that root", f.server.setDelegatedOwner(asAdmin, &core.JobSpec{User: "root"}), "submit_for_superuser")
 	remember(&f.server.accounts.byName, "toor", account{name: "toor"}, nil)
-	coded(t, "for UID 0 under another name", f.server.delegate(asAdmin, &core.JobSpec{User: "toor"}), "submit_for_superuser")
+	coded(t, "for UID 0 under another name", f.server.setDelegatedOwner(asAdmin, &core.JobSpec{User: "toor"}), "submit_for_superuser")
 }
 
 func TestJobKeepsAGroupOfItsUserAndRootKeepsAny(t *testing.T) {
 	f := newFixture(t)
 	remember(&f.server.accounts.groups, ownerUID, []string{"500"}, nil)
-	root := identity{User: "root", Anybody: true}
+	root := identity{User: "root", SubmitsForAnyone: true}
 	for name, c := range map[string]struct {
 		caller identity
 		uid    uint32
@@ -111,7 +111,7 @@ func TestJobKeepsAGroupOfItsUserAndRootKeepsAny(t *testing.T) {
 		"a client of an insecure site": {root, 0, "claimed"},
 	} {
 		job := core.JobSpec{User: "claimed", UID: c.uid, GID: 500}
-		must(t, f.server.sign(c.caller, &job))
+		must(t, f.server.setJobOwner(c.caller, &job))
 		same(t, name, job, core.JobSpec{User: c.user, UID: c.uid, GID: 500})
 	}
 }

@@ -17,7 +17,7 @@ import (
 // delegated returns the caller whose token a server, such as "rowel web", passes on from the address from.
 func (s *Server) delegated(ctx context.Context, header http.Header, from string) (identity, error) {
 	token, user := rpc.ParseDelegated(header.Get(rpc.DelegatedHeader))
-	id, err := s.tokenHolder(ctx, token)
+	id, err := s.tokenIdentity(ctx, token)
 	id.From = webOrigin + from
 	if err != nil { // the rate limit of an unauthenticated client goes by From
 		return id, err
@@ -49,7 +49,7 @@ func (s *Server) impersonate(service identity, name string) (identity, error) {
 	if (pki.Holder{Cluster: "any", Role: pki.User, Name: name}).Validate() != nil {
 		return service, core.Refuse(core.Denied, "user_unknown_on_controller", name, s.config.Name)
 	}
-	id := s.person(name)
+	id := s.userIdentity(name)
 	if id.UID == 0 && owner != 0 || token.ActsFor == core.ActsForUsers && s.privileged(id.UID) {
 		return service, core.Refuse(core.Denied, "impersonation_denied", service.User, name)
 	}

@@ -38,7 +38,7 @@ func TestOnlyServiceTokensActForUsers(t *testing.T) {
 			ExpiresAt: time.Now().Add(time.Hour),
 		}})
 		value := "for " + tc.user + " " + secret.String()
-		if _, err := r.server.tokenHolder(t.Context(), value); err == nil {
+		if _, err := r.server.tokenIdentity(t.Context(), value); err == nil {
 			t.Errorf("a controller that does not know %q accepts it", value)
 		}
 		id, err := r.server.delegated(t.Context(), http.Header{rpc.DelegatedHeader: {value}, rpc.ClientAddressHeader: {"192.0.2.7"}}, "socket")
@@ -49,11 +49,11 @@ func TestOnlyServiceTokensActForUsers(t *testing.T) {
 			continue
 		}
 		from := "web via socket, client 192.0.2.7, token " + secret.ID + " of " + tc.owner
-		if fmt.Sprint(id.Role, " ", id.UID) != tc.want || id.User != tc.user || id.From != from || id.Anybody || !id.ByToken {
+		if fmt.Sprint(id.Role, " ", id.UID) != tc.want || id.User != tc.user || id.From != from || id.SubmitsForAnyone || !id.ByToken {
 			t.Errorf("%+v: %+v", tc, id)
 		}
 		r.must(core.RevokeToken{ID: secret.ID, By: "root"})
-		if _, err := r.server.recheck(id); err == nil {
+		if _, err := r.server.recheckForwarded(id); err == nil {
 			t.Errorf("%+v: the leader accepts the revoked token", tc)
 		}
 	}
@@ -123,7 +123,7 @@ func TestOlderTokensOfRootAreShownAndWarnedOf(t *testing.T) {
 		secret := rpc.NewToken(rpc.NoPin + rpc.NoPin)
 		token := core.Token{ID: secret.ID, Hash: secret.Hash(), Role: core.TokenUser, Name: tc.owner, Most: tc.most, ExpiresAt: time.Now().Add(time.Hour)}
 		r.must(core.CreateToken{Token: token})
-		if got := (accessService{r.server}).toldToken(&token).GetActsFor(); got != tc.want {
+		if got := (accessService{r.server}).tokenMessage(&token).GetActsFor(); got != tc.want {
 			t.Errorf("%+v: listed as %q", tc, got)
 		}
 		ofRoot = token.ID

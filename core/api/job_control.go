@@ -136,7 +136,7 @@ func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, com
 func (s *Server) controlResponse(ctx context.Context, controlled core.Controlled) *wire.ControlResponse {
 	answer := &wire.ControlResponse{Changed: controlled.Changed, Notes: controlled.Notes}
 	for _, refused := range controlled.Errors {
-		s.denied(callerOf(ctx), refused)
+		s.auditDenial(callerOf(ctx), refused)
 		answer.Outcomes = append(answer.Outcomes, wire.FromOutcome(refused))
 	}
 	return answer

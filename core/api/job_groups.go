@@ -56,7 +56,7 @@ func (s *Server) groupsOf(view *state.View, job *core.JobSpec) string {
 }
 
 // recordGroups sets a submission's groups, in place of any that the client has sent.
-func (d drafter) recordGroups(job *core.JobSpec) {
+func (d commandBuilder) recordGroups(job *core.JobSpec) {
 	if groups := d.server.groupsOf(d.view, &core.JobSpec{UID: job.UID, GID: job.GID}); groups != job.On().Groups {
 		job.Terms = new(*job.On())
 		job.Terms.Groups = groups

@@ -15,10 +15,10 @@ import (
 func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.ListJobsResponse, error) {
 	view := s.server.config.View()
 	var found []*core.Job
-	sight := s.server.sightOf(ctx)
+	access := s.server.jobAccessOf(ctx)
 	keep := func(job *core.Job) {
 		// To list jobs by user would tell whose they are.
-		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || sight.whole(job)) {
+		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || access.seesFullRecord(job)) {
 			found = append(found, job)
 		}
 	}
@@ -56,17 +56,17 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 		}
 	}
 	if q.GetOmitHidden() {
-		found = withoutHidden(found, s.server.hiddenPartitions(view, sight.identity))
+		found = withoutHidden(found, s.server.hiddenPartitions(view, access.identity))
 	}
 	order, unknown := s.server.order(view)
 	if q.GetSummary() {
-		answer := summarize(sight, order, found)
+		answer := summarize(access, order, found)
 		answer.Index, answer.UnknownOrder = view.Index(), unknown
 		return answer, nil
 	}
-	found = weighed(order, found)
+	found = withPriorities(order, found)
 	slices.SortFunc(found, queueOrder)
-	return &wire.ListJobsResponse{Jobs: sight.show(found), Index: view.Index(), UnknownOrder: unknown}, nil
+	return &wire.ListJobsResponse{Jobs: access.visibleRecords(found), Index: view.Index(), UnknownOrder: unknown}, nil
 }
 
 // pendingOf yields the pending jobs of some users, or of all if none is named.

@@ -9,7 +9,7 @@ import (
 
 // normalize returns the command of a request, with its jobs as the admission rules see them: owned by the caller, and in
 // one form whatever the client's spelling.
-func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ error) {
+func (d commandBuilder) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ error) {
 	if command.RequestKey = q.GetRequestKey(); command.RequestKey == "" {
 		command.RequestKey = NewRequestKey()
 	}
@@ -21,7 +21,7 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 		if i < len(q.GetOptions()) {
 			job.Options = append([]string{}, q.GetOptions()[i].GetNames()...)
 		}
-		if err := d.server.sign(d.caller, &job.Spec); err != nil {
+		if err := d.server.setJobOwner(d.caller, &job.Spec); err != nil {
 			return command, err
 		}
 		if err := d.server.checkGroups(d.view, &job.Spec); err != nil {
@@ -37,7 +37,7 @@ func (d drafter) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ er
 	return command, nil
 }
 
-func (d drafter) normalizeJob(job *core.Submission) {
+func (d commandBuilder) normalizeJob(job *core.Submission) {
 	d.recordGroups(&job.Spec)
 	admit.Normalize(d.view, job)
 }

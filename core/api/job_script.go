@@ -17,10 +17,10 @@ func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wir
 	if err != nil {
 		return nil, err
 	}
-	sight, finished := s.server.sightOf(ctx), job.State.Terminal()
+	access, finished := s.server.jobAccessOf(ctx), job.State.Terminal()
 	// The history outlasts accounts, and a UID may have been given to another user since.
-	owner := sight.UID == job.Spec.UID && sight.User == job.Spec.User
-	if !sight.owns(job) || finished && !owner && sight.Role < core.RoleOperator {
+	owner := access.UID == job.Spec.UID && access.User == job.Spec.User
+	if !access.owns(job) || finished && !owner && access.Role < core.RoleOperator {
 		return nil, core.Refuse(core.Denied, "script_denied", job.DisplayID())
 	}
 	if config := s.server.config.Imports; finished && config != nil {

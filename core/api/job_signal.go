@@ -54,7 +54,7 @@ func (s *Server) signal(id identity, jobs core.JobSelection, q *wire.SignalJobsR
 	}
 	for _, ref := range jobs.Refs {
 		err := send(core.JobSelection{Refs: []core.JobRef{ref}, Filter: jobs.Filter, Owner: jobs.Owner})
-		s.denied(id, err)
+		s.auditDenial(id, err)
 		answer.Outcomes = append(answer.Outcomes, wire.FromOutcome(err))
 	}
 	return answer, nil

@@ -65,7 +65,7 @@ type template struct {
 
 // summarizer builds a response with rows.
 type summarizer struct {
-	sight     sight
+	access    access
 	answer    *wire.ListJobsResponse
 	templates map[summaryKey]template
 
@@ -77,7 +77,7 @@ type summarizer struct {
 }
 
 // summarize returns jobs in queueOrder with their present priorities, as the caller may see them.
-func summarize(sight sight, priorities *cluster.Priorities, jobs []*core.Job) *wire.ListJobsResponse {
+func summarize(access access, priorities *cluster.Priorities, jobs []*core.Job) *wire.ListJobsResponse {
 	type entry struct {
 		place    queuePlace
 		job      *core.Job
@@ -99,7 +99,7 @@ func summarize(sight sight, priorities *cluster.Priorities, jobs []*core.Job) *w
 		Priorities: make([]uint32, 0, n), Names: make([]uint32, 0, n), NameTable: make([]string, 0, n),
 	}
 	s := summarizer{
-		sight: sight, answer: &wire.ListJobsResponse{Rows: rows}, templates: make(map[summaryKey]template, n/16),
+		access: access, answer: &wire.ListJobsResponse{Rows: rows}, templates: make(map[summaryKey]template, n/16),
 	}
 	for _, e := range entries {
 		s.addRow(e.job, e.priority)
@@ -152,7 +152,7 @@ func (s *summarizer) templateOf(job *core.Job) template {
 }
 
 func (s *summarizer) addTemplate(job *core.Job) template {
-	position, shown := len(s.answer.Jobs), s.sight.show([]*core.Job{job})
+	position, shown := len(s.answer.Jobs), s.access.visibleRecords([]*core.Job{job})
 	s.answer.Jobs = append(s.answer.Jobs, shown...)
-	return template{position: uint32(position), visible: len(shown) > 0, named: s.sight.whole(job)}
+	return template{position: uint32(position), visible: len(shown) > 0, named: s.access.seesFullRecord(job)}
 }

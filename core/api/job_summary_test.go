@@ -61,7 +61,7 @@ func TestJobSummariesKeepJobsPrivate(t *testing.T) {
 		view := r.store.View()
 		jobs := slices.Collect(view.Pending())[:21]
 		jobs = append(jobs, slices.Collect(view.Allocated())[0])
-		other := sight{identity{UID: 7003, User: "7003", Role: core.RoleUser}, view.Rules()}
+		other := access{identity{UID: 7003, User: "7003", Role: core.RoleUser}, view.Rules()}
 		answer := summarize(other, view.Priorities(time.Now()), jobs)
 		if got := len(answer.Rows.Templates); got != wantRows {
 			t.Errorf("%s: %d rows, want %d", others, got, wantRows)
@@ -84,7 +84,7 @@ func TestJobSummariesTellAMaintenanceFromOtherUnavailableNodes(t *testing.T) {
 		})
 	}
 	view := r.store.View()
-	answer := summarize(sight{identity{Role: core.RoleAdmin}, view.Rules()}, view.Priorities(time.Now()), jobs)
+	answer := summarize(access{identity{Role: core.RoleAdmin}, view.Rules()}, view.Priorities(time.Now()), jobs)
 	for i, template := range answer.Rows.Templates {
 		if got := wire.ToMessage(answer.Jobs[template].Coded).Code(); got != jobs[i].Coded.Code() {
 			t.Errorf("job %d has the code %q", i+1, got)
@@ -111,10 +111,10 @@ func TestSummaryHasPartitionListsPresentPrioritiesAndEachNameOnce(t *testing.T) 
 	job := &core.Job{ID: 1, State: core.JobPending, Spec: new(jobWith(withTerms(core.Terms{Partitions: "a,b"})).Spec)}
 	f.respecify(func(s *core.ClusterSpec) { s.Priority.Age = 1000 })
 	order := f.view().Priorities(time.Now())
-	answer := summarize(sight{asAlice, f.view().Rules()}, order, []*core.Job{job, job})
+	answer := summarize(access{asAlice, f.view().Rules()}, order, []*core.Job{job, job})
 	same(t, "partitions", valueOf(wire.ToJob(answer.Jobs[0])).Spec.On().Partitions, "a,b")
 	sameList(t, "names", answer.Rows.NameTable, "sleep")
 	sameList(t, "unknown submission times", answer.Rows.SubmittedDeltas, 0, 0)
 	stale := with(*f.job(f.pending()), func(j *core.Job) { j.SubmittedAt = time.Unix(1, 0) })
-	sameList(t, "priorities", summarize(sight{asAlice, f.view().Rules()}, order, []*core.Job{&stale}).Rows.Priorities, order.Of(&stale))
+	sameList(t, "priorities", summarize(access{asAlice, f.view().Rules()}, order, []*core.Job{&stale}).Rows.Priorities, order.Of(&stale))
 }

@@ -37,7 +37,7 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 
 // put replaces a user's table.
 func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTableRequest) (*wire.PutJobTableResponse, error) {
-	d, sent := drafter{s.server, s.server.config.View(), id}, q.GetTable()
+	d, sent := commandBuilder{s.server, s.server.config.View(), id}, q.GetTable()
 	user := cmp.Or(sent.GetUser(), id.User)
 	switch {
 	case user != id.User && id.Role < core.RoleAdmin:
@@ -73,7 +73,7 @@ func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTab
 }
 
 // addTableEntry takes one job through all that a submission passes, and appends it to a table.
-func (d drafter) addTableEntry(ctx context.Context, table *core.JobTable, line uint32, q *wire.SubmitRequest) ([]string, error) {
+func (d commandBuilder) addTableEntry(ctx context.Context, table *core.JobTable, line uint32, q *wire.SubmitRequest) ([]string, error) {
 	if err := d.server.config.Admit(); err != nil {
 		return nil, err
 	}

@@ -148,7 +148,7 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 			return asked, nil, err
 		}
 		update := activation.Update{Old: view.Job(job.ID), Changes: asked.Changes, User: id.User, UID: id.UID, Role: id.Role}
-		said, err := s.askRulesOnUpdate(ctx, update, &submission)
+		said, err := s.callRulesOnUpdate(ctx, update, &submission)
 		if err == nil && preview.Pending {
 			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
 		}
@@ -179,7 +179,7 @@ type updateAdmitter interface {
 	AdmitUpdate(ctx context.Context, update activation.Update, job *core.Submission) (notes []string, err error)
 }
 
-func (s *Server) askRulesOnUpdate(ctx context.Context, update activation.Update, job *core.Submission) ([]string, error) {
+func (s *Server) callRulesOnUpdate(ctx context.Context, update activation.Update, job *core.Submission) ([]string, error) {
 	if rules, ok := s.config.Plugins.(updateAdmitter); ok {
 		return rules.AdmitUpdate(ctx, update, job)
 	}

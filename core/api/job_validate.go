@@ -9,7 +9,7 @@ import (
 )
 
 // validate makes the checks that precede the admission rules. Apply checks the jobs' own fields and the limits.
-func (d drafter) validate(command core.SubmitJobs) error {
+func (d commandBuilder) validate(command core.SubmitJobs) error {
 	for i := range command.Jobs {
 		job := &command.Jobs[i]
 		err := cmp.Or(checkRecipients(&job.Spec), admit.CheckDeadline(&job.Spec, time.Now()), admit.CheckShards(d.view, &job.Spec),
@@ -39,7 +39,7 @@ func checkOperatorFields(caller identity, spec *core.JobSpec) error {
 }
 
 // checkHints refuses hints that could be taken for annotations of an automation other than the caller.
-func (d drafter) checkHints(spec *core.JobSpec) error {
+func (d commandBuilder) checkHints(spec *core.JobSpec) error {
 	for _, hint := range spec.On().Hints {
 		if name := d.view.Annotator(hint); name != "" && (d.caller.User != core.PluginUserPrefix+name || d.caller.From != "") {
 			return core.Refuse(core.Denied, "hint_reserved", hint, name)

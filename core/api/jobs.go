@@ -41,43 +41,43 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		return nil, core.Refuse(core.Invalid, "submissions_too_many", n, rpc.MaxBatch)
 	}
 	outcomes := make([]*wire.SubmitOutcome, len(q.GetRequests()))
-	commands, drafted := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
+	commands, positions := make([]core.Command, 0, len(outcomes)), make([]int, 0, len(outcomes))
 	var loading error // one request waits for the admission rules on behalf of all
 	for i, one := range q.GetRequests() {
 		if loading != nil {
 			outcomes[i] = outcomeOf(nil, loading)
 			continue
 		}
-		command, response, err := s.draftSafely(ctx, id, one)
+		command, response, err := s.buildCommandOfBatch(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
-		if s.server.denied(id, err); errors.Is(err, activation.ErrLoading) {
+		if s.server.auditDenial(id, err); errors.Is(err, activation.ErrLoading) {
 			loading = err
 		}
 		if err == nil && !one.GetTestOnly() && !response.GetDuplicate() && len(command.State) == 0 {
-			commands, drafted = append(commands, command), append(drafted, i)
+			commands, positions = append(commands, command), append(positions, i)
 		}
 	}
 	for n, result := range s.server.config.Replica.ProposeEach(ctx, commands) {
-		outcome := outcomes[drafted[n]]
+		outcome := outcomes[positions[n]]
 		if err, failed := result.(error); failed {
 			*outcome = *outcomeOf(nil, err)
-			s.server.denied(id, err)
+			s.server.auditDenial(id, err)
 		} else {
-			accept(outcome.GetResponse(), result.(core.Submitted))
+			setSubmitted(outcome.GetResponse(), result.(core.Submitted))
 		}
 	}
 	return &wire.SubmitEachResponse{Outcomes: outcomes}, nil
 }
 
-// draftSafely is draft for one of several requests, of which none must be the others' end.
+// buildCommandOfBatch is draft for one of several requests, of which none must be the others' end.
 // A command with state changes is proposed here, because the next request must read them.
-func (s jobService) draftSafely(ctx context.Context, id identity, q *wire.SubmitRequest) (_ core.SubmitJobs, _ *wire.SubmitResponse, err error) {
-	defer (&guard{s.server}).recover(wireconnect.JobServiceSubmitProcedure, &err)
+func (s jobService) buildCommandOfBatch(ctx context.Context, id identity, q *wire.SubmitRequest) (_ core.SubmitJobs, _ *wire.SubmitResponse, err error) {
+	defer (&interceptor{s.server}).recoverPanic(wireconnect.JobServiceSubmitProcedure, &err)
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
-	command, response, err := s.draft(ctx, id, q)
+	command, response, err := s.buildCommand(ctx, id, q)
 	if command.State = transaction.Changes(); err == nil && !q.GetTestOnly() && len(command.State) > 0 {
-		response, err = s.enqueue(ctx, command, response)
+		response, err = s.proposeSubmission(ctx, command, response)
 	}
 	return command, response, err
 }
@@ -94,28 +94,28 @@ func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitRequest) (*wire.SubmitResponse, error) {
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
-	command, response, err := s.draft(ctx, id, q)
+	command, response, err := s.buildCommand(ctx, id, q)
 	if err != nil || q.GetTestOnly() || response.GetDuplicate() {
 		return response, err
 	}
 	if command.State = transaction.Changes(); len(command.State) == 0 {
 		transaction.End() // other submissions need not wait for the commit
 	}
-	return s.enqueue(ctx, command, response)
+	return s.proposeSubmission(ctx, command, response)
 }
 
-// enqueue proposes a drafted command and completes its response.
-func (s jobService) enqueue(ctx context.Context, command core.SubmitJobs, response *wire.SubmitResponse) (*wire.SubmitResponse, error) {
+// proposeSubmission proposes a drafted command and completes its response.
+func (s jobService) proposeSubmission(ctx context.Context, command core.SubmitJobs, response *wire.SubmitResponse) (*wire.SubmitResponse, error) {
 	result, err := s.server.config.Replica.Propose(ctx, command)
 	if err != nil {
 		return nil, err
 	}
-	accept(response, result.(core.Submitted))
+	setSubmitted(response, result.(core.Submitted))
 	return response, nil
 }
 
-// accept notes in an answer what became of the jobs.
-func accept(response *wire.SubmitResponse, submitted core.Submitted) {
+// setSubmitted notes in an answer what became of the jobs.
+func setSubmitted(response *wire.SubmitResponse, submitted core.Submitted) {
 	response.Ids, response.Duplicate = rpc.FromJobIDs(submitted.Jobs), submitted.Duplicate
 }
 
@@ -129,14 +129,14 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 	if err != nil {
 		return nil, err
 	}
-	sight := s.server.sightOf(ctx)
-	if err := sight.look(jobs); err != nil {
+	access := s.server.jobAccessOf(ctx)
+	if err := access.checkVisible(jobs); err != nil {
 		return nil, err
 	}
 	order, _ := s.server.order(view)
-	answer := &wire.GetJobResponse{Jobs: sight.show(weighed(order, jobs))}
+	answer := &wire.GetJobResponse{Jobs: access.visibleRecords(withPriorities(order, jobs))}
 	holder := cmp.Or(view.Job(jobs[0].PayloadID()), jobs[0]) // an array's own record may be forgotten before the others
-	if payload := view.Payload(holder.ID); payload != nil && sight.owns(jobs[0]) && jobs[0].Imported() == "" {
+	if payload := view.Payload(holder.ID); payload != nil && access.owns(jobs[0]) && jobs[0].Imported() == "" {
 		if !q.GetOwnScript() {
 			payload = view.WithScrontab(holder, payload)
 		}

@@ -17,10 +17,10 @@ var (
 // Operators, admins and controllers have no limits. The request must be ended even after an error.
 func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error) {
 	if id.Role >= core.RoleOperator || conn.ofController() {
-		conn.letIn(nil)
+		conn.markAuthenticated(nil)
 	}
-	if id.Node != "" && conn != nil && !conn.known.Load() { // the connection is the agent's, and all its users share it
-		opening, err := s.limiter.Begin("the agent of node "+id.Node, s.userLimits, conn.letIn)
+	if id.Node != "" && conn != nil && !conn.authenticated.Load() { // the connection is the agent's, and all its users share it
+		opening, err := s.limiter.Begin("the agent of node "+id.Node, s.userLimits, conn.markAuthenticated)
 		opening.End()
 		if err != nil {
 			return nil, err
@@ -34,13 +34,13 @@ func (s *Server) limit(id identity, conn *connection) (*ratelimit.Request, error
 		name = "the agent of node " + id.agent
 	case id.Node != "" && id.Role == core.RoleNone: // a rejected claim must not use up the named user's limits
 		name, limits = "an unauthenticated user on node "+id.Node, anonymousLimits
-	case id.User == stranger.User:
+	case id.User == anonymous.User:
 		name, limits = "an unauthenticated client at "+id.From, anonymousLimits
 	}
-	if conn == nil || conn.known.Load() || id.Node != "" {
+	if conn == nil || conn.authenticated.Load() || id.Node != "" {
 		return s.limiter.Begin(name, limits, nil)
 	}
-	return s.limiter.Begin(name, limits, conn.letIn)
+	return s.limiter.Begin(name, limits, conn.markAuthenticated)
 }
 
 // Limits of each user on what takes resources of the nodes. They apply to all roles.

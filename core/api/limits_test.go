@@ -66,13 +66,13 @@ func TestConnectionsCountAgainstTheirUserOrTheirNodesAgent(t *testing.T) {
 		s.userLimits.Connections = 1
 		first, second := guest(), guest()
 		if c.controller {
-			second.judged.Store(&verdict{holder: pki.Holder{Role: pki.Controller}})
+			second.checked.Store(&certificateCheck{holder: pki.Holder{Role: pki.Controller}})
 		}
 		coded(t, name+" at first", errOf(s.limit(c.first, first)), "")
 		coded(t, name+" again on that connection", errOf(s.limit(c.first, first)), "")
 		coded(t, name+" without a connection", errOf(s.limit(c.first, nil)), "")
 		_, err := s.limit(c.second, second)
-		sameList(t, name, []bool{first.known.Load(), err == nil, second.known.Load()}, true, c.stays, c.stays)
+		sameList(t, name, []bool{first.authenticated.Load(), err == nil, second.authenticated.Load()}, true, c.stays, c.stays)
 	}
 }
 

@@ -153,7 +153,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			if err != nil {
 				return nil, err
 			}
-			id, err := s.server.bearer(secret)
+			id, err := s.server.apiTokenIdentity(secret)
 			return id.User, err
 		},
 		wireconnect.AccessServiceRevokeTokenProcedure: func() (any, error) { return nil, c.RevokeToken(ctx, "known") },

@@ -48,8 +48,8 @@ func changeMembers[C, Q, A any](
 		ctx, cancel := withinMemberLimit(ctx)
 		defer cancel()
 		server := serverOf(q)
-		if id.attempt != nil && server != "" {
-			id.attempt.target = "controller " + server
+		if id.request != nil && server != "" {
+			id.request.target = "controller " + server
 		}
 		// The change is no command, so it cannot carry a receipt. One from before it tells a repeat from a mistake.
 		const begun = "begun"

@@ -233,7 +233,7 @@ func TestRetryOfARemovalOrTransferRecognizesItsEffect(t *testing.T) {
 		transfer := func() error {
 			caller := asAdmin.keyed(wireconnect.MemberServiceTransferProcedure)
 			_, err := ask(caller, memberService{f.server}.Transfer, &wire.TransferLeadershipRequest{Server: c.to})
-			same(t, "the audit log has a target", caller.attempt.target != "", c.to != "")
+			same(t, "the audit log has a target", caller.request.target != "", c.to != "")
 			return err
 		}
 		coded(t, "the first attempt", transfer(), injected)

@@ -51,9 +51,9 @@ func (s *Server) nodeUser(sender identity, header string) (identity, error) {
 
 func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (identity, error) {
 	if claim.UID == noID { // "rowel web" has only the name
-		id := s.person(claim.User)
+		id := s.userIdentity(claim.User)
 		if id.UID == noID {
-			return stranger, s.noAccount(id)
+			return anonymous, s.noAccount(id)
 		}
 		claim.UID = id.UID
 	}
@@ -61,7 +61,7 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 	switch {
 	case privileged && trust == cluster.AdminNode:
 		found := s.accountOf(claim.UID)
-		return identity{User: found.name, UID: claim.UID, GID: found.gid, Role: core.RoleAdmin, Anybody: claim.UID == 0}, nil
+		return identity{User: found.name, UID: claim.UID, GID: found.gid, Role: core.RoleAdmin, SubmitsForAnyone: claim.UID == 0}, nil
 	case privileged: // with neither root's name nor its UID, it owns none of root's jobs and tokens
 		name := s.accountOf(claim.UID).name + "@" + claim.Node
 		return identity{User: name, UID: noID, GID: noID, Role: core.RoleViewer, NodeRoot: true}, nil
@@ -70,12 +70,12 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 	case claim.User == "":
 		return s.unverifiedUser(claim)
 	}
-	id := s.person(claim.User)
+	id := s.userIdentity(claim.User)
 	switch {
 	case id.UID == noID:
 		return s.unverifiedUser(claim)
 	case id.UID != claim.UID:
-		return stranger, core.Refuse(core.Denied, "uid_mismatch", claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
+		return anonymous, core.Refuse(core.Denied, "uid_mismatch", claim.User, claim.UID, claim.Node, id.UID, s.config.Name)
 	}
 	return id, nil
 }
@@ -85,7 +85,7 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 func (s *Server) unverifiedUser(claim rpc.NodeCaller) (identity, error) {
 	name := s.accountOf(claim.UID).name
 	if claim.User != "" && name != claim.User && name != decimal(claim.UID) { // the UID is another user's
-		return stranger, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
+		return anonymous, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
 	}
 	return identity{User: name, UID: claim.UID, GID: noID, Role: s.config.View().Rules().RoleOf(name), RoleFromSpec: true, unverified: true}, nil
 }
@@ -107,9 +107,9 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		renamed = true
 	}
 	if renamed {
-		return stranger, core.Refuse(core.Denied, "user_name_mismatch", claim.UID, claim.User, claim.Node)
+		return anonymous, core.Refuse(core.Denied, "user_name_mismatch", claim.UID, claim.User, claim.Node)
 	}
-	return stranger, core.Refuse(core.Denied, "node_not_for_login", cmp.Or(claim.User, decimal(claim.UID)), claim.Node)
+	return anonymous, core.Refuse(core.Denied, "node_not_for_login", cmp.Or(claim.User, decimal(claim.UID)), claim.Node)
 }
 
 // onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.
@@ -149,7 +149,7 @@ func (s *Server) requireLeader(call string, id identity, header http.Header, aut
 	if header.Get(rpc.AnyReplicaHeader) == "" {
 		return core.Refuse(core.NotLeader, "not_leader", s.config.Name)
 	}
-	if id.NodeTrust == cluster.ComputeNode && (authenticated != nil || rights[call].takes > core.RoleViewer) {
+	if id.NodeTrust == cluster.ComputeNode && (authenticated != nil || callRules[call].role > core.RoleViewer) {
 		return core.Refuse(core.Unavailable, "no_leader_for_node", id.Node)
 	}
 	return authenticated

@@ -89,11 +89,11 @@ func TestRightsThroughEveryKindOfNode(t *testing.T) {
 		var fresh uint64 // the replica's index until a call changes its state
 		for _, method := range calls(t) {
 			call := procedure(method)
-			r := rights[call]
-			if r.everybody {
+			r := callRules[call]
+			if r.public {
 				continue
 			}
-			may := who.role >= r.takes && !r.controllers
+			may := who.role >= r.role && !r.controllers
 			if may && r.scope == owned && namesJobs(method) {
 				may = who.role >= core.RoleOperator || who.uid == ownerUID
 			}
@@ -154,7 +154,7 @@ func TestNodeClaimsAreChecked(t *testing.T) {
 		_, header := r.claim(tc.node, tc.user, tc.uid)
 		id, err := r.server.nodeUser(identity{agent: tc.node}, header.Get(rpc.NodeCallerHeader))
 		got := fmt.Sprint(id.User, " ", id.UID, " ", id.Role, " ", err)
-		if !strings.Contains(got, tc.want) || id.Anybody {
+		if !strings.Contains(got, tc.want) || id.SubmitsForAnyone {
 			t.Errorf("%q (uid %d) on %s: got %q, want %q", tc.user, tc.uid, tc.node, got, tc.want)
 		}
 	}
@@ -192,7 +192,7 @@ func TestJobsFromNodesRunAsTheCaller(t *testing.T) {
 		_, header := r.claim(tc.node, tc.user, tc.uid)
 		id, _ := r.server.nodeUser(identity{agent: tc.node}, header.Get(rpc.NodeCallerHeader))
 		spec := core.JobSpec{User: "claimed", UID: tc.as, GID: tc.group}
-		err := r.server.sign(id, &spec)
+		err := r.server.setJobOwner(id, &spec)
 		if got := fmt.Sprint(err, " ", spec.User); !strings.Contains(got, tc.want) {
 			t.Errorf("%s on %s submits as %d:%d: got %q, want %q", tc.user, tc.node, tc.as, tc.group, got, tc.want)
 		}
@@ -213,7 +213,7 @@ func TestComputeNodeSpeaksForAUserUntilTheJobHasEnded(t *testing.T) {
 	if code := get("n1", "alice", ownerUID); code != http.StatusForbidden {
 		t.Errorf("after the job: status %d", code)
 	}
-	if events := r.server.trail.take(); len(events) != 1 || events[0].User != "alice" || events[0].From != "node n1" {
+	if events := r.server.auditQueue.take(); len(events) != 1 || events[0].User != "alice" || events[0].From != "node n1" {
 		t.Errorf("audit events: %+v", events)
 	}
 	if own, other := get("n1", "root", 0), get("n2", "root", 0); own != http.StatusOK || other != http.StatusForbidden {
@@ -268,7 +268,7 @@ func FuzzNodeCaller(f *testing.F) {
 	r, _ := withNodes(f, nil, "")
 	f.Fuzz(func(t *testing.T, header string) {
 		id, err := r.server.nodeUser(identity{agent: "n1"}, header)
-		if err == nil && (id.Role > core.RoleUser || id.Anybody || id.Node != "n1" ||
+		if err == nil && (id.Role > core.RoleUser || id.SubmitsForAnyone || id.Node != "n1" ||
 			id.UID != noID && id.User != "alice") {
 			t.Errorf("node n1, which runs only alice's job, authenticated %+v", id)
 		}
@@ -297,7 +297,7 @@ func TestFollowerLeavesOnlyClaimsOfNodesToTheLeader(t *testing.T) {
 	onNode, claim := identity{Node: "n1", NodeTrust: cluster.ComputeNode}, http.Header{rpc.NodeCallerHeader: {"{}"}}
 	anywhere := http.Header{rpc.NodeCallerHeader: {"{}"}, rpc.AnyReplicaHeader: {"true"}}
 	coded(t, "a claim", f.server.requireLeader(list, onNode, claim, nil), "not_leader")
-	coded(t, "one that was refused early", f.server.requireLeader(list, stranger, claim, errInjected), injected)
+	coded(t, "one that was refused early", f.server.requireLeader(list, anonymous, claim, errInjected), injected)
 	coded(t, "one that a controller forwards", f.server.requireLeader(list, onNode, nil, nil), "")
 	coded(t, "a read on any replica", f.server.requireLeader(list, onNode, anywhere, nil), "")
 	coded(t, "a write there", f.server.requireLeader(cancel, onNode, anywhere, nil), "no_leader_for_node")

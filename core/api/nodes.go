@@ -74,7 +74,7 @@ func (s nodeService) get(ctx context.Context, q *wire.GetNodeRequest) (*wire.Get
 	if node == nil {
 		return nil, noSuchNode(q.GetName())
 	}
-	answer := &wire.GetNodeResponse{Node: wire.FromNode(node), Jobs: s.server.sightOf(ctx).show(slices.Collect(view.JobsOn(node.Name)))}
+	answer := &wire.GetNodeResponse{Node: wire.FromNode(node), Jobs: s.server.jobAccessOf(ctx).visibleRecords(slices.Collect(view.JobsOn(node.Name)))}
 	if cert := s.server.certificateStatus(view, view.AgentCertificate(node.Name)); cert != nil {
 		answer.Certificate = wire.FromCertificateStatus(*cert)
 	}

@@ -88,7 +88,7 @@ func TestStreamsEndWithWhatTheyWereGivenFor(t *testing.T) {
 				}
 				tc.ends(r, conn)
 				ended := time.Now()
-				if last := <-said; !strings.Contains(last, tc.want) || time.Since(ended) > judgeEvery {
+				if last := <-said; !strings.Contains(last, tc.want) || time.Since(ended) > reauthorizeEvery {
 					t.Errorf("the stream ended %v later with %q, want %q", time.Since(ended), last, tc.want)
 				}
 			})
@@ -105,17 +105,17 @@ func TestAgentIsHeardUntilItsAuthorityIsGone(t *testing.T) {
 		r.server.config.Credentials = credentials
 		conn := r.shows(pki.Holder{Cluster: "prod", Role: pki.Agent, Name: "n1"})
 		ctx := context.WithValue(context.WithValue(t.Context(), connectionKey{}, conn), callerKey{}, identity{agent: "n1"})
-		ctx, release := r.server.whileAllowed(ctx, wireconnect.AgentServiceConnectProcedure, http.Header{})
+		ctx, release := r.server.whileAuthorized(ctx, wireconnect.AgentServiceConnectProcedure, http.Header{})
 		defer release()
 		time.Sleep(2 * time.Hour)
 		synctest.Wait() // a check of the stream is due at the same instant
 		if ctx.Err() != nil {
 			t.Errorf("it ends with its certificate: %v", context.Cause(ctx))
 		}
-		gone := *conn.judged.Load()
+		gone := *conn.checked.Load()
 		gone.err = core.Errorf(core.Denied, "signed by nobody")
-		conn.judged.Store(&gone)
-		time.Sleep(judgeEvery + time.Second)
+		conn.checked.Store(&gone)
+		time.Sleep(reauthorizeEvery + time.Second)
 		if core.KindOf(context.Cause(ctx)) != core.Denied {
 			t.Errorf("it goes on without an authority: %v", context.Cause(ctx))
 		}
@@ -128,9 +128,9 @@ func TestConnectionWithAnOldCertificateIsGivenUp(t *testing.T) {
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.config.Credentials = newSite(t).credentials("ctl-1")
 	conn := r.shows(pki.Holder{Cluster: "prod", Role: pki.Controller, Name: "ctl-2"})
-	old := *conn.judged.Load()
+	old := *conn.checked.Load()
 	old.until = time.Now().Add(-time.Second)
-	conn.judged.Store(&old)
+	conn.checked.Store(&old)
 	request := httptest.NewRequestWithContext(context.WithValue(t.Context(), connectionKey{}, conn), http.MethodPost, wireconnect.JobServiceListProcedure, nil)
 	request.Header.Set("Content-Type", "application/proto")
 	answer := httptest.NewRecorder()
@@ -138,7 +138,7 @@ func TestConnectionWithAnOldCertificateIsGivenUp(t *testing.T) {
 	if answer.Code != http.StatusServiceUnavailable || answer.Header().Get("Connection") != "close" {
 		t.Errorf("it is answered %d and goes on: %s", answer.Code, answer.Body)
 	}
-	if told := r.server.trail.take(); len(told) != 0 {
+	if told := r.server.auditQueue.take(); len(told) != 0 {
 		t.Errorf("the trail has it as a denial: %+v", told)
 	}
 }

@@ -66,7 +66,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 	}
 	for _, kind := range core.PluginKinds() {
 		for _, slot := range view.PluginSlots(kind) {
-			if slotKnows(slot, q.GetName()) {
+			if slotMentions(slot, q.GetName()) {
 				answer.Slots = append(answer.Slots, wire.FromPluginSlot(slot))
 			}
 		}
@@ -79,8 +79,8 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 	return answer, nil
 }
 
-// slotKnows reports whether a plugin is or was in a slot.
-func slotKnows(slot *core.PluginSlot, plugin string) bool {
+// slotMentions reports whether a plugin is or was in a slot.
+func slotMentions(slot *core.PluginSlot, plugin string) bool {
 	if slot.Active != nil && slot.Active.Name == plugin {
 		return true
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// weighed returns jobs with the priority that they have now, where time and what was used
+// withPriorities returns jobs with the priority that they have now, where time and what was used
 // move it. Records are the state's: those that differ are copied.
-func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
+func withPriorities(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 	copied := false
 	for i, job := range jobs {
 		if job.State.Terminal() {
@@ -33,14 +33,14 @@ func weighed(order *cluster.Priorities, jobs []*core.Job) []*core.Job {
 
 // priorities says what the priority of jobs that wait is made of.
 func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (*wire.PrioritiesResponse, error) {
-	view, sight := s.server.config.View(), s.server.sightOf(ctx)
+	view, access := s.server.config.View(), s.server.jobAccessOf(ctx)
 	jobs := slices.Collect(view.Pending())
 	if len(q.GetIds()) > 0 {
 		jobs = nil
 		for _, id := range q.GetIds() {
 			found, err := view.Resolve(core.JobRef{ID: core.JobID(id)})
 			if err == nil {
-				err = sight.look(found)
+				err = access.checkVisible(found)
 			}
 			if err != nil {
 				return nil, err
@@ -50,17 +50,17 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 	}
 	in := func(list []string, name string) bool { return len(list) == 0 || slices.Contains(list, name) }
 	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
-		return j.State != core.JobPending || len(q.GetUsers()) > 0 && !sight.whole(j) || !in(q.GetUsers(), j.Spec.User) || !in(q.GetPartitions(), j.Spec.Partition)
+		return j.State != core.JobPending || len(q.GetUsers()) > 0 && !access.seesFullRecord(j) || !in(q.GetUsers(), j.Spec.User) || !in(q.GetPartitions(), j.Spec.Partition)
 	})
 	order, unknown := s.server.order(view, q.GetPartitions()...)
-	jobs = weighed(order, jobs)
+	jobs = withPriorities(order, jobs)
 	slices.SortStableFunc(jobs, queueOrder)
 	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights()), Reordered: order.HasSite(), UnknownOrder: unknown}
 	answer.AsInSlurm = view.Rules().SlurmSprio()
 	for i, job := range jobs {
 		stored := *job
 		stored.Priority = view.Job(job.ID).Priority
-		for _, shown := range sight.show(jobs[i : i+1]) {
+		for _, shown := range access.visibleRecords(jobs[i : i+1]) {
 			answer.Jobs = append(answer.Jobs, &wire.JobPriority{Job: shown, Factors: fromFactors(order.Factors(&stored))})
 		}
 	}
@@ -90,10 +90,10 @@ func fromFactors(f cluster.Factors) *wire.Factors {
 
 // shares says how accounts and users stand in fair share.
 func (s specService) shares(ctx context.Context, _ *wire.SharesRequest) (*wire.SharesResponse, error) {
-	view, sight, answer := s.server.config.View(), s.server.sightOf(ctx), &wire.SharesResponse{}
+	view, access, answer := s.server.config.View(), s.server.jobAccessOf(ctx), &wire.SharesResponse{}
 	now, bills := time.Now(), maps.Collect(view.Bills())
 	for _, f := range view.Rules().FairShares(view.Rules().Costs(now, view.Bills())) {
-		if !sight.counted(f.User, f.Account) {
+		if !access.seesUsage(f.User, f.Account) {
 			continue
 		}
 		bill := view.Rules().BillAtSecond(bills[f.Payer], now)

@@ -57,7 +57,7 @@ func TestPresentPrioritiesAreSetInCopiesOfUnfinishedJobs(t *testing.T) {
 	order, spec := f.view().Priorities(time.Now()), new(jobWith().Spec)
 	stored := spec.Priority()
 	jobs := []*core.Job{{Spec: spec, State: core.JobPending, Priority: stored}, {Spec: spec, State: core.JobFailed, Priority: stored}}
-	got := weighed(order, jobs)
+	got := withPriorities(order, jobs)
 	same(t, "the priority has moved", order.Of(jobs[0]) != stored, true)
 	sameList(t, "pending, finished and stored", []uint32{got[0].Priority, got[1].Priority, jobs[0].Priority}, order.Of(jobs[0]),
 		stored, stored)

@@ -67,7 +67,7 @@ func (l *importLease) lock(_ context.Context, _ identity, q *wire.LockImportRequ
 
 // test tries a command on the present state.
 func (s queueImportService) test(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
-	d := drafter{s.server, s.server.config.View(), id}
+	d := commandBuilder{s.server, s.server.config.View(), id}
 	command, refusals, err := d.draftMove(q)
 	if err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (s queueImportService) test(ctx context.Context, id identity, q *wire.MoveJ
 
 // move proposes a command.
 func (s queueImportService) move(ctx context.Context, id identity, q *wire.MoveJobsRequest) (*wire.ControlResponse, error) {
-	command, refusals, err := drafter{s.server, s.server.config.View(), id}.draftMove(q)
+	command, refusals, err := commandBuilder{s.server, s.server.config.View(), id}.draftMove(q)
 	if err = cmp.Or(err, cmp.Or(refusals...)); err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (s queueImportService) move(ctx context.Context, id identity, q *wire.MoveJ
 }
 
 // draftMove returns the command of a request, and for each adoption the refusal of the checks that precede Apply, or nil.
-func (d drafter) draftMove(q *wire.MoveJobsRequest) (command core.MoveJobs, refusals []error, err error) {
+func (d commandBuilder) draftMove(q *wire.MoveJobsRequest) (command core.MoveJobs, refusals []error, err error) {
 	if command, err = wire.ToMoveJobs(q.GetJobs()); err != nil {
 		return command, nil, core.Refuse(core.Invalid, "in_request", 1, err)
 	}
@@ -124,11 +124,11 @@ func (d drafter) draftMove(q *wire.MoveJobsRequest) (command core.MoveJobs, refu
 
 // draftAdopted completes a job that another system has admitted. Admission rules would amend it a second time, so they
 // do not see it. It may wait for nodes that have not moved yet.
-func (d drafter) draftAdopted(job *core.Submission) error {
+func (d commandBuilder) draftAdopted(job *core.Submission) error {
 	spec, rules := &job.Spec, d.view.Rules()
-	if !d.caller.Anybody { // an admin must not become root
+	if !d.caller.SubmitsForAnyone { // an admin must not become root
 		owner := core.JobSpec{User: spec.User}
-		if err := d.server.delegate(d.caller, &owner); err != nil {
+		if err := d.server.setDelegatedOwner(d.caller, &owner); err != nil {
 			return err
 		}
 		member, err := d.server.inOwnGroup(spec)

@@ -32,12 +32,12 @@ func newWrite(s *Server, id identity, request proto.Message, upload []byte) (*wr
 	if err != nil {
 		return nil, core.Refuse(core.Invalid, "request_invalid", err)
 	}
-	return &write{server: s, secret: hashParts([]byte(id.User), []byte(id.attempt.call), []byte(id.attempt.key), encoded, upload)}, nil
+	return &write{server: s, secret: hashParts([]byte(id.User), []byte(id.request.call), []byte(id.request.key), encoded, upload)}, nil
 }
 
 // writeOf returns the write of a handler's context, or nil.
 func writeOf(ctx context.Context) *write {
-	if attempt := callerOf(ctx).attempt; attempt != nil {
+	if attempt := callerOf(ctx).request; attempt != nil {
 		return attempt.write
 	}
 	return nil
@@ -105,7 +105,7 @@ func (w *write) decode(receipt *core.Receipt, reply proto.Message) error {
 func stepOf(command core.Command) (step string, refs int) {
 	if c, ok := command.(interface{ Selection() core.JobSelection }); ok {
 		jobs := c.Selection()
-		return selected(&jobs), len(jobs.Refs)
+		return selectionText(&jobs), len(jobs.Refs)
 	}
 	if c, ok := command.(core.DrainNode); ok {
 		return "node " + c.Name, 0

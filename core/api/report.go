@@ -13,7 +13,7 @@ import (
 
 // report sums up what jobs took in a span of time.
 func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.ReportResponse, error) {
-	past, err := s.server.past(q.GetArchive())
+	past, err := s.server.historyStore(q.GetArchive())
 	if err != nil {
 		return nil, err
 	}
@@ -32,11 +32,11 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
 	filter.Accounts, _ = s.server.config.View().Rules().FoldFilter(filter.Accounts, nil)
-	sight := s.server.sightOf(ctx)
-	live := s.server.live(filter)
+	access := s.server.jobAccessOf(ctx)
+	live := s.server.unarchivedJobs(filter)
 	known := history.Known(live)
 	add := func(job *core.Job) {
-		if sight.whole(job) { // sums would tell what others do
+		if access.seesFullRecord(job) { // sums would tell what others do
 			if report.Add(job); q.GetUsages() {
 				qos := ""
 				if q.GetUsagesByQos() {

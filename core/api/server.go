@@ -160,11 +160,11 @@ type Config struct {
 
 // Server answers the API.
 type Server struct {
-	config Config
-	self   uint32    // uid
-	peers  rpc.Links // shared by probes and forwarded requests, so a probe measures whether forwarding works
-	trail  trail
-	log    hclog.Logger
+	config     Config
+	self       uint32    // uid
+	peers      rpc.Links // shared by probes and forwarded requests, so a probe measures whether forwarding works
+	auditQueue auditQueue
+	log        hclog.Logger
 
 	replica Replica // without the audit log and the receipts of config.Replica
 	writing keyLocks
@@ -193,7 +193,7 @@ type Server struct {
 // NewServer returns a server; Serve runs it.
 func NewServer(config Config) *Server {
 	replica := config.Replica
-	config.Replica = witnessed{replica}
+	config.Replica = auditingReplica{replica}
 	if config.SyncedAt == nil {
 		config.SyncedAt = time.Now
 	}
@@ -206,7 +206,7 @@ func NewServer(config Config) *Server {
 	return &Server{
 		replica: replica, peers: rpc.Links{Options: rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: config.PeerTimeout}},
 		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
-		trail: trail{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
+		auditQueue: auditQueue{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
 		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
 	}
 }
@@ -223,7 +223,7 @@ func (s *Server) Handler() http.Handler {
 		connect.WithCodec(textCodec{}),
 		connect.WithCompressMinBytes(compressFrom),
 		fastGzip(),
-		connect.WithInterceptors(&guard{server: s}),
+		connect.WithInterceptors(&interceptor{server: s}),
 	}
 	mux := http.NewServeMux()
 	register(s, func(path string, handler http.Handler) {
@@ -232,7 +232,7 @@ func (s *Server) Handler() http.Handler {
 		}
 		mux.Handle(path, handler)
 	}, options...)
-	return s.gate(mux)
+	return s.authMiddleware(mux)
 }
 
 // Bounds on connections. A request's own time is bounded by its handler: streams live
@@ -252,7 +252,7 @@ const (
 // protect adds the limit on unauthenticated connections to a listener, and TLS where it applies.
 func (s *Server) protect(listener net.Listener) net.Listener {
 	if s.config.Credentials == nil || listener.Addr().Network() != "tcp" {
-		return s.newLobby(listener)
+		return s.limitUnauthenticated(listener)
 	}
 	config := s.config.Credentials.Server("h2", "http/1.1")
 	config.GetConfigForClient = handshake.Wait
@@ -260,7 +260,7 @@ func (s *Server) protect(listener net.Listener) net.Listener {
 		Running: max(1, runtime.GOMAXPROCS(0)/2), Wait: handshakeWait,
 		Waiting: max(8, s.descriptors.API/4), // so that overload drops handshakes before their CPU time is spent, not after
 	})
-	return tls.NewListener(s.newLobby(listener), config)
+	return tls.NewListener(s.limitUnauthenticated(listener), config)
 }
 
 // Serve answers on the listeners, on TCP in TLS if there are credentials, until ctx is done.
@@ -288,7 +288,7 @@ func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 	}
 	group, serving := errgroup.WithContext(ctx)
 	defer s.upgraded.open(serving)()
-	group.Go(func() error { return s.tell(serving) })
+	group.Go(func() error { return s.flushAuditQueue(serving) })
 	group.Go(func() error { return s.watchRevocations(serving) })
 	for _, listener := range listeners {
 		group.Go(func() error { return server.Serve(s.protect(listener)) })

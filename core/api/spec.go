@@ -122,13 +122,13 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 
 // limits says what is taken of each limit.
 func (s specService) limits(ctx context.Context, q *wire.LimitsRequest) (*wire.LimitsResponse, error) {
-	answer, sight := &wire.LimitsResponse{}, s.server.sightOf(ctx)
+	answer, access := &wire.LimitsResponse{}, s.server.jobAccessOf(ctx)
 	if q.GetAllowances() {
 		answer.Allowances = accountAllowances(s.server.config.View())
 		return answer, nil
 	}
 	if q.GetSpent() {
-		answer.Spent = spentTime(s.server.config.View(), sight, time.Now())
+		answer.Spent = spentTime(s.server.config.View(), access, time.Now())
 		return answer, nil
 	}
 	for _, l := range s.server.config.View().LimitsAt(time.Now()) {
@@ -138,14 +138,14 @@ func (s specService) limits(ctx context.Context, q *wire.LimitsRequest) (*wire.L
 		} else if l.Scope == cluster.OfAccountInQOS {
 			_, account, _ = strings.Cut(l.Name, ":")
 		}
-		if !sight.counted(l.User, account) {
+		if !access.seesUsage(l.User, account) {
 			continue
 		}
 		answer.Limits = append(answer.Limits, &wire.LimitUsage{
 			Scope: string(l.Scope), Name: l.Name, User: l.User, Measure: string(l.Measure), Gres: l.Gres, Used: l.Used, Most: l.Most,
 		})
 	}
-	answer.Limits = append(answer.Limits, budgetLimits(s.server.config.View(), sight, time.Now())...)
+	answer.Limits = append(answer.Limits, budgetLimits(s.server.config.View(), access, time.Now())...)
 	slices.SortStableFunc(answer.Limits, func(a, b *wire.LimitUsage) int {
 		return cmp.Or(cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Name, b.Name), cmp.Compare(a.User, b.User))
 	})

@@ -30,16 +30,16 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 			ids = append(ids, core.JobID(id))
 		}
 	}
-	sight := s.server.sightOf(ctx)
-	answer := &wire.ListStepsResponse{Strict: sight.rules.Spec().Slurm.Strict}
+	access := s.server.jobAccessOf(ctx)
+	answer := &wire.ListStepsResponse{Strict: access.rules.Spec().Slurm.Strict}
 	var steps []core.Step
 	var err error
 	if q.GetAssignments() {
-		answer.Assignments, err = s.assignments(ctx, ids, sight)
+		answer.Assignments, err = s.assignments(ctx, ids, access)
 		return answer, err
 	}
 	if q.GetUsageSeries() && len(ids) > 0 {
-		answer.UsageSeries, answer.UnreachableNodes, err = s.usageSeries(ctx, ids[0], sight)
+		answer.UsageSeries, answer.UnreachableNodes, err = s.usageSeries(ctx, ids[0], access)
 		return answer, err
 	}
 	if !q.GetStale() {
@@ -47,7 +47,7 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 		if err != nil {
 			return nil, err
 		}
-		running := runningJobs(s.server.config.View(), ids, sight)
+		running := runningJobs(s.server.config.View(), ids, access)
 		steps, answer.UnreachableNodes, err = s.server.config.Steps.Managers.LiveSteps(ctx, running, !q.GetRunning(), q.GetBatch())
 		if release(); err != nil {
 			return nil, err
@@ -65,7 +65,7 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 	if next != nil {
 		answer.Next = &wire.StepPosition{Job: uint64(next.Job), Attempt: next.Attempt, Step: uint32(next.ID)}
 	}
-	steps, err = s.visibleSteps(ctx, sight, steps, q.GetArchive())
+	steps, err = s.visibleSteps(ctx, access, steps, q.GetArchive())
 	answer.Steps = wire.FromSteps(steps)
 	return answer, err
 }
@@ -75,7 +75,7 @@ type assigner interface {
 	Assignments(ctx context.Context, jobs []*core.Job) ([]*wire.NodeAssignment, error)
 }
 
-func (s stepService) assignments(ctx context.Context, ids []core.JobID, sight sight) ([]*wire.NodeAssignment, error) {
+func (s stepService) assignments(ctx context.Context, ids []core.JobID, access access) ([]*wire.NodeAssignment, error) {
 	nodes, ok := s.server.config.Steps.Managers.(assigner)
 	if !ok {
 		return nil, nil
@@ -85,13 +85,13 @@ func (s stepService) assignments(ctx context.Context, ids []core.JobID, sight si
 		return nil, err
 	}
 	defer release()
-	return nodes.Assignments(ctx, runningJobs(s.server.config.View(), ids, sight))
+	return nodes.Assignments(ctx, runningJobs(s.server.config.View(), ids, access))
 }
 
 // runningJobs returns the jobs among ids that hold nodes and that the caller may know of.
-func runningJobs(view *state.View, ids []core.JobID, sight sight) (jobs []*core.Job) {
+func runningJobs(view *state.View, ids []core.JobID, access access) (jobs []*core.Job) {
 	for _, id := range ids {
-		if job := view.Job(id); job != nil && job.State.Allocated() && sight.look([]*core.Job{job}) == nil {
+		if job := view.Job(id); job != nil && job.State.Allocated() && access.checkVisible([]*core.Job{job}) == nil {
 			jobs = append(jobs, job)
 		}
 	}
@@ -105,7 +105,7 @@ func (s stepService) finishedSteps(
 ) (steps []core.Step, next *core.StepKey, err error) {
 	past, view := s.server.config.Steps.History, s.server.config.View()
 	if archive {
-		if _, err := s.server.past(archive); err != nil {
+		if _, err := s.server.historyStore(archive); err != nil {
 			return nil, nil, err
 		}
 		past = s.server.config.Steps.Archive
@@ -150,7 +150,7 @@ func stepPage(steps []core.Step, from core.StepKey, until *core.StepKey) (page [
 }
 
 // visibleSteps applies the privacy rules of their jobs to sorted steps.
-func (s stepService) visibleSteps(ctx context.Context, v sight, steps []core.Step, archive bool) ([]core.Step, error) {
+func (s stepService) visibleSteps(ctx context.Context, v access, steps []core.Step, archive bool) ([]core.Step, error) {
 	privacy := v.rules.Spec().Rights.OthersJobs
 	if privacy == "" || v.Role >= core.RoleOperator {
 		return steps, nil
@@ -183,7 +183,7 @@ func (s stepService) jobOf(ctx context.Context, step *core.Step, archive bool) (
 	if job := s.server.config.View().Job(step.Job); matches(job) {
 		return job, nil
 	}
-	past, err := s.server.past(archive)
+	past, err := s.server.historyStore(archive)
 	if err != nil {
 		return nil, err
 	}

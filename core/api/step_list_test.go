@@ -160,7 +160,7 @@ func TestStepBelongsToTheJobWithItsIDAndSubmissionTime(t *testing.T) {
 		for _, job := range []*core.Job{own, former, pastJob(50), pastJob(60), twin} {
 			steps = append(steps, stepsOf(job, 0, 1)...)
 		}
-		steps, err := stepService{f.server}.visibleSteps(t.Context(), f.server.sightOf(caller.context()), steps, archive)
+		steps, err := stepService{f.server}.visibleSteps(t.Context(), f.server.jobAccessOf(caller.context()), steps, archive)
 		for _, step := range steps {
 			jobs = append(jobs, step.Job)
 		}

@@ -95,7 +95,7 @@ func (s stepService) finished(ref core.JobRef) bool {
 
 // ended returns the steps in this controller's history.
 func (s stepService) ended(ctx context.Context, q *wire.EndedRequest) (*wire.EndedStepsResponse, error) {
-	if sight := s.server.sightOf(ctx); sight.rules.Spec().Rights.OthersJobs != "" && sight.Role < core.RoleOperator {
+	if access := s.server.jobAccessOf(ctx); access.rules.Spec().Rights.OthersJobs != "" && access.Role < core.RoleOperator {
 		return nil, core.Refuse(core.Denied, "step_history_private")
 	}
 	batches, last, err := s.server.config.Steps.Ended(q.GetAfter(), int(min(q.GetLimit(), maxEnded)))

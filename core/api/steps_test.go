@@ -12,7 +12,7 @@ func TestStepMessagesNeedTheLeaderAndAKnownUID(t *testing.T) {
 	follow := func(caller identity) error {
 		return errOf(download(caller.context(), pipe{}, s.FollowSteps, &wire.FollowStepsRequest{}))
 	}
-	coded(t, "a user without an account", follow(stranger), "owner_unverifiable")
+	coded(t, "a user without an account", follow(anonymous), "owner_unverifiable")
 	coded(t, "links that the controller lacks", errOf(ask(asAlice, stepLinkService{f.server}.Open, &wire.OpenStepLinksRequest{})), "")
 	f.config.Agents = deafAgents{&f.agents}
 	coded(t, "a message that is not delivered",

@@ -103,7 +103,7 @@ func (s *site) secured(name string, store *state.Store, apply *sync.Mutex) *repl
 // shows returns a connection in TLS whose other end is known already.
 func (r *replica) shows(holder pki.Holder) *connection {
 	conn := &connection{secure: &tls.Conn{}, address: "192.0.2.1:1"}
-	conn.judged.Store(&verdict{by: r.server.config.Credentials.Trust(), holder: holder, until: time.Now().Add(time.Hour)})
+	conn.checked.Store(&certificateCheck{trust: r.server.config.Credentials.Trust(), holder: holder, until: time.Now().Add(time.Hour)})
 	return conn
 }
 
@@ -164,7 +164,7 @@ func TestNobodySpeaksForOthersButControllers(t *testing.T) {
 		t.Errorf("through a follower bob looks: %v, %v", jobs, err)
 	}
 	header := http.Header{}
-	leader.server.carry(identity{User: "root", Role: core.RoleAdmin}, header)
+	leader.server.forwardIdentity(identity{User: "root", Role: core.RoleAdmin}, header)
 	for role, want := range map[pki.Role]string{pki.User: "bob", pki.Controller: "root"} {
 		conn := leader.shows(pki.Holder{Cluster: "prod", Role: role, Name: "bob"})
 		if id, err := leader.server.remoteIdentity(t.Context(), conn, header); err != nil || id.User != want {

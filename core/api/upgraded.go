@@ -47,10 +47,10 @@ func (u *upgradedStreams) start(stream func(context.Context)) bool {
 // standbyCheck is how often a standby connection is checked while no revocation or election calls for it.
 const standbyCheck = time.Minute
 
-// standBy holds an agent's connection until this controller leads and the agent answers.
-func (s *Server) standBy(ctx context.Context, stream *agentconn.Server, header http.Header) error {
+// holdStandby holds an agent's connection until this controller leads and the agent answers.
+func (s *Server) holdStandby(ctx context.Context, stream *agentconn.Server, header http.Header) error {
 	allowed := func() error {
-		_, err := s.judge(ctx, wireconnect.AgentServiceConnectProcedure, header)
+		_, err := s.checkAccess(ctx, wireconnect.AgentServiceConnectProcedure, header)
 		return err
 	}
 	check := func() {

@@ -14,7 +14,7 @@ type seriesReader interface {
 }
 
 // usageSeries asks a job's nodes for its usage over time, which is as public as the usage of its steps.
-func (s stepService) usageSeries(ctx context.Context, id core.JobID, sight sight) ([]*wire.UsageSeries, []string, error) {
+func (s stepService) usageSeries(ctx context.Context, id core.JobID, access access) ([]*wire.UsageSeries, []string, error) {
 	job := s.server.config.View().Job(id)
 	if job == nil {
 		past, err := s.server.inHistory(ctx, core.JobRef{ID: id})
@@ -28,7 +28,7 @@ func (s stepService) usageSeries(ctx context.Context, id core.JobID, sight sight
 		job = past[at]
 	}
 	nodes, ok := s.server.config.Steps.Managers.(seriesReader)
-	if err := sight.look([]*core.Job{job}); err != nil || !ok || job.Imported() != "" {
+	if err := access.checkVisible([]*core.Job{job}); err != nil || !ok || job.Imported() != "" {
 		return nil, nil, err
 	}
 	release, err := s.server.limitStepQuery(callerOf(ctx))

@@ -1,5 +1,5 @@
 // Command callgen is a protoc plugin. From the option of core/wire/call.proto on each RPC, it generates the API's tables
-// of rights and writes, its forwarding to the leader, and the Go client's retries. `make proto` runs it.
+// of permissions and writes, its forwarding to the leader, and the Go client's retries. `make proto` runs it.
 //
 // An RPC without the option is an error. Nothing is generated then, so its service does not compile.
 package main

@@ -19,7 +19,7 @@ func TestStaleReplicaEndsOnlyStreamsThatDependOnItsState(t *testing.T) {
 	f.withCA()
 	f.respecify(func(s *core.ClusterSpec) { s.Rights.Operators = []string{"bob"} })
 	expired := f.certified(pki.Agent, "n1")
-	expired.judged.Load().until = time.Now().Add(-time.Hour)
+	expired.checked.Load().until = time.Now().Add(-time.Hour)
 	for name, c := range map[string]struct {
 		ctx            context.Context
 		call           string
@@ -28,7 +28,7 @@ func TestStaleReplicaEndsOnlyStreamsThatDependOnItsState(t *testing.T) {
 		"root on the socket":   {onSocket(0).context(), events, "", ""},
 		"a user on the socket": {onSocket(ownerUID).context(), events, "", ""},
 		"an operator there":    {onSocket(otherUID).context(), events, "", "controller_stale"},
-		"a user's certificate": {stranger.on(f.certified(pki.User, "alice")), events, "", "controller_stale"},
+		"a user's certificate": {anonymous.on(f.certified(pki.User, "alice")), events, "", "controller_stale"},
 		"an agent":             {identity{agent: "n1"}.on(f.certified(pki.Agent, "n1")), connecting, "", ""},
 		"an expired agent":     {identity{agent: "n1"}.on(expired), connecting, "", ""},
 		"a role that was lost": {
@@ -43,7 +43,7 @@ func TestStaleReplicaEndsOnlyStreamsThatDependOnItsState(t *testing.T) {
 	}
 	f.config.SyncedAt = func() time.Time { return time.Now().Add(-time.Hour) }
 	conn, header := f.claim("n1", "alice", ownerUID)
-	coded(t, "a denial stays one", f.server.reauthorize(stranger.on(conn), events, header), "node_not_for_login")
+	coded(t, "a denial stays one", f.server.reauthorize(anonymous.on(conn), events, header), "node_not_for_login")
 }
 
 func TestAnswersAreReportedWithTheirStatusAndDuration(t *testing.T) {
@@ -51,8 +51,8 @@ func TestAnswersAreReportedWithTheirStatusAndDuration(t *testing.T) {
 		f := newFixture(t)
 		var got []string
 		f.config.Answered = func(_, code string, took time.Duration) { got = append(got, fmt.Sprint(code, " ", took)) }
-		(&guard{f.server}).answered("call", time.Now().Add(-time.Second), new(error))
-		(&guard{f.server}).answered("stream", time.Time{}, new(rpc.ToStatus(errInjected)))
+		(&interceptor{f.server}).recordOutcome("call", time.Now().Add(-time.Second), new(error))
+		(&interceptor{f.server}).recordOutcome("stream", time.Time{}, new(rpc.ToStatus(errInjected)))
 		sameList(t, "reports", got, "ok 1s", "unavailable 0s")
 	})
 }

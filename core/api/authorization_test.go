@@ -63,11 +63,11 @@ func TestEveryCallHasARight(t *testing.T) {
 	known := map[string]bool{}
 	for _, method := range calls(t) {
 		known[procedure(method)] = true
-		if r, found := rights[procedure(method)]; !found || r.does == "" || (r.takes == core.RoleNone) != (r.everybody || r.controllers) {
+		if r, found := callRules[procedure(method)]; !found || r.action == "" || (r.role == core.RoleNone) != (r.public || r.controllers) {
 			t.Errorf("%s has no row in rights: run make proto, then go test ./core/api -run Rights -update", procedure(method))
 		}
 	}
-	for call := range rights {
+	for call := range callRules {
 		if !known[call] {
 			t.Errorf("%s has a row in rights and is no call", call)
 		}
@@ -112,23 +112,23 @@ func populated(t *testing.T, others string) (r *replica, job core.JobID) {
 // compares what comes of it with the table.
 func TestRightsOfEveryRole(t *testing.T) {
 	for _, method := range calls(t) {
-		r := rights[procedure(method)]
-		if r.everybody {
+		r := callRules[procedure(method)]
+		if r.public {
 			continue
 		}
 		for i, who := range people {
 			replica, job := populated(t, "")
-			may := who.role >= r.takes && !r.controllers
+			may := who.role >= r.role && !r.controllers
 			if names := namesJobs(method); may && names && r.scope == owned {
 				may = who.role >= core.RoleOperator || who.uid == ownerUID || i == coordinator
 			}
 			answer := replica.call(t, method, who.uid, job)
 			denied := strings.Contains(answer, "permission_denied") || strings.Contains(answer, "belongs to")
 			if denied == may {
-				t.Errorf("%s may %s: the table says %v, the answer %.200q", who.name, r.does, may, answer)
+				t.Errorf("%s may %s: the table says %v, the answer %.200q", who.name, r.action, may, answer)
 			}
-			if denied && !r.controllers && who.role < r.takes && !strings.Contains(answer, "without the "+r.takes.String()+" role") {
-				t.Errorf("%s is not told which role it takes to %s: %.200q", who.name, r.does, answer)
+			if denied && !r.controllers && who.role < r.role && !strings.Contains(answer, "without the "+r.role.String()+" role") {
+				t.Errorf("%s is not told which role it takes to %s: %.200q", who.name, r.action, answer)
 			}
 		}
 	}
@@ -138,18 +138,18 @@ func TestRightsOfEveryRole(t *testing.T) {
 func TestRightsOfMachines(t *testing.T) {
 	credentials := newSite(t).credentials("ctl-1")
 	for _, method := range calls(t) {
-		r := rights[procedure(method)]
+		r := callRules[procedure(method)]
 		for role, may := range map[pki.Role]bool{
 			pki.Controller: true,
-			pki.Agent:      r.agents || r.everybody,
-			"":             r.everybody,
+			pki.Agent:      r.agents || r.public,
+			"":             r.public,
 		} {
 			replica, job := populated(t, "")
 			replica.server.config.Credentials = credentials
 			answer := replica.callOn(t, replica.shows(pki.Holder{Cluster: "prod", Role: role, Name: "n1"}), method, job)
 			// Enrol refuses a token that is none in other words.
-			if denied := strings.Contains(answer, " cannot "+r.does) || strings.Contains(answer, "not authenticated"); denied == may {
-				t.Errorf("a machine with the role %q may %s: the table says %v, the answer %.200q", role, r.does, may, answer)
+			if denied := strings.Contains(answer, " cannot "+r.action) || strings.Contains(answer, "not authenticated"); denied == may {
+				t.Errorf("a machine with the role %q may %s: the table says %v, the answer %.200q", role, r.action, may, answer)
 			}
 		}
 	}
@@ -243,15 +243,15 @@ func TestUsersSeeOfOthersJobsWhatTheSpecificationSays(t *testing.T) {
 			sees bool
 		}{{ownerUID, tc.owner}, {otherUID, tc.other}} {
 			ctx := context.WithValue(t.Context(), callerKey{}, identity{User: fmt.Sprint(who.uid), UID: who.uid, Role: core.RoleUser})
-			sight := r.server.sightOf(ctx)
-			shown := sight.show([]*core.Job{job})
+			access := r.server.jobAccessOf(ctx)
+			shown := access.visibleRecords([]*core.Job{job})
 			if sees := len(shown) == 1 && shown[0].GetSpec().GetWorkDir() == secret; sees != who.sees {
 				t.Errorf("others_jobs = %s: user %d sees %v", tc.others, who.uid, shown)
 			}
 			if who.uid == otherUID && (len(shown) == 1) != tc.listed {
 				t.Errorf("others_jobs = %s: another user gets %d records", tc.others, len(shown))
 			}
-			if err := sight.look([]*core.Job{job}); who.uid == otherUID && (err == nil) != tc.waiter {
+			if err := access.checkVisible([]*core.Job{job}); who.uid == otherUID && (err == nil) != tc.waiter {
 				t.Errorf("others_jobs = %s: naming the job gives %v", tc.others, err)
 			}
 			listed, err := jobService{r.server}.list(ctx, &wire.ListJobsRequest{Users: []string{"alice"}})
@@ -289,13 +289,13 @@ func TestJobsRunAsWhoSubmitsThem(t *testing.T) {
 		{"a user as root", bob, 0, 7001, "cannot submit jobs as uid 0"},
 		{"a user in root's group", bob, 7001, 0, "not a member of the job's group 0"},
 		{"a user from elsewhere, who is another one there", remote, 501, 20, "7001:7001"},
-		{"root for a user", identity{User: "root", Role: core.RoleAdmin, local: true, Anybody: true}, 7001, 7001, "7001:7001"},
+		{"root for a user", identity{User: "root", Role: core.RoleAdmin, local: true, SubmitsForAnyone: true}, 7001, 7001, "7001:7001"},
 		{"an admin without an account on the controller", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, 0, 0, "not found on controller ctl-1"},
 		{"a user for another", remote, core.DelegatedUID, 0, "needs the admin role"},
 		{"an admin for a user without an account", identity{User: "eve", UID: noID, GID: noID, Role: core.RoleAdmin}, core.DelegatedUID, 0, "65534:65534"},
 	} {
 		spec := core.JobSpec{User: "anna", UID: tc.uid, GID: tc.gid}
-		got := fmt.Sprint(r.server.sign(tc.id, &spec))
+		got := fmt.Sprint(r.server.setJobOwner(tc.id, &spec))
 		if got == "<nil>" {
 			got = fmt.Sprintf("%d:%d", spec.UID, spec.GID)
 		}
@@ -330,15 +330,15 @@ func rightsTable(t *testing.T) string {
 	others := map[scope]string{owned: "coordinators, operators", shown: "per `others_jobs`"}
 	rows := map[string][]string{}
 	for _, method := range calls(t) {
-		r := rights[procedure(method)]
-		role := r.takes.String()
+		r := callRules[procedure(method)]
+		role := r.role.String()
 		if r.feedWriters {
 			role += ", or its `feed_writer`"
 		}
 		switch {
 		case r.agents:
 			role += ", or an agent"
-		case r.everybody:
+		case r.public:
 			role = "none"
 		case r.controllers:
 			role = "controllers only"
@@ -368,7 +368,7 @@ func TestAuthorizationNamesWhatIsMissing(t *testing.T) {
 		"a nameless user reads":        {list, unverified("7050"), ""},
 		"a nameless user drains":       {drain, unverified("7050"), "account_unavailable"},
 		"a named one does":             {drain, unverified("dan"), "role_required"},
-		"nobody writes a feed":         {feed, stranger, "authentication_required"},
+		"nobody writes a feed":         {feed, anonymous, "authentication_required"},
 		"a user does":                  {feed, asAlice, "feed_writer_needed"},
 		"an agent lists jobs":          {list, identity{agent: "n1"}, "call_not_for_agents"},
 		"a controller's flag, no role": {list, identity{controller: true}, "role_required"},

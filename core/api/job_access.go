@@ -8,46 +8,46 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// sight is what a caller sees of jobs.
-type sight struct {
+// access is what a caller sees of jobs.
+type access struct {
 	identity
 	rules *cluster.Rules
 }
 
-func (s *Server) sightOf(ctx context.Context) sight {
-	return sight{callerOf(ctx), s.config.View().Rules()}
+func (s *Server) jobAccessOf(ctx context.Context) access {
+	return access{callerOf(ctx), s.config.View().Rules()}
 }
 
 // owns reports whether the caller may act on a job, and see its script and its output.
-func (v sight) owns(job *core.Job) bool {
+func (v access) owns(job *core.Job) bool {
 	return v.Role >= core.RoleOperator || v.UID != noID && v.UID == job.Spec.UID || v.rules.Coordinates(v.User, job.Spec.Account) ||
 		v.onOwnNode(job)
 }
 
-// lookAt returns why the caller may not know of the jobs that a reference names, or nil.
-func (s *Server) lookAt(ctx context.Context, ref core.JobRef) error {
+// checkRefVisible returns why the caller may not know of the jobs that a reference names, or nil.
+func (s *Server) checkRefVisible(ctx context.Context, ref core.JobRef) error {
 	jobs, err := s.resolve(ctx, s.config.View(), ref)
 	if err != nil {
 		return err
 	}
-	return s.sightOf(ctx).look(jobs)
+	return s.jobAccessOf(ctx).checkVisible(jobs)
 }
 
-// touch returns why the caller may not see what a job reads and writes, or nil.
-func (v sight) touch(job *core.Job) error {
+// checkOutputAccess returns why the caller may not see what a job reads and writes, or nil.
+func (v access) checkOutputAccess(job *core.Job) error {
 	if v.owns(job) {
 		return nil
 	}
 	return core.Refuse(core.Denied, "output_denied", job.DisplayID())
 }
 
-// whole reports whether the caller sees all of a job's record.
-func (v sight) whole(job *core.Job) bool {
+// seesFullRecord reports whether the caller sees all of a job's record.
+func (v access) seesFullRecord(job *core.Job) bool {
 	return v.rules.Spec().Rights.OthersJobs == "" || v.owns(job)
 }
 
-// look returns why the caller may not know of jobs that they name, or nil.
-func (v sight) look(jobs []*core.Job) error {
+// checkVisible returns why the caller may not know of jobs that they name, or nil.
+func (v access) checkVisible(jobs []*core.Job) error {
 	if v.rules.Spec().Rights.OthersJobs != core.OthersHidden {
 		return nil
 	}
@@ -59,18 +59,18 @@ func (v sight) look(jobs []*core.Job) error {
 	return nil
 }
 
-// counted reports whether the caller may know what a user's jobs in an account take; an empty
+// seesUsage reports whether the caller may know what a user's jobs in an account take; an empty
 // user stands for everybody's together.
-func (v sight) counted(user, account string) bool {
+func (v access) seesUsage(user, account string) bool {
 	return user == "" || user == v.User || v.rules.Spec().Rights.OthersJobs == "" || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, account)
 }
 
-// show returns the records of jobs as the caller may see them.
-func (v sight) show(jobs []*core.Job) []*wire.Job {
+// visibleRecords returns the records of jobs as the caller may see them.
+func (v access) visibleRecords(jobs []*core.Job) []*wire.Job {
 	messages := make([]*wire.Job, 0, len(jobs))
 	for _, job := range jobs {
-		if v.whole(job) {
-			messages = append(messages, v.record(job))
+		if v.seesFullRecord(job) {
+			messages = append(messages, v.fullRecord(job))
 		} else if v.rules.Spec().Rights.OthersJobs == core.OthersRedacted {
 			messages = append(messages, redacted(job))
 		}
@@ -78,8 +78,8 @@ func (v sight) show(jobs []*core.Job) []*wire.Job {
 	return messages
 }
 
-// record returns a job that the caller sees whole. Its command line is as private as its output.
-func (v sight) record(job *core.Job) *wire.Job {
+// fullRecord returns a job that the caller sees whole. Its command line is as private as its output.
+func (v access) fullRecord(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
 	if job.Spec.From().Line != "" && (v.Role < core.RoleUser || !v.owns(job)) {
 		omitCommandLine(m)

@@ -12,52 +12,52 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// guard stands around every call that the gate let in: it gives every error its status, keeps
+// interceptor stands around every call that the gate let in: it gives every error its status, keeps
 // a handler's panic from being anyone else's, and tells what the audit trail has to know.
-type guard struct{ server *Server }
+type interceptor struct{ server *Server }
 
-var _ connect.Interceptor = (*guard)(nil)
+var _ connect.Interceptor = (*interceptor)(nil)
 
 // WrapUnary guards calls with one answer.
-func (g *guard) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+func (g *interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (response connect.AnyResponse, err error) {
-		defer g.answered(request.Spec().Procedure, time.Now(), &err)
-		defer g.recover(request.Spec().Procedure, &err)
+		defer g.recordOutcome(request.Spec().Procedure, time.Now(), &err)
+		defer g.recoverPanic(request.Spec().Procedure, &err)
 		response, err = next(ctx, request)
-		g.server.conclude(callerOf(ctx), err)
+		g.server.auditOutcome(callerOf(ctx), err)
 		return response, rpc.ToStatus(err)
 	}
 }
 
 // WrapStreamingHandler guards streams.
-func (g *guard) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+func (g *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		return g.stream(ctx, conn.Spec().Procedure, conn.RequestHeader(), func(ctx context.Context) error { return next(ctx, conn) })
 	}
 }
 
 // stream runs a stream for as long as its caller may have it, and returns its status.
-func (g *guard) stream(ctx context.Context, procedure string, header http.Header, serve func(context.Context) error) (err error) {
-	defer g.answered(procedure, time.Time{}, &err)
-	defer g.recover(procedure, &err)
-	ctx, release := g.server.whileAllowed(ctx, procedure, header)
+func (g *interceptor) stream(ctx context.Context, procedure string, header http.Header, serve func(context.Context) error) (err error) {
+	defer g.recordOutcome(procedure, time.Time{}, &err)
+	defer g.recoverPanic(procedure, &err)
+	ctx, release := g.server.whileAuthorized(ctx, procedure, header)
 	defer release()
 	err = serve(ctx)
 	if ended := context.Cause(ctx); core.KindOf(ended) == core.Denied || core.KindOf(ended) == core.Unavailable {
 		err = ended
 	}
-	g.server.conclude(callerOf(ctx), err)
+	g.server.auditOutcome(callerOf(ctx), err)
 	return rpc.ToStatus(err)
 }
 
-// judgeEvery is how often it is asked again whether somebody may have the stream that they have.
-const judgeEvery = 10 * time.Second
+// reauthorizeEvery is how often it is asked again whether somebody may have the stream that they have.
+const reauthorizeEvery = 10 * time.Second
 
-// whileAllowed returns a context that ends when its caller may not make the call any more, or not
+// whileAuthorized returns a context that ends when its caller may not make the call any more, or not
 // as who they were: streams live longer than tokens, certificates and rights.
-func (s *Server) whileAllowed(ctx context.Context, call string, header http.Header) (context.Context, func()) {
+func (s *Server) whileAuthorized(ctx context.Context, call string, header http.Header) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	stop := s.revocations.repeat(judgeEvery, func() {
+	stop := s.revocations.repeat(reauthorizeEvery, func() {
 		if err := s.reauthorize(ctx, call, header); err != nil {
 			cancel(err)
 		}
@@ -85,13 +85,13 @@ func (s *Server) reauthorize(ctx context.Context, call string, header http.Heade
 }
 
 // WrapStreamingClient leaves clients as they are.
-func (g *guard) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+func (g *interceptor) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
 	return next
 }
 
-// answered tells how a call ended that began then; a stream's time says nothing, and its
+// recordOutcome tells how a call ended that began then; a stream's time says nothing, and its
 // beginning is the zero time.
-func (g *guard) answered(procedure string, began time.Time, err *error) {
+func (g *interceptor) recordOutcome(procedure string, began time.Time, err *error) {
 	code, took := "ok", time.Duration(0)
 	if *err != nil {
 		code = connect.CodeOf(*err).String()
@@ -102,7 +102,7 @@ func (g *guard) answered(procedure string, began time.Time, err *error) {
 	g.server.config.Answered(procedure, code, took)
 }
 
-func (g *guard) recover(procedure string, err *error) {
+func (g *interceptor) recoverPanic(procedure string, err *error) {
 	if panicked := recover(); panicked != nil {
 		g.server.log.Error("call panicked", "call", procedure, "error", panicked, "stack", string(debug.Stack()))
 		*err = rpc.ToStatus(core.Refuse(core.Internal, "call_panicked", procedure))

@@ -13,9 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// gate stands before everything that reads a request: who may not make a call is refused by
+// authMiddleware stands before everything that reads a request: who may not make a call is refused by
 // its headers alone, and has nothing else decoded.
-func (s *Server) gate(next http.Handler) http.Handler {
+func (s *Server) authMiddleware(next http.Handler) http.Handler {
 	refusals := connect.NewErrorWriter()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == echoPath {
@@ -31,17 +31,17 @@ func (s *Server) gate(next http.Handler) http.Handler {
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = call, ""
 		}
-		if _, known := rights[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
+		if _, known := callRules[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
 			http.NotFound(w, r)
 			return
 		}
 		if r.ProtoMajor == 1 { // the last answer on the connection may have left a deadline
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{})
 		}
-		ctx, request, err := s.admit(r.Context(), call, r.Header)
+		ctx, request, err := s.admitCall(r.Context(), call, r.Header)
 		defer request.End()
 		if err == nil {
-			callerOf(ctx).attempt.key, err = keyOf(call, r.Header)
+			callerOf(ctx).request.key, err = keyOf(call, r.Header)
 		}
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() || conn.wasRefused() {
@@ -51,7 +51,7 @@ func (s *Server) gate(next http.Handler) http.Handler {
 				return
 			}
 			err = rpc.Unread(err)
-			(&guard{s}).answered(call, time.Time{}, &err)
+			(&interceptor{s}).recordOutcome(call, time.Time{}, &err)
 			_ = refusals.Write(w, r, err) // whoever is gone need not know
 			return
 		}
@@ -67,21 +67,21 @@ func (s *Server) gate(next http.Handler) http.Handler {
 	})
 }
 
-// admit finds out who makes a call and refuses who may not, or who asks too much. Handlers
+// admitCall finds out who makes a call and refuses who may not, or who asks too much. Handlers
 // find the caller in the context that it returns. The request has to be ended in any case.
-func (s *Server) admit(ctx context.Context, call string, header http.Header) (context.Context, *ratelimit.Request, error) {
+func (s *Server) admitCall(ctx context.Context, call string, header http.Header) (context.Context, *ratelimit.Request, error) {
 	if err := s.config.Refuse(call); err != nil {
 		return ctx, nil, err
 	}
 	conn, _ := ctx.Value(connectionKey{}).(*connection)
 	arrived := time.Now()
-	id, err := s.judge(ctx, call, header)
-	request, tooMuch := s.limitCall(call, id, conn)
-	if tooMuch != nil {
-		return ctx, request, tooMuch
+	id, err := s.checkAccess(ctx, call, header)
+	request, limitErr := s.limitCall(call, id, conn)
+	if limitErr != nil {
+		return ctx, request, limitErr
 	}
 	if err != nil {
-		if id, err = s.settle(ctx, call, header, arrived, id, err); err == nil { // the caller may have other limits now
+		if id, err = s.retryAccessCheck(ctx, call, header, arrived, id, err); err == nil { // the caller may have other limits now
 			request.End()
 			request, err = s.limitCall(call, id, conn)
 		}
@@ -92,9 +92,9 @@ func (s *Server) admit(ctx context.Context, call string, header http.Header) (co
 	if err != nil {
 		event := eventOf(call, id)
 		event.Denied, event.Refused, event.Coded = true, err.Error(), core.MessageOf(err)
-		s.trail.add(event)
+		s.auditQueue.add(event)
 		return ctx, request, err
 	}
-	id.attempt = s.newAttempt(call, id)
+	id.request = s.newRequestState(call, id)
 	return context.WithValue(ctx, callerKey{}, id), request, nil
 }

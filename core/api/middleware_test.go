@@ -188,10 +188,10 @@ func TestStatusWarnsOfAnInsecureCluster(t *testing.T) {
 
 // post sends a request through the gate, to a handler that reads it.
 func (f *fixture) post(conn *connection, path string, header http.Header, body io.Reader) *httptest.ResponseRecorder {
-	request, answer := httptest.NewRequestWithContext(stranger.on(conn), http.MethodPost, path, body), httptest.NewRecorder()
+	request, answer := httptest.NewRequestWithContext(anonymous.on(conn), http.MethodPost, path, body), httptest.NewRecorder()
 	maps.Copy(request.Header, header)
 	request.Header.Set("Content-Type", "application/proto")
-	f.server.gate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	f.server.authMiddleware(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.ReadAll(r.Body); err != nil {
 			w.WriteHeader(http.StatusRequestEntityTooLarge)
 		}
@@ -227,8 +227,8 @@ func TestConnectionIsClosedOnceItsCertificateIsRefusedOrExpired(t *testing.T) {
 	f := newFixture(t)
 	s := f.withCA()
 	revoked, expired := f.presenting(s.leaf(pki.User, "bob", 0)), f.presenting(s.leaf(pki.User, "alice", 0))
-	f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: revoked.judged.Load().cert.Serial}}})
-	expired.judged.Load().until = time.Now().Add(-time.Hour)
+	f.must(core.RevokeCertificates{Revocations: []core.Revocation{{Serial: revoked.checked.Load().cert.Serial}}})
+	expired.checked.Load().until = time.Now().Add(-time.Hour)
 	for conn, want := range map[*connection]string{revoked: "close", expired: "close", f.shows(pki.Holder{}): ""} {
 		for _, path := range []string{wireconnect.JobServiceListProcedure, echoPath} {
 			same(t, path, f.post(conn, path, nil, nil).Header().Get("Connection"), want)

@@ -12,19 +12,19 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// drafter turns one caller's request into a command, on one view of the state.
-type drafter struct {
+// commandBuilder turns one caller's request into a command, on one view of the state.
+type commandBuilder struct {
 	server *Server
 	view   *state.View
 	caller identity
 }
 
-// draft normalizes, validates and admits the jobs of a request. It returns their command, and the response without the
+// buildCommand normalizes, validates and admits the jobs of a request. It returns their command, and the response without the
 // job IDs. For a test or a retry the response is complete, and the command must not be proposed.
-func (s jobService) draft(
+func (s jobService) buildCommand(
 	ctx context.Context, id identity, q *wire.SubmitRequest,
 ) (command core.SubmitJobs, _ *wire.SubmitResponse, err error) {
-	d := drafter{s.server, s.server.config.View(), id}
+	d := commandBuilder{s.server, s.server.config.View(), id}
 	if jobs := d.view.SubmittedWith(q.GetRequestKey()); jobs != nil && !q.GetTestOnly() {
 		return command, &wire.SubmitResponse{Ids: rpc.FromJobIDs(jobs), Duplicate: true}, nil // a check below may fail by now
 	}
@@ -64,15 +64,15 @@ func blamesNodes(view *state.View) bool {
 }
 
 // admit runs the admission rules and the checks that follow them. It returns the notes for the caller.
-func (d drafter) admit(ctx context.Context, jobs []core.Submission) (notes []string, err error) {
-	return admit.Jobs(ctx, d.view, d.askRules, jobs)
+func (d commandBuilder) admit(ctx context.Context, jobs []core.Submission) (notes []string, err error) {
+	return admit.Jobs(ctx, d.view, d.callAdmissionRules, jobs)
 }
 
-func (d drafter) admitJob(ctx context.Context, job *core.Submission) (notes []string, err error) {
-	return admit.Job(ctx, d.view, d.askRules, job)
+func (d commandBuilder) admitJob(ctx context.Context, job *core.Submission) (notes []string, err error) {
+	return admit.Job(ctx, d.view, d.callAdmissionRules, job)
 }
 
-func (d drafter) askRules(ctx context.Context, job *core.Submission) (notes []string, err error) {
+func (d commandBuilder) callAdmissionRules(ctx context.Context, job *core.Submission) (notes []string, err error) {
 	user := job.Spec.User
 	if job.Spec.UID == d.caller.UID {
 		user = d.caller.User // whatever the job says
@@ -81,7 +81,7 @@ func (d drafter) askRules(ctx context.Context, job *core.Submission) (notes []st
 }
 
 // forecast says when a job would start if it were queued.
-func (d drafter) forecast(jobs []core.Submission) (*wire.ExplainResponse, error) {
+func (d commandBuilder) forecast(jobs []core.Submission) (*wire.ExplainResponse, error) {
 	if len(jobs) != 1 {
 		return nil, core.Refuse(core.Invalid, "test_needs_one_job", len(jobs))
 	}

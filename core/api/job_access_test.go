@@ -59,7 +59,7 @@ func TestNoCallTellsWhatTheSpecificationHides(t *testing.T) {
 		}
 		r.past, r.server.config.Forecast = jobs, jobs
 		for _, method := range calls(t) {
-			if right := rights[procedure(method)]; right.takes > core.RoleUser || right.everybody || right.controllers {
+			if right := callRules[procedure(method)]; right.role > core.RoleUser || right.public || right.controllers {
 				continue
 			}
 			for _, job := range jobs {
@@ -96,7 +96,7 @@ func TestCommandLinesAreAsPrivateAsOutput(t *testing.T) {
 	r.past, r.server.config.Forecast = jobs, jobs
 	owners := false
 	for _, method := range calls(t) {
-		if rights[procedure(method)].scope != shown {
+		if callRules[procedure(method)].scope != shown {
 			continue
 		}
 		for _, job := range jobs {
@@ -113,16 +113,16 @@ func TestCommandLinesAreAsPrivateAsOutput(t *testing.T) {
 
 func TestUsageIsCountedForOneselfCoordinatorsAndOperators(t *testing.T) {
 	f := newFixture(t)
-	same(t, "by default", f.server.sightOf(asBob.context()).counted("alice", "physics"), true)
+	same(t, "by default", f.server.jobAccessOf(asBob.context()).seesUsage("alice", "physics"), true)
 	f.showOthers(core.OthersRedacted)
 	job := pastJob(1)
 	for caller, want := range map[identity]bool{asAlice: true, asBob: false, asCarol: true, asOperator: true} {
-		v := f.server.sightOf(caller.context())
+		v := f.server.jobAccessOf(caller.context())
 		sameList(t, caller.User+" counts, owns, and counts sums",
-			[]bool{v.counted("alice", "physics"), v.owns(job), v.counted("", "physics")}, want, want, true)
+			[]bool{v.seesUsage("alice", "physics"), v.owns(job), v.seesUsage("", "physics")}, want, want, true)
 	}
 	same(t, "two users without an account",
-		f.server.sightOf(stranger.context()).owns(pastJob(1, func(s *core.JobSpec) { s.UID = noID })), false)
+		f.server.jobAccessOf(anonymous.context()).owns(pastJob(1, func(s *core.JobSpec) { s.UID = noID })), false)
 }
 
 func TestReadOnlyTokenOfTheOwnerSeesNoCommandLine(t *testing.T) {
@@ -130,7 +130,7 @@ func TestReadOnlyTokenOfTheOwnerSeesNoCommandLine(t *testing.T) {
 	job := pastJob(1, func(s *core.JobSpec) { s.Origin = &core.Origin{Line: "secret"} })
 	job.SetPause(core.Pause{Next: core.NextAttempt{Spec: job.Spec}})
 	for role, want := range map[core.Role]string{core.RoleUser: "secret", core.RoleViewer: ""} {
-		record := f.server.sightOf(with(asAlice, func(id *identity) { id.Role = role }).context()).record(job)
+		record := f.server.jobAccessOf(with(asAlice, func(id *identity) { id.Role = role }).context()).fullRecord(job)
 		sameList(t, role.String(), []string{record.Spec.CommandLine, record.NextSpec.CommandLine}, want, want)
 	}
 }

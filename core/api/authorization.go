@@ -1,0 +1,63 @@
+package api
+
+import (
+	"cmp"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// scope is Call.Scope of core/wire/call.proto.
+type scope uint8
+
+const (
+	whole scope = iota
+	owned
+	shown
+)
+
+// callRule says who may make a call. It is generated from the call's option: see core/wire/call.proto.
+type callRule struct {
+	action string
+	role   core.Role // the lowest that may; none with everybody or controllers
+	scope  scope
+
+	public, controllers, agents, feedWriters, recovery bool
+
+	alwaysAudited bool // Audit.ALWAYS
+	ownEvent      bool // Audit.OWN_EVENT
+}
+
+// authorize is allow with the permissions that the specification gives to single users.
+func (s *Server) authorize(call string, id identity) error {
+	err := checkRole(call, id)
+	switch {
+	case id.unverified && (writes[call] == submission || call == wireconnect.AccessServiceCreateTokenProcedure):
+		return cmp.Or(err, s.accountUnavailable(id.User)) // the account may have been deleted
+	case id.unverified && id.User == decimal(id.UID) && err != nil:
+		return s.accountUnavailable(id.User) // its name may have a role
+	case err == nil || !callRules[call].feedWriters || id.User == anonymous.User:
+		return err
+	case len(s.feedPatterns(id)) > 0:
+		return nil
+	}
+	return core.Refuse(core.Denied, "feed_writer_needed", err)
+}
+
+// checkRole returns a Denied error that names what is missing, or nil.
+func checkRole(call string, id identity) error {
+	r, known := callRules[call]
+	switch {
+	case !known:
+		return core.Refuse(core.Denied, "call_has_no_rule", call)
+	case r.public, r.controllers && id.controller, !r.controllers && id.Role >= r.role, r.agents && id.agent != "":
+		return nil
+	case r.controllers:
+		return core.Refuse(core.Denied, "call_for_controllers", id.User, r.action)
+	case id.agent != "":
+		return core.Refuse(core.Denied, "call_not_for_agents", id.agent, r.action)
+	case id.User == anonymous.User:
+		return core.Refuse(core.Denied, "authentication_required", r.action, r.role)
+	}
+	return core.Refuse(core.Denied, "role_required", id.User, r.action, r.role, id.Role)
+}
