@@ -14,7 +14,7 @@ import (
 type Update struct {
 	Old     *core.Job
 	Changes core.JobChanges
-	User    string // who asks
+	User    string // the caller
 	UID     uint32
 	Role    core.Role
 }

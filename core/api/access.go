@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	tokenLife     = 30 * 24 * time.Hour // of a user's, if nobody says
+	tokenLife     = 30 * 24 * time.Hour // of a user's token, by default
 	enrolmentLife = time.Hour
 	reusableLife  = 365 * 24 * time.Hour
 
@@ -60,7 +60,7 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	return answer, nil
 }
 
-// mayCreate returns why somebody may not have such a token made, or nil.
+// mayCreate returns why the caller may not create such a token, or nil.
 func (s accessService) mayCreate(id identity, token *core.Token) error {
 	if s.server.config.Credentials == nil && token.Role != core.TokenUser {
 		return core.Refuse(core.Conflict, "join_needs_tls", s.server.config.Name)
@@ -111,7 +111,7 @@ func (s *Server) tokensOf(user string) (n int) {
 	return n
 }
 
-// authority returns who signs certificates here.
+// authority returns the CA that signs certificates here.
 func (s *Server) authority() (*pki.Authority, error) {
 	if s.config.Authority == nil {
 		return nil, core.Refuse(core.Conflict, "ca_key_missing", s.config.Name)
@@ -131,14 +131,14 @@ func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest
 	answer := &wire.ListTokensResponse{Roles: map[string]string{}}
 	for _, token := range s.server.config.View().Tokens(tokenOwnerFilter(callerOf(ctx))) {
 		answer.Tokens = append(answer.Tokens, s.tokenMessage(token))
-		if token.Role == core.TokenUser && token.ActsFor != core.ActsForUsers { // that has the role of whom it acts for
+		if token.Role == core.TokenUser && token.ActsFor != core.ActsForUsers { // that one has the role of the user it acts for
 			answer.Roles[token.ID] = s.server.storedTokenIdentity(token, s.server.config.Credentials == nil).Role.String()
 		}
 	}
 	return answer, nil
 }
 
-// tokenOwnerFilter returns whose tokens somebody may touch, "" for everybody's.
+// tokenOwnerFilter returns the user whose tokens the caller may list and revoke, or "" for all users.
 func tokenOwnerFilter(id identity) string {
 	if id.Role >= core.RoleAdmin {
 		return ""
@@ -157,7 +157,7 @@ const (
 	maxEvents     = core.MaxAuditEvents + core.MaxAuditDenials
 )
 
-// listEvents tells who did what.
+// listEvents returns the audit log.
 func (s accessService) listEvents(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
 	since, limit := moment(q.GetSince()), int(q.GetLimit())
 	answer := &wire.ListEventsResponse{}

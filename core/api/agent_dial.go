@@ -48,7 +48,7 @@ func AgentDialer(options ...Option) agent.Dialer {
 	}
 }
 
-// connectionFailed takes a new connection that the controller closed for overload, since that is how it sheds load.
+// connectionFailed treats a new connection that the controller has closed as overload, since that is how it sheds load.
 func connectionFailed(err error) failedStream {
 	for _, closed := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
 		if errors.Is(err, closed) {
@@ -66,7 +66,9 @@ type upgradedStream struct {
 
 func (s upgradedStream) Receive() (*wire.ControllerMessage, error) {
 	message, err := s.Client.Receive()
-	if kind := core.KindOf(err); err != nil && s.awaitInvitation != nil && (kind == core.NotLeader || kind == core.Unavailable) {
+	kind := core.KindOf(err)
+	leaderLost := err != nil && (kind == core.NotLeader || kind == core.Unavailable)
+	if leaderLost && s.awaitInvitation != nil {
 		if next := s.awaitInvitation(kind == core.NotLeader); next != nil {
 			return nil, fmt.Errorf("%w; %w", err, &agent.NotLeaderError{Leader: next.address})
 		}
@@ -100,8 +102,7 @@ type clientStream = connect.BidiStreamForClient[wire.AgentMessage, wire.Controll
 // agentStream gives the generated stream's errors their kinds.
 type agentStream struct{ *clientStream }
 
-// Send sends one message. io.EOF says that the controller has ended the stream, and that Receive
-// tells why.
+// Send sends one message. io.EOF means that the controller has ended the stream, and that Receive returns why.
 func (s *agentStream) Send(message *wire.AgentMessage) error {
 	wire.RepairText(message) // it quotes file names, programs and the kernel
 	err := s.clientStream.Send(message)

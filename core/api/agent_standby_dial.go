@@ -30,8 +30,12 @@ func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
 }
 
 func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
-	s := &standbyDialer{dial: AgentDialer(options...), invitations: make(chan invitation), stop: map[string]context.CancelFunc{}}
-	s.redialSoon = make(chan time.Duration)
+	s := &standbyDialer{
+		dial:        AgentDialer(options...),
+		invitations: make(chan invitation),
+		redialSoon:  make(chan time.Duration),
+		stop:        map[string]context.CancelFunc{},
+	}
 	for _, option := range options {
 		option(&s.options)
 	}
@@ -40,13 +44,28 @@ func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
 	return s
 }
 
+// standbyDialer opens an agent's streams, and keeps its standby connections.
+//
+// Each follower that the leader names has a maintain goroutine, which owns one connection to it. That goroutine blocks
+// in agentconn.Upgrade until the follower is elected and sends its first frame, the invitation. It then offers the
+// connection on invitations, which has no buffer. If the offer is not taken within invitationLife, it closes the
+// connection and dials again. So a connection never has two owners, and none is left in a channel.
+//
+// The agent runs one session at a time. When a session's Receive fails, its goroutine takes an offer in awaitInvitation,
+// stores it in accepted, and returns an error that names the new leader. The agent then calls open with that address.
+// open takes the connection out of accepted and binds it to the new session's context, which closes it from then on.
+// Until that moment the context of the maintain goroutine closes it.
+//
+// Two things shorten the wait. A waiting session wakes, through redialSoon, the maintain goroutines that have no
+// connection. And if only its own connection may have broken, it dials the old leader again, whose answer is offered in
+// the same way. With connected at zero no offer can come, so the agent does not wait.
 type standbyDialer struct {
 	dial        agent.Dialer
 	options     rpc.Options
-	onFollowers func(agentconn.Standbys)
-	redial      func(address string)
+	onFollowers func(agentconn.Standbys) // receives the leader's list
+	redial      func(address string)     // offers a new connection to the current leader
 	invitations chan invitation
-	redialSoon  chan time.Duration         // to keep, between its attempts: the delay of the next one
+	redialSoon  chan time.Duration         // to maintain, between its attempts: the delay of the next one
 	accepted    atomic.Pointer[invitation] // for the next stream
 	connected   atomic.Int32               // connections that may bring an invitation
 
@@ -60,6 +79,7 @@ type invitation struct {
 	client  *agentconn.Client
 }
 
+// open returns a stream to the address. If an invitation waits, it uses that connection, or redirects the agent to it.
 func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.Stream, err error) {
 	switch next := s.awaitInvitation(ctx, 0); {
 	case next == nil:
@@ -76,7 +96,8 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 		upgraded.awaitInvitation = func(deposed bool) *invitation {
 			_ = upgraded.CloseResponse() // before the next connection to this controller opens
 
-			if !deposed && upgraded.ElectionWait() > 0 && s.connected.Load() > 0 { // perhaps only this connection broke
+			mayStillLead := !deposed && upgraded.ElectionWait() > 0 // perhaps only this connection broke
+			if mayStillLead && s.connected.Load() > 0 {
 				defer time.AfterFunc(rand.N(redialSpread), func() { s.redial(address) }).Stop()
 			}
 			return s.awaitInvitation(ctx, upgraded.ElectionWait())
@@ -102,6 +123,7 @@ func (s *standbyDialer) awaitInvitation(ctx context.Context, wait time.Duration)
 	return s.accepted.Load()
 }
 
+// setFollowers starts and stops maintain goroutines, so that there is one for each address.
 func (s *standbyDialer) setFollowers(ctx context.Context, wanted agentconn.Standbys) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -139,7 +161,7 @@ func (s *standbyDialer) maintain(ctx context.Context, address string, within tim
 	}
 }
 
-// connectAndOffer connects to a controller, and passes the connection to successor if that controller leads. With standby it
+// connectAndOffer connects to a controller, and offers the connection to awaitInvitation if that controller leads. With standby it
 // waits until the controller does.
 func (s *standbyDialer) connectAndOffer(ctx context.Context, address string, standby bool) {
 	conn, request, err := rpc.DialHTTP1(ctx, address, s.options, wireconnect.AgentServiceConnectProcedure)

@@ -50,8 +50,9 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 			return
 		}
 		// The session gets a new goroutine and context, which frees the buffers of HTTP and the stack of the handshake.
+		// From here that goroutine owns the connection, and closes it with End.
 		header, id := r.Header, callerOf(r.Context())
-		if !s.server.upgraded.start(func(serving context.Context) {
+		started := s.server.upgraded.start(func(serving context.Context) {
 			ctx := context.WithValue(context.WithValue(serving, connectionKey{}, conn), callerKey{}, id)
 			if standby {
 				if err := s.server.holdStandby(ctx, stream, header); err != nil {
@@ -60,10 +61,12 @@ func (s agentService) upgradable(next http.Handler) http.Handler {
 				}
 			}
 			stream.Start()
-			stream.End(rpc.FromStatus(interceptor.stream(ctx, procedure, header, func(ctx context.Context) error {
+			err := interceptor.stream(ctx, procedure, header, func(ctx context.Context) error {
 				return s.serve(ctx, conn.address, stream, stream.Abort)
-			})))
-		}) {
+			})
+			stream.End(rpc.FromStatus(err))
+		})
+		if !started {
 			stream.Start()
 			stream.End(core.Refuse(core.Unavailable, "controller_stopping", s.server.config.Name))
 		}
@@ -79,7 +82,7 @@ func (s agentService) serve(ctx context.Context, address string, stream dispatch
 		once.Do(func() {}) // Receive may outlast the session
 		ended()
 	}()
-	return s.server.config.Agents.Serve(ctx, address, serverStream{stream, callerOf(ctx).agent, abort, arrived})
+	return s.server.config.Agents.Serve(ctx, address, serverStream{Stream: stream, node: callerOf(ctx).agent, abort: abort, arrived: arrived})
 }
 
 // agentName identifies an agent before its hello: by its certificate, or else by its machine's address.
@@ -110,7 +113,7 @@ func (s agentService) awaitElection(ctx context.Context) Leader {
 	for {
 		announced := s.server.config.View().Changed() // a new leader's address arrives through the log
 		leader := s.server.config.Leader()
-		if leader.Self || leader.APIAddress != "" && leader.Name != s.server.config.Name {
+		if leader.Self || (leader.APIAddress != "" && leader.Name != s.server.config.Name) {
 			return leader
 		}
 		select {
@@ -124,11 +127,10 @@ func (s agentService) awaitElection(ctx context.Context) Leader {
 	}
 }
 
-// serverStream is an agent's stream that can be cut while a Send waits for a peer that
-// does not read.
+// serverStream is an agent's stream that can be aborted while a Send waits for a peer that does not read.
 type serverStream struct {
 	dispatch.Stream
-	node  string // whose agent it is, by its certificate; empty: it may be any
+	node  string // the node that the agent's certificate names; empty: it may register any
 	abort func()
 
 	arrived func() // called after each message

@@ -17,26 +17,27 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// requestState is a call as the audit trail sees it.
+// requestState is what the audit log and the receipts need to know about one request.
 type requestState struct {
 	call            string
-	target          string      // what it is about, if that was heard
-	auditOnlyDenial bool        // told of if it is denied, and only then
-	ownEvent        bool        // no command tells of it
-	audited         atomic.Bool // with a command, or by the controller that it was passed on to
+	target          string      // the object of the call, if its handler has set it
+	auditOnlyDenial bool        // it is audited only if it is denied
+	ownEvent        bool        // it proposes no command, so it needs an event of its own
+	audited         atomic.Bool // a command carries its event, or it was forwarded to the leader
 
 	key   string // its idempotency key; empty: none
 	write *write // set on the leader if it has a key
 }
 
-// newRequestState returns a call that is everyday if it is what everybody does: to look, and to submit
-// jobs and change their own. The jobs tell of that.
+// newRequestState decides how a call is audited. Reads, submissions and changes of the caller's own jobs are audited
+// only if they are denied, because the jobs' records show them.
 func (s *Server) newRequestState(call string, id identity) *requestState {
 	r := callRules[call]
-	others := r.scope == owned && (id.Role >= core.RoleOperator || s.config.View().Rules().Coordinator(id.User) ||
-		strings.HasPrefix(id.From, webOrigin))
-	everyday := r.role < core.RoleOperator && !others && !r.alwaysAudited || r.agents || r.controllers
-	return &requestState{call: call, auditOnlyDenial: everyday, ownEvent: r.ownEvent}
+	mayActForOthers := r.scope == owned &&
+		(id.Role >= core.RoleOperator || s.config.View().Rules().Coordinator(id.User) || strings.HasPrefix(id.From, webOrigin))
+	isPrivileged := r.role >= core.RoleOperator || mayActForOthers || r.alwaysAudited
+	betweenDaemons := r.agents || r.controllers
+	return &requestState{call: call, auditOnlyDenial: !isPrivileged || betweenDaemons, ownEvent: r.ownEvent}
 }
 
 func eventOf(call string, id identity) core.AuditEvent {
@@ -44,21 +45,21 @@ func eventOf(call string, id identity) core.AuditEvent {
 	return core.AuditEvent{User: id.User, From: id.From, Call: service + "." + method}
 }
 
-// event returns what the trail tells of the call, which somebody made.
+// event returns the audit event of the call.
 func (a *requestState) event(by identity) core.AuditEvent {
 	event := eventOf(a.call, by)
 	event.Target = a.target
 	return event
 }
 
-// auditingReplica puts commands into the log together with who asked for them. Those that are proposed
-// together are submissions, which tell of themselves.
+// auditingReplica writes each command to the log together with its caller's audit event. ProposeEach is not wrapped,
+// because it proposes only submissions.
 type auditingReplica struct{ Replica }
 
 // Propose replicates a command with its audit event and its receipt, where the call has them.
 func (w auditingReplica) Propose(ctx context.Context, command core.Command) (core.Result, error) {
 	id := callerOf(ctx)
-	if id.request == nil || id.request.auditOnlyDenial && id.request.write == nil {
+	if id.request == nil || (id.request.auditOnlyDenial && id.request.write == nil) {
 		return w.Replica.Propose(ctx, command)
 	}
 	target, audited := targetOf(command)
@@ -78,8 +79,7 @@ func (w auditingReplica) Propose(ctx context.Context, command core.Command) (cor
 	return w.Replica.Propose(ctx, wrapped)
 }
 
-// targetOf says in words what a command is about; false for one that is a mere part of
-// another.
+// targetOf describes the object of a command. It returns false for a command that is only a part of an audited one.
 func targetOf(command core.Command) (target string, audited bool) {
 	switch c := command.(type) {
 	case core.BeginUpload, core.UploadPiece:
@@ -148,7 +148,7 @@ func targetOf(command core.Command) (target string, audited bool) {
 	return "", true
 }
 
-// selectionText names jobs, or how they were picked.
+// selectionText describes a selection of jobs by their IDs and filters.
 func selectionText(s *core.JobSelection) string {
 	var words []string
 	for _, ref := range s.Refs {
@@ -172,8 +172,7 @@ func selectionText(s *core.JobSelection) string {
 	return "jobs " + strings.Join(words, " ")
 }
 
-// auditOutcome tells of a call that no command has told of: if it did something beside the state,
-// or if somebody wanted what they may not have.
+// auditOutcome audits a call that no command has recorded, if it was denied or has an effect outside the state.
 func (s *Server) auditOutcome(id identity, err error) {
 	if id.request == nil || id.request.audited.Load() {
 		return
@@ -185,7 +184,7 @@ func (s *Server) auditOutcome(id identity, err error) {
 	}
 }
 
-// auditDenial tells of an error if it says that somebody may not do what they tried.
+// auditDenial audits an error if it is a denial.
 func (s *Server) auditDenial(id identity, err error) {
 	if id.request == nil || core.KindOf(err) != core.Denied {
 		return
@@ -195,19 +194,22 @@ func (s *Server) auditDenial(id identity, err error) {
 	s.auditQueue.add(event)
 }
 
-// Bounds on events that wait to be told.
+// Limits on the events that wait in the auditQueue.
 const (
 	maxWaitingEvents = 64
 	auditFlushEvery  = 10 * time.Second
 )
 
-// auditQueue gathers events that no command carries: denials, and what changes something beside
-// the state. However many there are, the log gets few.
+// auditQueue buffers the events that no command carries: denials, and changes outside the state. It merges equal
+// denials, so a flood of them adds little to the log.
+//
+// Request goroutines add events under mu. The goroutine of flushAuditQueue takes the whole slice, and owns it from then
+// on.
 type auditQueue struct {
 	mu      sync.Mutex
 	waiting []core.AuditEvent // guarded by mu; equal ones are one
-	dropped uint32            // guarded by mu; denials for which there was no room
-	ready   chan struct{}     // a token once something waits that is no denial
+	dropped uint32            // guarded by mu; denials that exceeded maxWaitingEvents
+	ready   chan struct{}     // has a token once an event waits that is no denial
 }
 
 func (t *auditQueue) add(event core.AuditEvent) {
@@ -233,7 +235,7 @@ func (t *auditQueue) add(event core.AuditEvent) {
 	}
 }
 
-// take returns what waits.
+// take removes and returns the waiting events.
 func (t *auditQueue) take() []core.AuditEvent {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -247,7 +249,7 @@ func (t *auditQueue) take() []core.AuditEvent {
 	return events
 }
 
-// flushAuditQueue has events recorded until ctx is done: at once, but for denials.
+// flushAuditQueue records the waiting events until ctx is done: denials periodically, and others at once.
 func (s *Server) flushAuditQueue(ctx context.Context) error {
 	for {
 		select {
@@ -270,7 +272,7 @@ func (s *Server) flushAuditQueue(ctx context.Context) error {
 // recordRetryDelay is the wait before events are sent again while there is no leader.
 const recordRetryDelay = 150 * time.Millisecond
 
-// sendAuditEvents hands events to the leader.
+// sendAuditEvents sends events to the leader, and retries while there is none.
 func (s *Server) sendAuditEvents(ctx context.Context, events []core.AuditEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, auditFlushEvery)
 	defer cancel()

@@ -16,19 +16,23 @@ const (
 	shown
 )
 
-// callRule says who may make a call. It is generated from the call's option: see core/wire/call.proto.
+// callRule is the authorization rule of one call. It is generated from the call's option: see core/wire/call.proto.
 type callRule struct {
 	action string
-	role   core.Role // the lowest that may; none with everybody or controllers
+	role   core.Role // the lowest that is allowed; unset with public or controllers
 	scope  scope
 
-	public, controllers, agents, feedWriters, recovery bool
+	public      bool // needs no authentication
+	controllers bool // only for controllers
+	agents      bool // also for agents
+	feedWriters bool // also for the users that the specification lets write feeds
+	recovery    bool // served before the controller has caught up
 
 	alwaysAudited bool // Audit.ALWAYS
 	ownEvent      bool // Audit.OWN_EVENT
 }
 
-// authorize is allow with the permissions that the specification gives to single users.
+// authorize is checkRole with the permissions that the specification gives to single users.
 func (s *Server) authorize(call string, id identity) error {
 	err := checkRole(call, id)
 	switch {
@@ -44,13 +48,17 @@ func (s *Server) authorize(call string, id identity) error {
 	return core.Refuse(core.Denied, "feed_writer_needed", err)
 }
 
-// checkRole returns a Denied error that names what is missing, or nil.
+// checkRole applies a call's rule. It returns nil, or a Denied error that names the missing role.
 func checkRole(call string, id identity) error {
 	r, known := callRules[call]
+	hasRole := id.Role >= r.role
+	if r.controllers {
+		hasRole = id.controller
+	}
 	switch {
 	case !known:
 		return core.Refuse(core.Denied, "call_has_no_rule", call)
-	case r.public, r.controllers && id.controller, !r.controllers && id.Role >= r.role, r.agents && id.agent != "":
+	case r.public, hasRole, r.agents && id.agent != "":
 		return nil
 	case r.controllers:
 		return core.Refuse(core.Denied, "call_for_controllers", id.User, r.action)

@@ -30,7 +30,8 @@ func (c *connection) chain() []*x509.Certificate {
 
 func (c *connection) wasRefused() bool { return c != nil && c.refused.Load() }
 
-// certificateHolder returns whom a connection's certificate names, no role without one. It logs refusals.
+// certificateHolder returns the holder of a connection's certificate, without a role if there is none. It logs
+// refusals.
 func (s *Server) certificateHolder(conn *connection) (pki.Holder, error) {
 	trust := s.config.Credentials.Trust()
 	holder, err := conn.verifyCertificate(trust)

@@ -17,26 +17,27 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// connection is what a connection itself tells of its other end.
+// connection holds what a connection itself proves about its peer. The requests of one connection share it
+// concurrently.
 type connection struct {
-	credentials *unix.Ucred // of a Unix socket's other end, by the kernel's word
-	secure      *tls.Conn   // nil: in the clear
+	credentials *unix.Ucred // the peer credentials of a Unix socket
+	secure      *tls.Conn   // nil without TLS
 	address     string      // of the other end
 	preAuth     *lobby.Guest
 
-	authenticated atomic.Bool // it has been let in
+	authenticated atomic.Bool // it has left the pre-authentication limit
 
-	admitting sync.Mutex // held by the request that may let it in
-	release   func()     // frees its file descriptor's place; set before it is let in
+	admitting sync.Mutex // held by the request that may mark it as authenticated
+	release   func()     // frees its share of file descriptors; set before it is marked
 
 	refused atomic.Bool                      // its certificate was denied
-	checked atomic.Pointer[certificateCheck] // on its certificate; nil: none yet
+	checked atomic.Pointer[certificateCheck] // the last verification of its certificate, or nil
 }
 
-// certificateCheck is what a certificate was worth to those who judged it.
+// certificateCheck is the result of verifying a peer's certificate against one set of trusted CAs.
 type certificateCheck struct {
 	trust  *pki.Trust
-	holder pki.Holder // no role: none was shown
+	holder pki.Holder // without a role if the peer presented none
 	until  time.Time
 	chain  []*x509.Certificate // as presented, valid or not
 	cert   core.Certificate    // describes chain[0]
@@ -45,7 +46,7 @@ type certificateCheck struct {
 
 type connectionKey struct{}
 
-// withConnection notes who is at the other end. It is an http.Server.ConnContext.
+// withConnection adds a connection to the context of its requests. It is an http.Server.ConnContext.
 func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	c := &connection{address: conn.RemoteAddr().String(), release: func() {}}
 	if c.secure, _ = conn.(*tls.Conn); c.secure != nil {
@@ -58,8 +59,7 @@ func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connectionKey{}, c)
 }
 
-// markAuthenticated lets the connection stay: somebody who is known has used it. closed is called once when
-// it ends.
+// markAuthenticated takes the connection out of the pre-authentication limit. closed is called once when it ends.
 func (c *connection) markAuthenticated(closed func()) {
 	if c != nil && c.preAuth != nil && c.authenticated.CompareAndSwap(false, true) {
 		c.preAuth.LetIn(func() {
@@ -73,8 +73,7 @@ func (c *connection) markAuthenticated(closed func()) {
 	}
 }
 
-// ofController reports whether the other end has been proven to be a controller, whoever it
-// speaks for.
+// ofController reports whether the peer has a controller's certificate, also if it forwards a user's request.
 func (c *connection) ofController() bool {
 	if c == nil {
 		return false
@@ -83,7 +82,7 @@ func (c *connection) ofController() bool {
 	return checked != nil && checked.err == nil && checked.holder.Role == pki.Controller
 }
 
-// from returns the machine at the other end.
+// from returns the peer's host.
 func (c *connection) from() string {
 	host, _, err := net.SplitHostPort(c.address)
 	if err != nil {
@@ -92,12 +91,13 @@ func (c *connection) from() string {
 	return host
 }
 
-// verifyCertificate returns whom the other end's certificate names, no role if it has shown none. It is
-// judged again when other authorities count than before. One that has expired since it was shown is
-// no denial: its holder may have the next one already, and shows it on another connection.
+// verifyCertificate returns the holder of the peer's certificate, without a role if there is none. It verifies again
+// when the trusted CAs have changed. Expiry since the handshake is no denial: the holder may already have a renewed
+// certificate, and presents it on a new connection.
 func (c *connection) verifyCertificate(trust *pki.Trust) (pki.Holder, error) {
 	checked := c.checked.Load()
-	if checked != nil && checked.trust != trust && c.expired() && len(checked.chain) > 0 && trust.Signed(checked.chain) {
+	trustChanged := checked != nil && checked.trust != trust
+	if trustChanged && c.expired() && len(checked.chain) > 0 && trust.Signed(checked.chain) {
 		kept := *checked // verifying it again would turn its expiry into a denial
 		kept.trust = trust
 		checked = &kept
@@ -117,7 +117,7 @@ func (c *connection) verifyCertificate(trust *pki.Trust) (pki.Holder, error) {
 	return checked.holder, checked.err
 }
 
-// expired reports whether the other end has shown a certificate whose time is over.
+// expired reports whether the peer's certificate has expired since the handshake.
 func (c *connection) expired() bool {
 	if c == nil {
 		return false

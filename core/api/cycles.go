@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Cycles is what the server asks of who follows policies' calls.
+// Cycles streams the calls of policies to the clients that record them.
 type Cycles interface {
 	// Follow gives the calls of policies to each, first a nil one: what is called from then on
 	// is followed. It returns the error of each, or why ctx ended.

@@ -15,7 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// eventsEvery is the least time between two looks at the state for who follows events.
+// eventsEvery is the shortest interval at which a client that follows events reads the state.
 const eventsEvery = 100 * time.Millisecond
 
 // events tells what happened since a time, and on request goes on with what happens. It is

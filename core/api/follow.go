@@ -20,7 +20,7 @@ import (
 // maxWait bounds one Wait call: a client asks again, perhaps of another controller.
 const maxWait = 60 * time.Second
 
-// wait answers when a job is over.
+// wait responds when a job has finished.
 func (s jobService) wait(ctx context.Context, _ identity, q *wire.WaitRequest) (*wire.WaitResponse, error) {
 	if err := s.server.config.Replica.Barrier(ctx); err != nil {
 		return nil, err

@@ -12,9 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
-// whileLeading returns a context that also ends when the controller at an address is no
-// longer the leader: one that has vanished without a word would keep its requests
-// waiting until the connection is given up.
+// whileLeading returns a context that also ends when the current leader loses its leadership. Otherwise a leader that
+// vanishes would keep forwarded requests waiting until the connection times out.
 func (s *Server) whileLeading(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	passedTo := s.config.Leader()
@@ -87,7 +86,7 @@ func emptyIfUnknown[C, Q, A any](remote method[C, Q, A]) method[C, Q, A] {
 	}
 }
 
-// onLeader answers a call here if this replica leads, otherwise passes it on.
+// onLeader serves a call locally if this replica leads, and otherwise forwards it.
 func onLeader[C, Q, A any](
 	ctx context.Context, s *Server, request *connect.Request[Q], remote method[C, Q, A],
 	here func(context.Context, identity, *Q) (*A, error),
@@ -95,8 +94,7 @@ func onLeader[C, Q, A any](
 	return onLeaderWithin(ctx, s, s.whileLeading, request, remote, here)
 }
 
-// onLeaderWithin is onLeader for calls that say themselves how long they may take where
-// they are passed on to.
+// onLeaderWithin is onLeader with another bound on the forwarded call than whileLeading.
 func onLeaderWithin[C, Q, A any](
 	ctx context.Context, s *Server, bound func(context.Context) (context.Context, context.CancelFunc), request *connect.Request[Q],
 	remote method[C, Q, A], here func(context.Context, identity, *Q) (*A, error),
@@ -120,8 +118,7 @@ func onLeaderWithin[C, Q, A any](
 	return connect.NewResponse(response.Msg), nil
 }
 
-// read answers a call from the view: at once if the caller takes stale answers, else
-// where this replica leads and after a barrier, else by the leader.
+// read serves a call from the view. A stale read is served at once. Any other is served by the leader, after a barrier.
 func read[C, Q, A any](
 	ctx context.Context, s *Server, stale bool, request *connect.Request[Q], remote method[C, Q, A],
 	here func(context.Context, *Q) (*A, error),
@@ -205,8 +202,8 @@ func uploadOnLeader[C, H, Q, A any](
 	return connect.NewResponse(response), nil
 }
 
-// fromLeader keeps the leader's sentence and kind. A leader that cannot be reached may
-// have done what was asked before it went.
+// fromLeader converts the error of a forwarded call, and keeps its message and kind. If the leader was lost during the
+// call, the outcome is unknown.
 func fromLeader(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); core.KindOf(cause) == core.Unknown {
 		return cause

@@ -45,7 +45,8 @@ func (all *forwarders) join(s *Server, caller identity) *forwarder {
 	f := all.active[caller]
 	if f == nil {
 		f = &forwarder{caller: caller, server: s}
-		f.batcher.Jobs, all.active[caller] = func() rpc.Submitter { return f }, f
+		f.batcher.Jobs = func() rpc.Submitter { return f }
+		all.active[caller] = f
 	}
 	f.users++
 	return f
@@ -54,7 +55,8 @@ func (all *forwarders) join(s *Server, caller identity) *forwarder {
 func (all *forwarders) leave(f *forwarder) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if f.users--; f.users == 0 {
+	f.users--
+	if f.users == 0 {
 		delete(all.active, f.caller)
 	}
 }
@@ -69,7 +71,7 @@ func (f *forwarder) SubmitEach(ctx context.Context, q *connect.Request[wire.Subm
 	return forwardQueued(ctx, f, q, wireconnect.JobServiceClient.SubmitEach)
 }
 
-// forwardQueued checks the leader again, so that what waited behind a hung request does not follow it.
+// forwardQueued looks up the leader again, so that requests which waited behind a hung one go to the new leader.
 func forwardQueued[Q, A any](
 	ctx context.Context, f *forwarder, q *connect.Request[Q], remote method[wireconnect.JobServiceClient, Q, A],
 ) (*connect.Response[A], error) {

@@ -56,7 +56,8 @@ func (s *Server) checkAccess(ctx context.Context, call string, header http.Heade
 	caughtUp, stale := s.staleness() // first, so that the views below are at least this recent
 	id, err := s.identify(ctx, header)
 	if stale != nil && (err == nil || deniedByState(id, err)) {
-		if err != nil || id.revocable() || !caughtUp && !callRules[call].recovery {
+		mustCatchUp := !caughtUp && !callRules[call].recovery
+		if err != nil || id.revocable() || mustCatchUp {
 			return id, staleError{stale}
 		}
 		if id.RoleFromSpec {
@@ -76,14 +77,16 @@ func (e staleError) Unwrap() error { return e.error }
 
 // deniedByState reports whether a newer state could reverse a denial. Revocations and expiry are permanent.
 func deniedByState(id identity, err error) bool {
-	return errors.Is(err, errUnknownToken) || core.KindOf(err) == core.Denied && id.User != anonymous.User
+	return errors.Is(err, errUnknownToken) || (core.KindOf(err) == core.Denied && id.User != anonymous.User)
 }
 
-// retryAccessCheck returns the final verdict on a call that judge has refused after the time arrived.
+// retryAccessCheck follows a refusal of checkAccess that a newer state could reverse. It waits briefly until the state
+// is newer than the request's arrival, and checks again.
 func (s *Server) retryAccessCheck(ctx context.Context, call string, header http.Header, arrived time.Time, id identity, err error) (identity, error) {
 	switch {
 	case deniedByState(id, err):
-		if (s.config.Leader().Name == "" || !s.awaitSync(ctx, arrived)) && s.config.SyncedAt().Before(arrived) {
+		synced := s.config.Leader().Name != "" && s.awaitSync(ctx, arrived)
+		if !synced && s.config.SyncedAt().Before(arrived) {
 			return id, core.Refuse(core.Unavailable, "credential_unverifiable", s.leaderless(), s.config.Name, staleRemedy)
 		}
 	case errors.As(err, new(staleError)) && (s.config.Leader().Name != "" || call == wireconnect.AgentServiceConnectProcedure):

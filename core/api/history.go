@@ -102,8 +102,8 @@ func (s jobService) ended(ctx context.Context, q *wire.EndedRequest) (*wire.Ende
 	return answer, nil
 }
 
-// unarchivedJobs returns the jobs of the state that a filter takes: those that run or wait, and
-// those that are over but perhaps not in the history file yet.
+// unarchivedJobs returns the jobs of the state that match a filter: pending and running ones, and finished ones that
+// may not be in the history yet.
 func (s *Server) unarchivedJobs(filter history.Filter) []*core.Job {
 	var jobs []*core.Job
 	view := s.config.View()
@@ -137,7 +137,7 @@ func candidatesOf(view *state.View, filter *history.Filter) []iter.Seq[*core.Job
 	return candidates
 }
 
-// historyStore returns where jobs are looked up that are over.
+// historyStore returns the store of finished jobs: the controller's own, or the external database.
 func (s *Server) historyStore(archive bool) (Past, error) {
 	if !archive {
 		return s.config.History, nil

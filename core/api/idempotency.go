@@ -41,10 +41,16 @@ func keyOf(call string, header http.Header) (string, error) {
 	case len(key) < minKeyBytes || len(key) > maxKeyBytes:
 		return "", core.Refuse(core.Invalid, "idempotency_header_invalid",
 			rpc.IdempotencyHeader, len(key), minKeyBytes, maxKeyBytes)
-	case parameter != "" && !strings.ContainsFunc(key, func(r rune) bool { return (r < '0' || r > '9') && (r|0x20 < 'a' || r|0x20 > 'z') }):
+	case parameter != "" && !strings.ContainsFunc(key, notAlphanumeric):
 		return key, nil
 	}
 	return digest([]byte(key)), nil
+}
+
+func notAlphanumeric(r rune) bool {
+	isDigit := '0' <= r && r <= '9'
+	isLetter := ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z')
+	return !isDigit && !isLetter
 }
 
 // withCallersKey returns the context for forwarding a call to the leader.

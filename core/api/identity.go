@@ -15,33 +15,31 @@ import (
 	"github.com/rowelhq/rowel/core/pki"
 )
 
-// noID is the user or group of somebody who has none on this machine: no process can run
-// with it.
+// noID is the UID or GID of a user without an account on this machine. No process can run with it.
 const noID = math.MaxUint32
 
-// identity is who sends a request. What it says as JSON is what a controller tells another
-// one.
+// identity is the authenticated caller of a request. A follower forwards its JSON fields to the leader.
 type identity struct {
-	User             string    `json:"user"` // "unknown" where nobody vouches for a name
+	User             string    `json:"user"` // "unknown" if the caller is not authenticated
 	UID              uint32    `json:"uid"`  // noID: not known here, like the group
 	GID              uint32    `json:"gid"`
 	Role             core.Role `json:"role"`
 	From             string    `json:"from"`    // address of the machine, "socket", or "node NAME"
-	SubmitsForAnyone bool      `json:"anybody"` // may submit jobs as whom it likes
+	SubmitsForAnyone bool      `json:"anybody"` // may submit jobs as any user
 	ByToken          bool      `json:"by_token"`
 
 	Node      string            `json:"node,omitempty"`      // whose agent authenticated the user; empty: none did
 	NodeRoot  bool              `json:"node_root,omitempty"` // root on that node, unless it is an admin node
 	NodeTrust cluster.NodeTrust `json:"node_trust,omitempty"`
 
-	// What the state can withdraw. The leader checks it again.
+	// Credentials that the state can revoke. The leader checks them again.
 	TokenID      string           `json:"token_id,omitempty"`
 	Certificate  core.Certificate `json:"certificate,omitzero"`     // of the user, or of the node's agent
 	RoleFromSpec bool             `json:"role_from_spec,omitempty"` // the specification gave the role, or a higher one
 
-	agent      string // the node whose agent it is; empty: a person, or a controller
-	controller bool   // that speaks for itself
-	local      bool   // the kernel of this machine vouches for it
+	agent      string // the node's name if the caller is an agent
+	controller bool   // the caller is a controller, and forwards for no user
+	local      bool   // authenticated by the peer credentials of the Unix socket
 	unverified bool   // see account
 	request    *requestState
 }
@@ -53,7 +51,7 @@ const webOrigin = "web via "
 
 type callerKey struct{}
 
-// callerOf returns who makes the call of a handler's context.
+// callerOf returns the caller of a handler's context.
 func callerOf(ctx context.Context) identity {
 	if id, ok := ctx.Value(callerKey{}).(identity); ok {
 		return id
@@ -61,7 +59,7 @@ func callerOf(ctx context.Context) identity {
 	return anonymous
 }
 
-// identify returns who sends a request on a connection, or why what it shows does not count.
+// identify authenticates a request, or returns why its credentials are invalid.
 func (s *Server) identify(ctx context.Context, header http.Header) (identity, error) {
 	id, err := s.connectionIdentity(ctx, header)
 	if header.Get(rpc.DelegatedHeader) != "" && err == nil {
@@ -90,7 +88,7 @@ func (s *Server) connectionIdentity(ctx context.Context, header http.Header) (id
 		}
 		return s.recheckForwarded(id)
 	}
-	// Without TLS a controller listens to its own machine alone, whose users may look.
+	// Without TLS a controller listens only on loopback, whose users may read.
 	id := anonymous
 	id.Role = core.RoleViewer
 	if conn != nil {
@@ -99,7 +97,7 @@ func (s *Server) connectionIdentity(ctx context.Context, header http.Header) (id
 	return id, nil
 }
 
-// remoteIdentity returns who is at the other end of a connection in TLS.
+// remoteIdentity authenticates a request on a TLS connection.
 func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header http.Header) (identity, error) {
 	holder, err := s.certificateHolder(conn)
 	if err != nil {
@@ -118,7 +116,7 @@ func (s *Server) remoteIdentity(ctx context.Context, conn *connection, header ht
 	return id, err
 }
 
-// credentialIdentity returns whom a certificate or a token names.
+// credentialIdentity returns the caller that a certificate or a token names.
 func (s *Server) credentialIdentity(ctx context.Context, holder pki.Holder, header http.Header) (identity, error) {
 	id := anonymous
 	switch holder.Role {
@@ -144,8 +142,7 @@ func (s *Server) tokenIdentity(ctx context.Context, token string) (identity, err
 	return s.apiTokenIdentity(token)
 }
 
-// userIdentity returns somebody who is known by name alone, with the account of that name on this
-// machine, if it has one.
+// userIdentity returns the identity of a user name, with the IDs of its account on this machine, if it has one.
 func (s *Server) userIdentity(name string) identity {
 	found, role := s.accountNamed(name), s.config.View().Rules().RoleOf(name)
 	return identity{User: name, UID: found.uid, GID: found.gid, Role: role, RoleFromSpec: true, unverified: found.unverified}
@@ -167,7 +164,7 @@ func (s *Server) noAccount(id identity) error {
 	return core.Refuse(core.Denied, "user_unknown_on_controller", id.User, s.config.Name)
 }
 
-// localIdentity returns who is at the other end of a Unix socket.
+// localIdentity authenticates the peer of a Unix socket.
 func (s *Server) localIdentity(conn *connection) identity {
 	found := s.accountOf(conn.credentials.Uid)
 	id := identity{User: found.name, UID: found.uid, GID: conn.credentials.Gid, From: "socket", local: true, unverified: found.unverified}
@@ -179,7 +176,7 @@ func (s *Server) localIdentity(conn *connection) identity {
 	return id
 }
 
-// apiTokenIdentity returns whom a token stands for.
+// apiTokenIdentity verifies an API token and returns its user.
 func (s *Server) apiTokenIdentity(text string) (identity, error) {
 	token, shown, err := s.tokenOf(text)
 	if err != nil {
@@ -191,7 +188,8 @@ func (s *Server) apiTokenIdentity(text string) (identity, error) {
 	return s.storedTokenIdentity(token, shown.Pin == rpc.NoPin), nil
 }
 
-// storedTokenIdentity returns the caller who shows an API token. One without a pin was issued by a controller without TLS.
+// storedTokenIdentity returns the user of a verified API token. One without a pin was issued by a controller without
+// TLS.
 func (s *Server) storedTokenIdentity(token *core.Token, withoutPin bool) identity {
 	id := s.userIdentity(token.Name)
 	id.ByToken, id.TokenID = true, token.ID
@@ -207,7 +205,7 @@ func (s *Server) storedTokenIdentity(token *core.Token, withoutPin bool) identit
 	return id
 }
 
-// idTokenIdentity returns whom the site's OpenID provider vouches for. That is never root or the
+// idTokenIdentity returns the user that the site's OpenID provider has authenticated. It refuses root and the
 // controller's user.
 func (s *Server) idTokenIdentity(ctx context.Context, token string) (identity, error) {
 	name, err := s.config.IDToken(ctx, token)
@@ -229,7 +227,7 @@ func (s *Server) idTokenIdentity(ctx context.Context, token string) (identity, e
 	return id, nil
 }
 
-// forwardedIdentity returns whom another controller says a request is from.
+// forwardedIdentity returns the caller that another controller has put in a request's header.
 func forwardedIdentity(header http.Header) identity {
 	id := identity{}
 	if json.Unmarshal([]byte(header.Get(rpc.CallerHeader)), &id) != nil {
@@ -238,7 +236,7 @@ func forwardedIdentity(header http.Header) identity {
 	return id
 }
 
-// claimedIdentity returns whom a client says it is, where the configuration says that this is enough.
+// claimedIdentity returns the identity that a client claims, for Config.Insecure.
 func claimedIdentity(header http.Header) identity {
 	if header.Get(rpc.CallerHeader) != "" {
 		return forwardedIdentity(header)
@@ -247,12 +245,15 @@ func claimedIdentity(header http.Header) identity {
 	if name := header.Get(rpc.UserHeader); name != "" {
 		id.User = name
 	}
-	id.UID, id.Role, id.SubmitsForAnyone, id.controller = toID(header.Get(rpc.UIDHeader)), core.RoleAdmin, true, true
+	id.UID = toID(header.Get(rpc.UIDHeader))
+	id.Role = core.RoleAdmin
+	id.SubmitsForAnyone = true
+	id.controller = true
 	return id
 }
 
-// forwardIdentity notes in an outgoing header who the request really comes from. Its audit is up to whom
-// it is passed on to.
+// forwardIdentity puts the caller in the header of a forwarded request. The leader then writes the request's audit
+// event.
 func (s *Server) forwardIdentity(id identity, header http.Header) {
 	if id.request != nil {
 		id.request.audited.Store(true)
@@ -272,8 +273,8 @@ func toID(text string) uint32 {
 	return noID
 }
 
-// setJobOwner makes a job that of who submits it, whatever it says of itself: agents that run as
-// root become whoever a job belongs to.
+// setJobOwner sets a job's user to the authenticated caller, whatever the request says. Agents run a job as its owner,
+// so this is the security boundary.
 func (s *Server) setJobOwner(id identity, job *core.JobSpec) error {
 	inCluster := id.local || id.Node != "" // the job's IDs are from a machine with the cluster's accounts
 	switch {
@@ -296,11 +297,11 @@ func (s *Server) setJobOwner(id identity, job *core.JobSpec) error {
 	if inCluster {
 		return core.Refuse(core.Denied, "submit_group_denied", id.User, job.GID)
 	}
-	job.GID = id.GID // it named a group of the machine where it was written
+	job.GID = id.GID // it named a group of the client's machine
 	return nil
 }
 
-// setDelegatedOwner makes a job that of the user whom it names, for an admin such as the Kubernetes operator.
+// setDelegatedOwner sets a job's IDs to those of the user that it names, for an admin such as the Kubernetes operator.
 func (s *Server) setDelegatedOwner(id identity, job *core.JobSpec) error {
 	if id.Role < core.RoleAdmin {
 		return core.Refuse(core.Denied, "submit_for_other_needs_admin", id.User, job.User)

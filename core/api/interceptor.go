@@ -12,13 +12,13 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// interceptor stands around every call that the gate let in: it gives every error its status, keeps
-// a handler's panic from being anyone else's, and tells what the audit trail has to know.
+// interceptor wraps every call that authMiddleware has admitted. It converts errors to statuses, recovers from a
+// handler's panic, and records the outcome in the metrics and the audit log.
 type interceptor struct{ server *Server }
 
 var _ connect.Interceptor = (*interceptor)(nil)
 
-// WrapUnary guards calls with one answer.
+// WrapUnary wraps calls with one response.
 func (g *interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, request connect.AnyRequest) (response connect.AnyResponse, err error) {
 		defer g.recordOutcome(request.Spec().Procedure, time.Now(), &err)
@@ -29,14 +29,14 @@ func (g *interceptor) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	}
 }
 
-// WrapStreamingHandler guards streams.
+// WrapStreamingHandler wraps streams.
 func (g *interceptor) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
 		return g.stream(ctx, conn.Spec().Procedure, conn.RequestHeader(), func(ctx context.Context) error { return next(ctx, conn) })
 	}
 }
 
-// stream runs a stream for as long as its caller may have it, and returns its status.
+// stream runs a stream while its caller stays authorized, and returns its status.
 func (g *interceptor) stream(ctx context.Context, procedure string, header http.Header, serve func(context.Context) error) (err error) {
 	defer g.recordOutcome(procedure, time.Time{}, &err)
 	defer g.recoverPanic(procedure, &err)
@@ -50,11 +50,11 @@ func (g *interceptor) stream(ctx context.Context, procedure string, header http.
 	return rpc.ToStatus(err)
 }
 
-// reauthorizeEvery is how often it is asked again whether somebody may have the stream that they have.
+// reauthorizeEvery is how often the caller of an open stream is authenticated and authorized again.
 const reauthorizeEvery = 10 * time.Second
 
-// whileAuthorized returns a context that ends when its caller may not make the call any more, or not
-// as who they were: streams live longer than tokens, certificates and rights.
+// whileAuthorized returns a context that ends when the caller loses its permission or its role, because streams outlive
+// tokens, certificates and roles. The check runs on a timer's goroutine, and only cancels that context.
 func (s *Server) whileAuthorized(ctx context.Context, call string, header http.Header) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	stop := s.revocations.repeat(reauthorizeEvery, func() {
@@ -72,8 +72,10 @@ func (s *Server) reauthorize(ctx context.Context, call string, header http.Heade
 	if callerOf(ctx).agent != "" && conn.expired() && core.KindOf(err) != core.Denied {
 		return nil // the certificates of all nodes may expire at once, and the jobs there with them
 	}
-	if _, stale := s.staleness(); stale != nil && err == nil && id.agent == "" && (id.revocable() || id.RoleFromSpec && id.Role > core.RoleUser) {
-		return stale // an agent's stream ends with the leadership
+	dependsOnState := id.revocable() || (id.RoleFromSpec && id.Role > core.RoleUser)
+	isAgent := id.agent != "" // its stream ends with the leadership
+	if _, stale := s.staleness(); stale != nil && err == nil && dependsOnState && !isAgent {
+		return stale
 	}
 	if err == nil {
 		err = s.authorize(call, id)
@@ -89,8 +91,7 @@ func (g *interceptor) WrapStreamingClient(next connect.StreamingClientFunc) conn
 	return next
 }
 
-// recordOutcome tells how a call ended that began then; a stream's time says nothing, and its
-// beginning is the zero time.
+// recordOutcome reports a call's status and duration to the metrics. For a stream, began is the zero time.
 func (g *interceptor) recordOutcome(procedure string, began time.Time, err *error) {
 	code, took := "ok", time.Duration(0)
 	if *err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// access is what a caller sees of jobs.
+// jobAccess decides what one caller may see of jobs, and which it may change.
 type access struct {
 	identity
 	rules *cluster.Rules
@@ -20,11 +20,11 @@ func (s *Server) jobAccessOf(ctx context.Context) access {
 
 // owns reports whether the caller may act on a job, and see its script and its output.
 func (v access) owns(job *core.Job) bool {
-	return v.Role >= core.RoleOperator || v.UID != noID && v.UID == job.Spec.UID || v.rules.Coordinates(v.User, job.Spec.Account) ||
-		v.onOwnNode(job)
+	isOwner := v.UID != noID && v.UID == job.Spec.UID
+	return isOwner || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, job.Spec.Account) || v.onOwnNode(job)
 }
 
-// checkRefVisible returns why the caller may not know of the jobs that a reference names, or nil.
+// checkRefVisible is checkVisible for the jobs that a reference names.
 func (s *Server) checkRefVisible(ctx context.Context, ref core.JobRef) error {
 	jobs, err := s.resolve(ctx, s.config.View(), ref)
 	if err != nil {
@@ -33,7 +33,7 @@ func (s *Server) checkRefVisible(ctx context.Context, ref core.JobRef) error {
 	return s.jobAccessOf(ctx).checkVisible(jobs)
 }
 
-// checkOutputAccess returns why the caller may not see what a job reads and writes, or nil.
+// checkOutputAccess returns a Denied error unless the caller may read a job's output.
 func (v access) checkOutputAccess(job *core.Job) error {
 	if v.owns(job) {
 		return nil
@@ -41,12 +41,12 @@ func (v access) checkOutputAccess(job *core.Job) error {
 	return core.Refuse(core.Denied, "output_denied", job.DisplayID())
 }
 
-// seesFullRecord reports whether the caller sees all of a job's record.
+// seesFullRecord reports whether the caller may see all of a job's record.
 func (v access) seesFullRecord(job *core.Job) bool {
 	return v.rules.Spec().Rights.OthersJobs == "" || v.owns(job)
 }
 
-// checkVisible returns why the caller may not know of jobs that they name, or nil.
+// checkVisible returns a Denied error if one of the jobs is hidden from the caller.
 func (v access) checkVisible(jobs []*core.Job) error {
 	if v.rules.Spec().Rights.OthersJobs != core.OthersHidden {
 		return nil
@@ -59,13 +59,14 @@ func (v access) checkVisible(jobs []*core.Job) error {
 	return nil
 }
 
-// seesUsage reports whether the caller may know what a user's jobs in an account take; an empty
-// user stands for everybody's together.
+// seesUsage reports whether the caller may see a user's usage in an account. An empty user stands for the account's
+// total.
 func (v access) seesUsage(user, account string) bool {
-	return user == "" || user == v.User || v.rules.Spec().Rights.OthersJobs == "" || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, account)
+	isPublic := user == "" || v.rules.Spec().Rights.OthersJobs == ""
+	return isPublic || user == v.User || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, account)
 }
 
-// visibleRecords returns the records of jobs as the caller may see them.
+// visibleRecords returns the jobs as the caller may see them: in full, redacted, or not at all.
 func (v access) visibleRecords(jobs []*core.Job) []*wire.Job {
 	messages := make([]*wire.Job, 0, len(jobs))
 	for _, job := range jobs {
@@ -78,7 +79,7 @@ func (v access) visibleRecords(jobs []*core.Job) []*wire.Job {
 	return messages
 }
 
-// fullRecord returns a job that the caller sees whole. Its command line is as private as its output.
+// fullRecord returns a job that the caller may see in full. Its command line is as private as its output.
 func (v access) fullRecord(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
 	if job.Spec.From().Line != "" && (v.Role < core.RoleUser || !v.owns(job)) {
@@ -94,7 +95,7 @@ func omitCommandLine(m *wire.Job) {
 	}
 }
 
-// redacted returns a record that tells what a job takes, and not whose it is or what for.
+// redacted returns a job's record with its resources, but without its owner, names and paths.
 func redacted(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
 	m.Message, m.Coded, m.CancelledBy, m.RequeuedBy, m.Awaits = "", nil, "", "", nil

@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// commandBuilder turns one caller's request into a command, on one view of the state.
+// commandBuilder turns one caller's request into a SubmitJobs command, on one view of the state.
 type commandBuilder struct {
 	server *Server
 	view   *state.View
@@ -24,7 +24,7 @@ type commandBuilder struct {
 func (s jobService) buildCommand(
 	ctx context.Context, id identity, q *wire.SubmitRequest,
 ) (command core.SubmitJobs, _ *wire.SubmitResponse, err error) {
-	d := commandBuilder{s.server, s.server.config.View(), id}
+	d := commandBuilder{server: s.server, view: s.server.config.View(), caller: id}
 	if jobs := d.view.SubmittedWith(q.GetRequestKey()); jobs != nil && !q.GetTestOnly() {
 		return command, &wire.SubmitResponse{Ids: rpc.FromJobIDs(jobs), Duplicate: true}, nil // a check below may fail by now
 	}

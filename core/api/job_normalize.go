@@ -10,7 +10,8 @@ import (
 // normalize returns the command of a request, with its jobs as the admission rules see them: owned by the caller, and in
 // one form whatever the client's spelling.
 func (d commandBuilder) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ error) {
-	if command.RequestKey = q.GetRequestKey(); command.RequestKey == "" {
+	command.RequestKey = q.GetRequestKey()
+	if command.RequestKey == "" {
 		command.RequestKey = NewRequestKey()
 	}
 	for i, submission := range q.GetJobs() {

@@ -22,8 +22,8 @@ type updateBatch struct {
 	positions []int // of its references among the previews
 }
 
-// update has admission rules judge each job as the update would leave it, and applies what they accept.
-// Updates run one at a time: two that pass separately, a longer time and another partition, may not pass together.
+// update calls the admission rules for each job as the update would leave it, and applies what they accept. Updates run
+// one at a time: two that pass separately, a longer time and another partition, may not pass together.
 func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs) (*wire.ControlResponse, error) {
 	if err := s.lockUpdates(ctx); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (s *Server) proposeUpdates(ctx context.Context, batches []updateBatch, note
 		}
 		said.Notes = slices.Compact(slices.Sorted(slices.Values(said.Notes)))
 		writeOf(ctx).setReply(said)
-		// A client that disconnects must not let the next update be judged before this one is applied.
+		// A client that disconnects must not let the next update be validated before this one is applied.
 		controlled, err := s.proposeInParts(context.WithoutCancel(ctx), batch.command.JobSelection, func(part core.JobSelection) core.Command {
 			batch.command.JobSelection = part
 			return batch.command

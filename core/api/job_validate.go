@@ -12,8 +12,14 @@ import (
 func (d commandBuilder) validate(command core.SubmitJobs) error {
 	for i := range command.Jobs {
 		job := &command.Jobs[i]
-		err := cmp.Or(checkRecipients(&job.Spec), admit.CheckDeadline(&job.Spec, time.Now()), admit.CheckShards(d.view, &job.Spec),
-			checkOperatorFields(d.caller, &job.Spec), d.checkHints(&job.Spec), checkScriptSize(job, d.server.config.MaxScriptBytes))
+		err := cmp.Or(
+			checkRecipients(&job.Spec),
+			admit.CheckDeadline(&job.Spec, time.Now()),
+			admit.CheckShards(d.view, &job.Spec),
+			checkOperatorFields(d.caller, &job.Spec),
+			d.checkHints(&job.Spec),
+			checkScriptSize(job, d.server.config.MaxScriptBytes),
+		)
 		if err != nil {
 			return err
 		}

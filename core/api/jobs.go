@@ -50,11 +50,15 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 		}
 		command, response, err := s.buildCommandOfBatch(ctx, id, one)
 		outcomes[i] = outcomeOf(response, err)
-		if s.server.auditDenial(id, err); errors.Is(err, activation.ErrLoading) {
+		s.server.auditDenial(id, err)
+		if errors.Is(err, activation.ErrLoading) {
 			loading = err
 		}
-		if err == nil && !one.GetTestOnly() && !response.GetDuplicate() && len(command.State) == 0 {
-			commands, positions = append(commands, command), append(positions, i)
+		complete := err != nil || one.GetTestOnly() || response.GetDuplicate()
+		proposed := len(command.State) > 0
+		if !complete && !proposed {
+			commands = append(commands, command)
+			positions = append(positions, i)
 		}
 	}
 	for n, result := range s.server.config.Replica.ProposeEach(ctx, commands) {
@@ -69,20 +73,21 @@ func (s jobService) submitEach(ctx context.Context, id identity, q *wire.SubmitE
 	return &wire.SubmitEachResponse{Outcomes: outcomes}, nil
 }
 
-// buildCommandOfBatch is draft for one of several requests, of which none must be the others' end.
-// A command with state changes is proposed here, because the next request must read them.
+// buildCommandOfBatch is buildCommand for one request of a batch, whose panic must not fail the others. It proposes a
+// command with state changes itself, because the next request must read them.
 func (s jobService) buildCommandOfBatch(ctx context.Context, id identity, q *wire.SubmitRequest) (_ core.SubmitJobs, _ *wire.SubmitResponse, err error) {
 	defer (&interceptor{s.server}).recoverPanic(wireconnect.JobServiceSubmitProcedure, &err)
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
 	command, response, err := s.buildCommand(ctx, id, q)
-	if command.State = transaction.Changes(); err == nil && !q.GetTestOnly() && len(command.State) > 0 {
+	command.State = transaction.Changes()
+	if err == nil && !q.GetTestOnly() && len(command.State) > 0 {
 		response, err = s.proposeSubmission(ctx, command, response)
 	}
 	return command, response, err
 }
 
-// outcomeOf gives an answer, or an error, its place beside those of others.
+// outcomeOf converts one request's response or error to its entry in the response of a batch.
 func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 	if err != nil {
 		err = rpc.FromStatus(rpc.ToStatus(err))
@@ -91,6 +96,7 @@ func outcomeOf(response *wire.SubmitResponse, err error) *wire.SubmitOutcome {
 	return &wire.SubmitOutcome{Response: response}
 }
 
+// submit runs on the leader: it builds the command of one request and proposes it.
 func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitRequest) (*wire.SubmitResponse, error) {
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
@@ -98,13 +104,14 @@ func (s jobService) submit(ctx context.Context, id identity, q *wire.SubmitReque
 	if err != nil || q.GetTestOnly() || response.GetDuplicate() {
 		return response, err
 	}
-	if command.State = transaction.Changes(); len(command.State) == 0 {
+	command.State = transaction.Changes()
+	if len(command.State) == 0 {
 		transaction.End() // other submissions need not wait for the commit
 	}
 	return s.proposeSubmission(ctx, command, response)
 }
 
-// proposeSubmission proposes a drafted command and completes its response.
+// proposeSubmission writes a command to the log, and adds the new jobs' IDs to its response.
 func (s jobService) proposeSubmission(ctx context.Context, command core.SubmitJobs, response *wire.SubmitResponse) (*wire.SubmitResponse, error) {
 	result, err := s.server.config.Replica.Propose(ctx, command)
 	if err != nil {
@@ -114,7 +121,7 @@ func (s jobService) proposeSubmission(ctx context.Context, command core.SubmitJo
 	return response, nil
 }
 
-// setSubmitted notes in an answer what became of the jobs.
+// setSubmitted copies the result of SubmitJobs to a response.
 func setSubmitted(response *wire.SubmitResponse, submitted core.Submitted) {
 	response.Ids, response.Duplicate = rpc.FromJobIDs(submitted.Jobs), submitted.Duplicate
 }
@@ -145,7 +152,7 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 	return answer, nil
 }
 
-// resolve finds a job in the state or, once that has forgotten it, in the history.
+// resolve finds a job in the state or, once it was purged from there, in the history.
 func (s *Server) resolve(ctx context.Context, view *state.View, ref core.JobRef) ([]*core.Job, error) {
 	jobs, err := view.Resolve(ref)
 	if core.KindOf(err) != core.NotFound {

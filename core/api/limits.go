@@ -7,7 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 )
 
-// Unauthenticated clients share their limits per machine, and the lobby limits their connections.
+// Unauthenticated clients share their rate limits per machine. Package lobby limits their connections.
 var (
 	anonymousLimits     = ratelimit.Limits{Rate: 100, Requests: 64, Bytes: 1 << 20}
 	authenticatedLimits = ratelimit.Limits{Rate: 1000, Requests: 4096, Connections: 2048, Bytes: 256 << 20}

@@ -18,14 +18,14 @@ import (
 // where this replica does not lead, and say why otherwise: NotFound, Conflict, or
 // Unknown for what may yet happen.
 type Members interface {
-	// Members returns who is a member, the leader first, then by name.
+	// Members returns the Raft configuration, the leader first, then by name.
 	Members() []*wire.MemberStatus
 	Add(ctx context.Context, raftAddress string) (*wire.MemberStatus, error)
 	Promote(ctx context.Context, server string) error
 	Demote(ctx context.Context, server string) error
 	Remove(ctx context.Context, server string) error
-	// Transfer hands leadership to a voter, "" for the one that holds most of the log,
-	// and returns the name of who leads then.
+	// Transfer hands leadership to a voter, "" for the one that holds most of the log, and returns the new leader's
+	// name.
 	Transfer(ctx context.Context, server string) (leader string, err error)
 }
 
@@ -100,8 +100,8 @@ func serverOf(request any) string {
 	return ""
 }
 
-// List lists the members. It takes no barrier: a leader that is about to lose its quorum
-// is the very one to ask who does not answer.
+// List lists the members. It takes no barrier, because a leader that is losing its quorum must still show which members
+// do not answer.
 func (s memberService) List(ctx context.Context, request *connect.Request[wire.ListMembersRequest]) (*connect.Response[wire.ListMembersResponse], error) {
 	list := func() *wire.ListMembersResponse {
 		return &wire.ListMembersResponse{Members: s.server.config.Members.Members(), At: timestamppb.Now()}

@@ -13,8 +13,8 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 )
 
-// authMiddleware stands before everything that reads a request: who may not make a call is refused by
-// its headers alone, and has nothing else decoded.
+// authMiddleware authenticates, authorizes and rate-limits a request by its headers alone, so the body of a refused
+// request is never decoded.
 func (s *Server) authMiddleware(next http.Handler) http.Handler {
 	refusals := connect.NewErrorWriter()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -31,7 +31,9 @@ func (s *Server) authMiddleware(next http.Handler) http.Handler {
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = call, ""
 		}
-		if _, known := callRules[call]; !known || delegated && r.Header.Get(rpc.DelegatedHeader) == "" { // an older agent drops it
+		_, known := callRules[call]
+		lacksUser := delegated && r.Header.Get(rpc.DelegatedHeader) == "" // an older agent drops the header
+		if !known || lacksUser {
 			http.NotFound(w, r)
 			return
 		}
@@ -45,14 +47,14 @@ func (s *Server) authMiddleware(next http.Handler) http.Handler {
 		}
 		if err != nil {
 			if conn, _ := r.Context().Value(connectionKey{}).(*connection); conn.expired() || conn.wasRefused() {
-				w.Header().Set("Connection", "close") // the next one may show the next certificate
+				w.Header().Set("Connection", "close") // the next connection may present a renewed certificate
 			}
 			if s.redirectNode(w, r.Header, err) {
 				return
 			}
 			err = rpc.Unread(err)
 			(&interceptor{s}).recordOutcome(call, time.Time{}, &err)
-			_ = refusals.Write(w, r, err) // whoever is gone need not know
+			_ = refusals.Write(w, r, err) // the client may be gone
 			return
 		}
 		if callerOf(ctx).agent != "" { // its streams are long-lived, and core/dispatch limits them
@@ -67,8 +69,8 @@ func (s *Server) authMiddleware(next http.Handler) http.Handler {
 	})
 }
 
-// admitCall finds out who makes a call and refuses who may not, or who asks too much. Handlers
-// find the caller in the context that it returns. The request has to be ended in any case.
+// admitCall identifies the caller, and checks its permission and its rate limits. Handlers find the caller in the
+// returned context, with callerOf. The request must be ended also after an error.
 func (s *Server) admitCall(ctx context.Context, call string, header http.Header) (context.Context, *ratelimit.Request, error) {
 	if err := s.config.Refuse(call); err != nil {
 		return ctx, nil, err

@@ -7,11 +7,10 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// What is put to work is loaded and tried here, on the leader, before it is proposed: a
-// plugin that does not work never gets into the state, and one that does takes its seat with
-// the entry that activates it.
+// The leader loads and tests a plugin before it proposes the activation. A plugin that fails the test never gets into
+// the state, and one that passes is ready when the entry is applied.
 
-// activate puts a plugin to work.
+// activate activates a plugin.
 func (s pluginService) activate(ctx context.Context, id identity, q *wire.ActivatePluginRequest) (*wire.ActivatePluginResponse, error) {
 	command := core.ActivatePlugin{
 		Plugin: wire.ToPluginRef(q.GetPlugin()), Partition: q.GetPartition(), Config: q.GetConfig(),
@@ -27,8 +26,7 @@ func (s pluginService) activate(ctx context.Context, id identity, q *wire.Activa
 	}, nil
 }
 
-// ActivatePlugin puts a plugin to work as Activate does, on the leader and for the
-// controller itself.
+// ActivatePlugin activates a plugin for the controller itself, which must be the leader.
 func (s *Server) ActivatePlugin(ctx context.Context, command core.ActivatePlugin) (core.Activated, error) {
 	activated, _, err := s.activatePlugin(ctx, command)
 	return activated, err
@@ -94,7 +92,7 @@ func (s pluginService) rollback(ctx context.Context, id identity, q *wire.Rollba
 	return answer, nil
 }
 
-// reset closes a plugin's circuit wherever it runs.
+// reset closes a plugin's circuit breaker wherever it runs.
 func (s pluginService) reset(ctx context.Context, id identity, q *wire.ResetPluginRequest) (*wire.ResetPluginResponse, error) {
 	name := q.GetName()
 	_, err := s.server.config.Replica.Propose(ctx, core.ResetPlugin{Name: name, Fallback: s.server.config.Plugins.StandsBy(name), By: id.User})

@@ -20,8 +20,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Install takes a module in. A controller that does not lead takes all of it before it
-// passes it on: it need not know by then who leads at the end.
+// Install receives a module. A follower receives all of it before it forwards it, so the leader may change during the
+// upload.
 func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream[wire.InstallPluginRequest]) (*connect.Response[wire.InstallPluginResponse], error) {
 	id := callerOf(ctx)
 	if !chans.Offer(s.server.installs, struct{}{}) {

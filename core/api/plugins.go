@@ -9,24 +9,22 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Plugins is what the server asks of the room that looks after plugins.
+// Plugins is the controller's plugin registry, as the server uses it.
 type Plugins interface {
-	// Inspect returns what the state is to keep of a module, an Invalid error for one that
-	// is no plugin, or a Denied one for one that is not signed as it must be.
+	// Inspect returns a module's record for the state. The error is Invalid if it is no plugin, and Denied if it lacks
+	// a required signature.
 	Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error)
-	// Prepare loads and tries what a command would put to work, or says why it would not
-	// work.
+	// Prepare loads and tests the plugin that a command would activate.
 	Prepare(ctx context.Context, command core.ActivatePlugin) error
-	// StandsBy reports whether a policy of this name is outside the state.
+	// StandsBy reports whether a local policy, which is not in the replicated state, has this name.
 	StandsBy(name string) bool
-	// Admit asks the admission rules about a job, and changes it as they say. An error that
-	// is Denied is a rule's refusal.
+	// Admit calls the admission rules for a job, and applies their amendments. A Denied error is a rule's rejection.
 	Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error)
-	// Standings says how the plugins of this controller do.
+	// Standings returns the status of this controller's plugins.
 	Standings() []activation.Standing
 }
 
-// remove forgets a plugin.
+// remove uninstalls a plugin.
 func (s pluginService) remove(ctx context.Context, id identity, q *wire.RemovePluginRequest) (*wire.RemovePluginResponse, error) {
 	_, err := s.server.config.Replica.Propose(ctx, core.RemovePlugin{Plugin: wire.ToPluginRef(q.GetPlugin()), By: id.User})
 	return &wire.RemovePluginResponse{}, err
@@ -79,7 +77,7 @@ func (s pluginService) show(_ context.Context, q *wire.ShowPluginRequest) (*wire
 	return answer, nil
 }
 
-// slotMentions reports whether a plugin is or was in a slot.
+// slotMentions reports whether a plugin is or was active in a slot.
 func slotMentions(slot *core.PluginSlot, plugin string) bool {
 	if slot.Active != nil && slot.Active.Name == plugin {
 		return true
@@ -92,7 +90,7 @@ const (
 	maxPluginEvents     = core.MaxPluginEvents
 )
 
-// history tells who did what to plugins.
+// history returns the log of installations and activations.
 func (s pluginService) history(_ context.Context, q *wire.PluginHistoryRequest) (*wire.PluginHistoryResponse, error) {
 	limit := int(q.GetLimit())
 	if limit == 0 {

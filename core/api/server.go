@@ -32,56 +32,54 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Replica is what the server asks of the consensus member beside it.
+// Replica is the controller's Raft member, as the server uses it.
 type Replica interface {
-	// Propose replicates a command and returns what applying it gave.
+	// Propose replicates a command and returns the result of applying it.
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
-	// ProposeEach does so with commands that do not depend on each other. An error in the place
-	// of a result is what Propose would have returned.
+	// ProposeEach proposes commands that do not depend on each other. An error in place of a result is the one that
+	// Propose would have returned.
 	ProposeEach(ctx context.Context, commands []core.Command) []core.Result
-	// Barrier returns once everything that was committed when it was called is in the
-	// view. It fails where this replica does not lead.
+	// Barrier returns once the view has every entry that was committed when it was called. It fails on a follower.
 	Barrier(ctx context.Context) error
 }
 
-// Leader is where the cluster's leader is.
+// Leader identifies the cluster's leader.
 type Leader struct {
 	Self       bool
 	Name       string          // empty: none is known
 	APIAddress string          // empty: not announced yet
-	Changed    <-chan struct{} // closes when another Leader may be the answer
+	Changed    <-chan struct{} // closes when the leader may have changed
 }
 
-// Agents is what the server asks of the room that serves agents' streams.
+// Agents is the dispatcher, which serves the agents' streams.
 type Agents interface {
 	Serve(ctx context.Context, remoteAddress string, stream dispatch.Stream) error
 	ReadOutput(ctx context.Context, job *core.Job, stream wire.OutputStream, offset uint64, follow bool, each func(*wire.OutputChunk) error) error
-	// Signal has a signal sent to a running job, or returns why that is not possible now.
+	// Signal sends a signal to a running job, or returns why that is not possible now.
 	Signal(job *core.Job, signal int32, scope wire.SignalScope) error
 	PostStep(ctx context.Context, m *wire.StepMessage, uid uint32) error
 	FollowSteps(ctx context.Context, caller string, uid uint32, each func(*wire.StepMessage) error) error
 }
 
-// Past is where jobs are found that are over. Errors are those of history.History.
+// Past is a store of finished jobs. Its errors are those of history.History.
 type Past interface {
 	Query(context.Context, history.Filter) (jobs []*core.Job, truncated bool, err error)
 	Each(context.Context, history.Filter, func(*core.Job)) error
 }
 
-// Config is what a Server is made of. All fields are needed that do not say otherwise.
+// Config configures a Server. A field is required unless its comment says what nil means.
 type Config struct {
 	Name     string // of this controller
-	Insecure bool   // believe what clients on TCP say of themselves
+	Insecure bool   // trust the identity that clients on TCP claim
 
-	LoginTokenLife time.Duration // the longest lifetime of a token created through a login node; 0: none is
-	// Credentials are what the server shows on TCP, and knows others by; nil: it speaks in the
-	// clear there.
+	LoginTokenLife time.Duration // the longest lifetime of a token created through a login node; 0 forbids them
+	// Credentials are the server's TLS certificate and trusted CAs; nil: TCP is not encrypted.
 	Credentials *pki.Credentials
-	// Authority returns who signs the certificates of machines that join; nil: none can.
+	// Authority returns the CA that signs the certificates of joining machines; nil: none can join.
 	Authority func() (*pki.Authority, error)
 	Fleet     FleetConfig
 
-	// IDToken returns whom an ID token of the site's OpenID provider names; nil: there is none.
+	// IDToken returns the user that an ID token of the site's OpenID provider names; nil: there is no provider.
 	IDToken func(ctx context.Context, token string) (user string, err error)
 
 	MaxScriptBytes int
@@ -100,7 +98,7 @@ type Config struct {
 	Runs func() []core.Run
 	// CheckPowerOrders returns an error if the active automations would ignore an operator's order; nil: no check.
 	CheckPowerOrders func() error
-	// CheckQueue returns why the queue of a view has no room for a job of an automation; nil: it has no limit.
+	// CheckQueue returns an error if the queue of a view is too full for an automation's job; nil: it has no limit.
 	CheckQueue func(*state.View, *core.Submission) error
 	// SyncedAt returns a time such that View has every write that was acknowledged before it, or zero if the replica has
 	// not caught up since its start; nil: View is always current.
@@ -119,12 +117,11 @@ type Config struct {
 	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.
 	TokenClock, SigningClock *wallclock.Clock
-	// Shadow says how the policy does that is tried beside the one that decides.
+	// Shadow returns the report of the shadow policy.
 	Shadow func() shadow.Report
 	// ShadowFindings says what the shadow plugins of the other kinds would have done; it may be nil.
 	ShadowFindings func() []core.ShadowFindings
-	// History has the jobs that the state has forgotten, Archive those of a database
-	// outside; nil: there is none.
+	// History has the jobs that were purged from the state. Archive is the external database; nil: there is none.
 	History Past
 	Archive Past
 	// Ended is history.History's, for other controllers.
@@ -132,7 +129,7 @@ type Config struct {
 	Steps *StepConfig // nil: no job steps
 	// Imports serves HistoryService; nil: there are no imported jobs and no stored scripts.
 	Imports *ImportConfig
-	// Heard returns a node's last heartbeat; false where none came to this leader.
+	// Heard returns a node's last heartbeat, or false if this leader has received none.
 	Heard func(node string) (at time.Time, vitals core.Vitals, ok bool)
 	// Status describes this controller, without what the view holds.
 	Status func() *wire.StatusResponse
@@ -142,15 +139,14 @@ type Config struct {
 	ResetStatistics func()
 	// AgentSettings returns those of most connected agents; it may be nil.
 	AgentSettings func() *wire.AgentSettings
-	// Admit returns why no job can be taken in at the moment, or nil.
+	// Admit returns why the controller accepts no submissions at the moment, or nil.
 	Admit func() error
 	// InFlightBytes returns the limit on the total size of concurrent submissions; nil: there is none.
 	InFlightBytes func() int64
-	// Answered is told of every call how it ended, and how long that took; of a stream 0. It
-	// must not block.
+	// Answered receives the status and the duration of every call; a stream's duration is 0. It must not block.
 	Answered func(call string, code string, took time.Duration)
-	// Refuse returns why nothing can be served, nil in a living controller. A controller
-	// that is no longer a member of its cluster still says how it is.
+	// Refuse returns why a call cannot be served at all, or nil in a healthy controller. A controller that was removed
+	// from its cluster still serves its status.
 	Refuse func(call string) error
 	// PeerTimeout raises the timeouts of a few seconds on connections to other controllers, and on answers to pings.
 	PeerTimeout time.Duration
@@ -184,9 +180,9 @@ type Server struct {
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	accounts    accounts
 	descriptors fdlimit.Budget
-	installs    chan struct{}             // a token for each module that is being taken in
-	updates     chan struct{}             // a token for the job update that is being judged and applied
-	restores    chan struct{}             // a token for the snapshot that is being taken in
+	installs    chan struct{}             // a token for each module that is being uploaded
+	updates     chan struct{}             // a token for the job update that is being validated and applied
+	restores    chan struct{}             // a token for the snapshot that is being uploaded
 	rebuiltAt   atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
 }
 
@@ -204,10 +200,18 @@ func NewServer(config Config) *Server {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}
 	}
 	return &Server{
-		replica: replica, peers: rpc.Links{Options: rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: config.PeerTimeout}},
-		config: config, self: uint32(os.Getuid()), log: config.Logger, forwarders: forwarders{active: map[identity]*forwarder{}},
-		auditQueue: auditQueue{ready: make(chan struct{}, 1)}, descriptors: fdlimit.Read(), userLimits: authenticatedLimits,
-		installs: make(chan struct{}, core.MaxUploads), restores: make(chan struct{}, 1), updates: make(chan struct{}, 1),
+		config:      config,
+		replica:     replica,
+		self:        uint32(os.Getuid()),
+		log:         config.Logger,
+		peers:       rpc.Links{Options: rpc.Options{ReceiveWindow: forwardWindow, LeastTimeout: config.PeerTimeout}},
+		forwarders:  forwarders{active: map[identity]*forwarder{}},
+		auditQueue:  auditQueue{ready: make(chan struct{}, 1)},
+		descriptors: fdlimit.Read(),
+		userLimits:  authenticatedLimits,
+		installs:    make(chan struct{}, core.MaxUploads),
+		restores:    make(chan struct{}, 1),
+		updates:     make(chan struct{}, 1),
 	}
 }
 
@@ -235,8 +239,7 @@ func (s *Server) Handler() http.Handler {
 	return s.authMiddleware(mux)
 }
 
-// Bounds on connections. A request's own time is bounded by its handler: streams live
-// long.
+// Limits on connections. Each handler limits its own time, because streams are long-lived.
 const (
 	headerTimeout  = 10 * time.Second
 	idleTimeout    = 5 * time.Minute
@@ -263,8 +266,8 @@ func (s *Server) protect(listener net.Listener) net.Listener {
 	return tls.NewListener(s.limitUnauthenticated(listener), config)
 }
 
-// Serve answers on the listeners, on TCP in TLS if there are credentials, until ctx is done.
-// Then it ends all requests at once: who asked goes to another controller.
+// Serve answers on the listeners until ctx is done; on TCP it uses TLS if it has credentials. It then ends all requests
+// at once, and their clients retry on another controller.
 func (s *Server) Serve(ctx context.Context, listeners ...net.Listener) error {
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)

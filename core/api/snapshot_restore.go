@@ -26,8 +26,8 @@ func (s snapshotService) Restore(ctx context.Context, stream *connect.ClientStre
 // read the history without it.
 func (s *Server) Restoring() bool { return len(s.restores) > 0 }
 
-// takeSnapshot receives a snapshot, and has the leader check it and call do. A controller that does not lead takes all
-// of it before it passes it on: it need not know by then who leads at the end.
+// takeSnapshot receives a snapshot, and has the leader check it and call do. A follower receives all of it before it
+// forwards it, so the leader may change during the upload.
 func takeSnapshot[C, A any](
 	ctx context.Context, s *Server, stream *connect.ClientStream[wire.RestoreSnapshotRequest],
 	upload rpc.Upload[wire.RestoreSnapshotHeader, wire.RestoreSnapshotRequest, A],

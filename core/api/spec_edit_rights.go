@@ -53,7 +53,7 @@ func mayEdit(id identity, view *state.View, command core.EditSpec) error {
 	return nil
 }
 
-// coordination judges an edit by a user without a role.
+// coordination authorizes a coordinator's edit of the specification.
 type coordination struct {
 	user          string
 	before, after *cluster.Rules // after has only the changed users

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// upgradedStreams runs the streams on connections that the HTTP server has handed over, and so does not end.
+// upgradedStreams tracks the goroutines of hijacked connections, which the HTTP server no longer ends or waits for.
 type upgradedStreams struct {
 	mu      sync.Mutex
 	spawn   func(func(context.Context)) // guarded by mu; nil unless the server is serving
@@ -47,7 +47,11 @@ func (u *upgradedStreams) start(stream func(context.Context)) bool {
 // standbyCheck is how often a standby connection is checked while no revocation or election calls for it.
 const standbyCheck = time.Minute
 
-// holdStandby holds an agent's connection until this controller leads and the agent answers.
+// holdStandby holds an agent's standby connection until this controller leads and the agent answers.
+//
+// The caller's goroutine owns the stream, and blocks in AwaitAgent. Timers' goroutines only call its Start, which
+// invites the agent after an election, and its Abort, which wakes the caller after a revocation. The agent's first
+// bytes may come long after the last check, so its access is checked once more.
 func (s *Server) holdStandby(ctx context.Context, stream *agentconn.Server, header http.Header) error {
 	allowed := func() error {
 		_, err := s.checkAccess(ctx, wireconnect.AgentServiceConnectProcedure, header)
@@ -82,7 +86,9 @@ func (s *Server) listFollowers(elected bool) {
 	if s.config.Credentials != nil && s.config.Members != nil {
 		for _, m := range s.config.Members.Members() {
 			caughtUp := m.GetHealth() == consensus.HealthOK || slices.Contains(strings.Fields(s.listedFollowers()), m.GetApiAddress())
-			if (caughtUp || elected) && m.GetVoter() && !m.GetLeader() && time.Since(m.GetLastContact().AsTime()) < MaxStaleness {
+			canSucceed := m.GetVoter() && !m.GetLeader()
+			answers := time.Since(m.GetLastContact().AsTime()) < MaxStaleness
+			if (caughtUp || elected) && canSucceed && answers {
 				addresses = append(addresses, m.GetApiAddress())
 			}
 		}

@@ -22,7 +22,8 @@ func (p *Plugin) React(ctx context.Context, request *abi.AutomationRequest) (ans
 	return answer, nil, nil
 }
 
-// ProbeAutomation is React without a strike or an answer. It calls the guest also while the circuit is open.
+// ProbeAutomation is React without a response, and a failure is not counted. It calls the guest also while the circuit
+// breaker is open.
 func (p *Plugin) ProbeAutomation(ctx context.Context, request *abi.AutomationRequest) error {
 	var answer abi.AutomationAnswer
 	fault, err := p.callJSON(ctx, abi.KindAutomation, probing, request, &answer, func() error { return checkActions(answer.Actions) })

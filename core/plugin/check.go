@@ -9,10 +9,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Standing is what a check makes of a node.
+// Standing is a health check's verdict on a node.
 type Standing uint8
 
-// The standings.
+// The verdicts: Fit is healthy, and Unfit unhealthy.
 const (
 	StandingKept  Standing = iota // no verdict: the node stays as it was
 	StandingFit                   // takes jobs, as far as this check is concerned
@@ -48,9 +48,9 @@ func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 	return r
 }
 
-// Check asks a check about its node. A check that fails, or whose circuit is open, gives
-// what its on_failure says, with the fault. An error means that nobody was asked: ctx
-// was done, the plugin is closed or is no check.
+// Check calls a health check for its node. If it fails or its circuit breaker is open, the result follows its
+// on_failure and has the fault. An error means that it was not called: ctx was done, or the plugin is closed or of
+// another kind.
 func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding, error) {
 	p.denied.Store(new(string))
 	var answer abi.CheckAnswer

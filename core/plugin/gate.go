@@ -17,8 +17,8 @@ func (p *Plugin) Gate(ctx context.Context, request *abi.GateRequest) (answer abi
 	return p.gate(ctx, counted, request)
 }
 
-// GateJobs is Gate for users' jobs, which may be the cause of a fault. So that is a strike only for a request without
-// jobs, which the caller makes next.
+// GateJobs is Gate for users' jobs, which may themselves cause a fault. A fault therefore counts only for a request
+// without jobs, which the caller makes next.
 func (p *Plugin) GateJobs(ctx context.Context, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
 	if len(request.Jobs) == 0 {
 		return p.gate(ctx, counted, request)

@@ -28,8 +28,8 @@ type output struct {
 	minute    time.Time // when the minute began that is counted
 	inMinute  int       // lines since then
 	perMinute int       // the most of them
-	dropped   int       // lines that nobody has been told of
-	told      time.Time // when somebody was last told
+	dropped   int       // lines that were dropped since the last warning
+	told      time.Time // of the last warning
 }
 
 // reset begins a new call.

@@ -73,8 +73,8 @@ func ValidateConfig(schema string, config json.RawMessage) error {
 	return err
 }
 
-// validateConfig judges a configuration by the plugin's schema and returns it compact. An
-// empty one is an empty object.
+// validateConfig checks a configuration against the plugin's schema and returns it compact. An empty one is an empty
+// object.
 func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error) {
 	if len(bytes.TrimSpace(config)) == 0 {
 		config = json.RawMessage("{}")

@@ -15,8 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Trust judges signatures in minisign's form by the keys that are trusted; without any, none
-// is asked for.
+// Trust is the keys that verify minisign signatures. Without any, no signature is required.
 type Trust []minisign.PublicKey
 
 // Check returns a Denied error unless the module has a signature by a key that is
