@@ -45,7 +45,7 @@ type Agent struct {
 
 	dial   Dialer
 	logger hclog.Logger
-	pace   pace
+	timing timing
 
 	tmpDir string
 	mounts *wire.Mounts // nil: jobs have the agent's
@@ -57,7 +57,7 @@ type Agent struct {
 	shares   *shares
 	registry *registry
 	outbox   *outbox
-	epilogs  epilogNews
+	epilogs  epilogUpdates
 	records  *stepOutbox
 	relay    *relay
 	vitals   vitals
@@ -111,7 +111,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		spoolID:     spoolID,
 		dial:        dial,
 		logger:      logger,
-		pace:        defaultPace(),
+		timing:      defaultTiming(),
 		spool:       dir,
 		shims:       &pool{command: cfg.shimCommand, spool: dir},
 		shares:      newShares(machine),
@@ -214,19 +214,19 @@ func (a *Agent) Run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	connected := &atomic.Bool{}
 	link := &Link{Controllers: a.cfg.Controllers, discovery: a.cfg.Discovery, Logger: a.logger, Converse: func(ctx context.Context, address string) (bool, error) {
-		return a.converse(ctx, address, connected)
+		return a.runSession(ctx, address, connected)
 	}}
-	tasks.Go(func() { link.keep(linked, a.pace) })
+	tasks.Go(func() { link.run(linked, a.timing) })
 	tasks.Go(func() { a.relay.serve(linked, steps) })
 	tasks.Go(func() { a.relay.serveLinks(linked) })
 	tasks.Go(func() { a.records.run(ctx, func(key spool.Attempt) bool { return a.registry.find(key) != nil }) })
-	tasks.Go(func() { a.keepSwept(ctx) })
-	tasks.Go(func() { a.keepMeasured(ctx) })
-	tasks.Go(func() { a.keepUsageMeasured(ctx) })
-	tasks.Go(func() { a.keepGPUsMeasured(ctx) })
+	tasks.Go(func() { a.sweepOutput(ctx) })
+	tasks.Go(func() { a.measureVitalsLoop(ctx) })
+	tasks.Go(func() { a.measureUsageLoop(ctx) })
+	tasks.Go(func() { a.measureGPUsLoop(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })
 	<-ctx.Done()
-	adoptable := a.partFromJobs()
+	adoptable := a.detachJobs()
 	if connected.Load() {
 		a.awaitAcknowledgements()
 	}
@@ -238,16 +238,16 @@ func (a *Agent) Run(ctx context.Context) error {
 	return nil
 }
 
-// partFromJobs leaves what runs here to the next agent, or ends it and waits until it is
+// detachJobs leaves what runs here to the next agent, or ends it and waits until it is
 // over. It returns the attempts that it has left.
-func (a *Agent) partFromJobs() (left map[spool.Attempt]bool) {
+func (a *Agent) detachJobs() (left map[spool.Attempt]bool) {
 	running, left := a.registry.close(), map[spool.Attempt]bool{}
 	if len(running) > 0 {
 		a.logger.Info("agent stopping", "jobs", len(running), "jobs_end", a.cfg.EndJobs)
 	}
 	for _, j := range running {
 		if !a.cfg.EndJobs {
-			j.leave()
+			j.detach()
 			left[j.attempt] = true
 			continue
 		}
@@ -261,19 +261,19 @@ func (a *Agent) partFromJobs() (left map[spool.Attempt]bool) {
 }
 
 func (a *Agent) awaitAcknowledgements() {
-	patience := time.NewTimer(a.pace.lastReports)
-	defer patience.Stop()
+	timeout := time.NewTimer(a.timing.lastReports)
+	defer timeout.Stop()
 	for !a.outbox.empty() {
 		select {
 		case <-a.outbox.drained:
-		case <-patience.C:
+		case <-timeout.C:
 			return
 		}
 	}
 }
 
-// keepSwept removes old output, at once and then every sweepInterval.
-func (a *Agent) keepSwept(ctx context.Context) {
+// sweepOutput removes old output, at once and then every sweepInterval.
+func (a *Agent) sweepOutput(ctx context.Context) {
 	clock := wallclock.New(time.Minute)
 	for {
 		held := func(key spool.Attempt) bool { return a.registry.find(key) != nil || a.outbox.holds(key) }

@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 // thisProgram is what starts a shim: TestMain sees to it.
 var thisProgram = []string{"/proc/self/exe", "shim"}
 
-// patience bounds every wait of a test; a test that needs it has failed.
-const patience = 20 * time.Second
+// timeout bounds every wait of a test; a test that needs it has failed.
+const timeout = 20 * time.Second
 
 // fakeStream is both ends of a stream in memory.
 type fakeStream struct {
@@ -84,7 +84,7 @@ func (s *fakeStream) next() *wire.AgentMessage {
 // not prolong the wait.
 func (s *fakeStream) nextThat(does string, wanted func(*wire.AgentMessage) bool) *wire.AgentMessage {
 	s.t.Helper()
-	late := time.After(patience)
+	late := time.After(timeout)
 	for {
 		select {
 		case m := <-s.sent:
@@ -113,7 +113,7 @@ func (s *fakeStream) tell(m *wire.ControllerMessage) {
 	s.t.Helper()
 	select {
 	case s.told <- m:
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		s.t.Fatal("the agent takes nothing")
 	}
 }
@@ -203,9 +203,9 @@ func startNode(t testing.TB, spoolDir string, changes ...func(*Agent)) *testNode
 		t.Fatal(err)
 	}
 	n.agent = agent
-	agent.pace.outputPoll = 2 * time.Millisecond
-	agent.pace.backoffMin, agent.pace.backoffMax = time.Millisecond, 10*time.Millisecond
-	agent.pace.lastReports = 500 * time.Millisecond
+	agent.timing.outputPoll = 2 * time.Millisecond
+	agent.timing.backoffMin, agent.timing.backoffMax = time.Millisecond, 10*time.Millisecond
+	agent.timing.lastReports = 500 * time.Millisecond
 	for _, change := range changes {
 		change(agent)
 	}
@@ -236,7 +236,7 @@ func (n *testNode) accept() *fakeStream {
 	select {
 	case s := <-n.streams:
 		return s
-	case <-time.After(patience):
+	case <-time.After(timeout):
 		n.t.Fatal("the agent opens no stream")
 		return nil
 	}
@@ -276,7 +276,7 @@ func script(text string) core.Payload {
 // within waits until a condition holds.
 func within(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	deadline := time.After(patience)
+	deadline := time.After(timeout)
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
 	for !holds() {

@@ -66,7 +66,7 @@ func (r *commandRuns) forget(id string) {
 }
 
 // answerCall runs the health checks or a command of the agent's configuration, and sends its outcome.
-func (c *conversation) answerCall(ctx context.Context, call core.CommandCall) {
+func (c *session) answerCall(ctx context.Context, call core.CommandCall) {
 	a := c.agent
 	outcome := core.CommandOutcome{ID: call.ID, ExitCode: -1, Error: "undefined command"}
 	if call.Command == core.CheckCommand {

@@ -173,8 +173,8 @@ func (e *NotLeaderError) Error() string {
 	return fmt.Sprintf("the controller is not the leader: the leader is %s", e.Leader)
 }
 
-// pace is every duration that is nobody's business but this package's and its tests'.
-type pace struct {
+// timing is every duration that is nobody's business but this package's and its tests'.
+type timing struct {
 	backoffMin  time.Duration // between attempts to find a leader
 	backoffMax  time.Duration
 	busyMin     time.Duration // between attempts while the controller is overloaded
@@ -188,8 +188,8 @@ type pace struct {
 	usage       time.Duration // between samples of the jobs' usage
 }
 
-func defaultPace() pace {
-	return pace{
+func defaultTiming() timing {
+	return timing{
 		backoffMin:  50 * time.Millisecond,
 		backoffMax:  3 * time.Second,
 		busyMin:     2 * time.Second,

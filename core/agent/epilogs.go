@@ -10,36 +10,36 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// epilogNews holds what the leader needs to keep jobs COMPLETING while their epilogs run. None of it is acknowledged.
-type epilogNews struct {
+// epilogUpdates holds what the leader needs to keep jobs COMPLETING while their epilogs run. None of it is acknowledged.
+type epilogUpdates struct {
 	mu      sync.Mutex                       // guards all below
 	running map[spool.Attempt]*wire.ShimNews // the results of the jobs whose epilog runs
 	exits   []*wire.ShimNews                 // unsent
 	cleared []*wire.RunningJob               // unsent
 }
 
-func (n *epilogNews) begin(attempt spool.Attempt, result *wire.ShimNews) {
+func (n *epilogUpdates) begin(attempt spool.Attempt, result *wire.ShimNews) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	lazymap.Set(&n.running, attempt, result)
 	n.exits = append(n.exits, result)
 }
 
-func (n *epilogNews) end(attempt spool.Attempt) {
+func (n *epilogUpdates) end(attempt spool.Attempt) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.running, attempt)
 }
 
 // resend is for a new stream.
-func (n *epilogNews) resend() {
+func (n *epilogUpdates) resend() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.exits = slices.Collect(maps.Values(n.running))
 }
 
 // take returns the unsent news, or nil.
-func (n *epilogNews) take() *wire.JobReports {
+func (n *epilogUpdates) take() *wire.JobReports {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.exits)+len(n.cleared) == 0 {

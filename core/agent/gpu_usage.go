@@ -30,7 +30,7 @@ type gpuMeter struct {
 	jobs map[spool.Attempt]spool.GPUUsage
 	rapl []raplZone
 
-	sampledAt time.Time // only keepGPUsMeasured uses it
+	sampledAt time.Time // only measureGPUsLoop uses it
 }
 
 func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
@@ -39,8 +39,8 @@ func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
 	return m.jobs[attempt]
 }
 
-// keepGPUsMeasured samples the jobs' GPUs and energy until ctx is done.
-func (a *Agent) keepGPUsMeasured(ctx context.Context) {
+// measureGPUsLoop samples the jobs' GPUs and energy until ctx is done.
+func (a *Agent) measureGPUsLoop(ctx context.Context) {
 	a.gpuMeter.sampledAt = time.Now()
 	for failing := false; a.measuresGPUsOrEnergy(); {
 		if !retry.Sleep(ctx, cmp.Or(a.cfg.GPUUsageInterval, defaultGPUUsageInterval)) {

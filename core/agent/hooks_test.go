@@ -24,7 +24,7 @@ func hook(t *testing.T, text string) string {
 func hooked(t *testing.T, hooks Hooks) *fakeStream {
 	t.Helper()
 	if hooks.Timeout == 0 {
-		hooks.Timeout = patience
+		hooks.Timeout = timeout
 	}
 	_, s := connected(t, func(a *Agent) { a.cfg.Hooks = hooks })
 	return s
@@ -70,7 +70,7 @@ func TestFailingPrologDrainsTheNodeAndRunsNothing(t *testing.T) {
 			if test.script != "" {
 				path = hook(t, test.script)
 			}
-			limit := patience
+			limit := timeout
 			if test.name == "too slow" {
 				limit = 300 * time.Millisecond
 			}
@@ -136,7 +136,7 @@ func TestHooksGetSlurmsVariablesOnEveryNode(t *testing.T) {
 		dir := t.TempDir()
 		note := hook(t, "env > "+dir+"/$SLURM_SCRIPT_CONTEXT")
 		_, s := connected(t, func(a *Agent) {
-			a.cfg.Hooks, a.cfg.Host = Hooks{Prolog: note, Epilog: note, AtAllocation: true, Timeout: patience}, []string{"sleep", "300"}
+			a.cfg.Hooks, a.cfg.Host = Hooks{Prolog: note, Epilog: note, AtAllocation: true, Timeout: timeout}, []string{"sleep", "300"}
 		})
 		job := testJob(t, 7)
 		job.StartedAt, job.Placements = time.Now(), []core.Placement{{Node: first}, {Node: "n1"}}
@@ -171,7 +171,7 @@ func TestHooksFindTheAgentsCommandsFirst(t *testing.T) {
 	note := hook(t, `echo "${PATH%%:*}" >> `+log+`; echo "export PATH=$PATH:/site"`)
 	var commands string
 	_, s := connected(t, func(a *Agent) {
-		a.cfg.Hooks = Hooks{Prolog: note, TaskProlog: note, TaskEpilog: note, Epilog: note, Timeout: patience}
+		a.cfg.Hooks = Hooks{Prolog: note, TaskProlog: note, TaskEpilog: note, Epilog: note, Timeout: timeout}
 		commands = a.spool.CommandsDir()
 	})
 	payload := script(`echo "$PATH" >> ` + log)

@@ -108,8 +108,8 @@ func (j *job) querySteps(ctx context.Context, query *wire.StepQuery) (*wire.Step
 	return answer, nil
 }
 
-// stepNews returns the handler of what a job's step manager sends.
-func (a *Agent) stepNews(j *job) func(*wire.ShimNews) {
+// stepUpdates returns the handler of what a job's step manager sends.
+func (a *Agent) stepUpdates(j *job) func(*wire.ShimNews) {
 	j.mu.Lock()
 	uid := j.steps.uid
 	j.mu.Unlock()

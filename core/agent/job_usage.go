@@ -28,9 +28,9 @@ func (m *usageMeter) add(sample procfs.Usage) {
 	m.last, m.measured.MemoryBytes = cpu, max(m.measured.MemoryBytes, sample.RSS)
 }
 
-// keepUsageMeasured samples the jobs until ctx is done: for their usage series, and for the next heartbeat while the
+// measureUsageLoop samples the jobs until ctx is done: for their usage series, and for the next heartbeat while the
 // leader wants that.
-func (a *Agent) keepUsageMeasured(ctx context.Context) {
+func (a *Agent) measureUsageLoop(ctx context.Context) {
 	var meters map[spool.Attempt]*usageMeter
 	defer a.series.keepOnly(nil)
 	for v := &a.vitals; ; {
@@ -40,7 +40,7 @@ func (a *Agent) keepUsageMeasured(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-v.usageNews:
-		case <-time.After(a.pace.usage):
+		case <-time.After(a.timing.usage):
 		}
 	}
 }

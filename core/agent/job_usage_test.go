@@ -10,7 +10,7 @@ import (
 
 func TestHeartbeatHasUsageOnlyOnRequest(t *testing.T) {
 	t.Parallel()
-	n, s := connected(t, func(a *Agent) { a.pace.usage = 10 * time.Millisecond })
+	n, s := connected(t, func(a *Agent) { a.timing.usage = 10 * time.Millisecond })
 	job := testJob(t, 7)
 	s.launch(job, script("touch started; (while ! test -e go; do :; done) & wait"))
 	measured := func() *wire.Measurements { return n.agent.heartbeat(time.Now()).GetMeasured() }

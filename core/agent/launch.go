@@ -26,15 +26,15 @@ type job struct {
 
 	acknowledged atomic.Bool // the leader has its end, which may be before its goroutine returns
 
-	mu      sync.Mutex         // guards all below
-	shim    *shim.Client       // nil: it has none yet
-	stopped *core.JobReport    // what to report of a job that was told to end
-	exit    *wire.JobExit      // set with stopped; nil: unknown
-	left    bool               // this agent goes; the next one will ask after the job
-	paused  *wire.SuspendJob   // the last order to suspend it or let it run on; nil: none came
-	moved   *wire.Share        // its share after a change of CPUs; nil: unchanged
-	limit   *wire.SetTimeLimit // the last change of its time limit; nil: none came
-	steps   jobSteps
+	mu       sync.Mutex         // guards all below
+	shim     *shim.Client       // nil: it has none yet
+	stopped  *core.JobReport    // what to report of a job that was told to end
+	exit     *wire.JobExit      // set with stopped; nil: unknown
+	detached bool               // this agent goes; the next one will ask after the job
+	paused   *wire.SuspendJob   // the last order to suspend it or let it run on; nil: none came
+	moved    *wire.Share        // its share after a change of CPUs; nil: unchanged
+	limit    *wire.SetTimeLimit // the last change of its time limit; nil: none came
+	steps    jobSteps
 }
 
 func newJob(attempt spool.Attempt) *job { return &job{attempt: attempt, done: make(chan struct{})} }
@@ -77,15 +77,15 @@ func (a *Agent) launch(launch *wire.Launch) {
 		launch.Payload.Argv = a.cfg.Host
 	}
 	go func() {
-		defer a.registry.over(j)
+		defer a.registry.remove(j)
 		if invalid != nil {
 			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
 		a.noteUnkept(attempt, a.spool.KeepLaunch(launch.GetJob()))
-		order := a.orderOf(launch, attempt, here)
+		order := a.shimRequest(launch, attempt, here)
 		order.Host = host
-		if report, over := a.run(j, order); over {
+		if report, over := a.runInShim(j, order); over {
 			a.finish(attempt, report)
 		}
 	}()
@@ -108,8 +108,8 @@ func (a *Agent) refuseLaunch(attempt spool.Attempt) {
 	})
 }
 
-// orderOf says what a shim is to do, and gives the attempt its share of the node.
-func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here demand) *wire.RunJob {
+// shimRequest says what a shim is to do, and gives the attempt its share of the node.
+func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here demand) *wire.RunJob {
 	here.strict = launch.GetSlurm().GetStrict()
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.takeShare(attempt, here),
@@ -119,9 +119,9 @@ func (a *Agent) orderOf(launch *wire.Launch, attempt spool.Attempt, here demand)
 	}
 }
 
-// run has a shim carry out an order, and another if the first was dead already. It returns how
+// runInShim has a shim carry out an order, and another if the first was dead already. It returns how
 // that ended, unless the next agent will tell, or the end had to be found out and is told.
-func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over bool) {
+func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, over bool) {
 	for range spareShims + 2 { // every spare one may be dead
 		c, err := a.shims.take()
 		if err != nil {
@@ -135,7 +135,7 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 			return report, false
 		}
 		a.logger.Debug("job handed to a shim", "job", j.attempt.Job, "attempt", j.attempt.Number)
-		report, err := c.Follow(a.stepNews(j))
+		report, err := c.Follow(a.stepUpdates(j))
 		switch {
 		case err == nil && report.Drain != "":
 			c.Dismiss() // unkillable children or a broken cgroup must not pass to another job
@@ -143,12 +143,12 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 		case err == nil:
 			a.shims.put(c)
 			return report, true
-		case j.isLeft():
+		case j.isDetached():
 			return report, false
 		}
 		c.Dismiss()
 		if _, err := a.spool.Read(j.attempt); !errors.Is(err, fs.ErrNotExist) {
-			a.settle(j)
+			a.recoverResult(j)
 			return report, false
 		}
 		a.clearLost(nil)
@@ -158,19 +158,19 @@ func (a *Agent) run(j *job, order *wire.RunJob) (report core.JobReport, over boo
 
 // adopt waits for the end of a job that another agent process gave to a shim.
 func (a *Agent) adopt(j *job) {
-	report, err := j.shim.Follow(a.stepNews(j))
+	report, err := j.shim.Follow(a.stepUpdates(j))
 	switch {
 	case err == nil:
 		j.shim.Dismiss() // it may be of another version
 		a.finish(j.attempt, report)
-	case !j.isLeft():
+	case !j.isDetached():
 		j.shim.Dismiss()
-		a.settle(j)
+		a.recoverResult(j)
 	}
 }
 
-// settle finds out what became of a job whose shim is dead.
-func (a *Agent) settle(j *job) {
+// recoverResult finds out what became of a job whose shim is dead.
+func (a *Agent) recoverResult(j *job) {
 	r, err := a.spool.Read(j.attempt)
 	if err == nil && r.End != nil {
 		a.finish(j.attempt, *r.End)
@@ -190,7 +190,7 @@ func (a *Agent) settle(j *job) {
 func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.stopped != nil && !j.hooked || j.left {
+	if j.stopped != nil && !j.hooked || j.detached {
 		return false
 	}
 	j.shim = c
@@ -230,20 +230,20 @@ func (j *job) signal(order *wire.SignalJob) {
 	}
 }
 
-// leave lets the job run on without this agent.
-func (j *job) leave() {
+// detach lets the job run on without this agent.
+func (j *job) detach() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.left = true
+	j.detached = true
 	if j.shim != nil {
 		j.shim.Leave()
 	}
 }
 
-func (j *job) isLeft() bool {
+func (j *job) isDetached() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.left
+	return j.detached
 }
 
 // stop tells the job to end; its report will be the given one with the exit status

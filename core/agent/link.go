@@ -15,8 +15,8 @@ import (
 // without a pause: during an election two of them may name each other.
 const maxRedirects = 2
 
-// complaintInterval is how often an operator hears that no leader can be found.
-const complaintInterval = 30 * time.Second
+// warningInterval is how often an operator hears that no leader can be found.
+const warningInterval = 30 * time.Second
 
 // Link keeps somebody who speaks for a node talking to whoever leads.
 type Link struct {
@@ -36,16 +36,16 @@ type Discovery interface {
 }
 
 // Keep looks for the leader and has Converse talk to it, again and again until ctx is done.
-func (l *Link) Keep(ctx context.Context) { l.keep(ctx, defaultPace()) }
+func (l *Link) Keep(ctx context.Context) { l.run(ctx, defaultTiming()) }
 
-func (l *Link) keep(ctx context.Context, pace pace) {
+func (l *Link) run(ctx context.Context, pace timing) {
 	var (
-		next      int                      // in Controllers
-		leader    string                   // named by the last one asked
-		last      string                   // the last one asked
-		redirects int                      // followed since the last pause
-		complaint time.Time                // when the last was logged
-		refusals  = map[string]time.Time{} // by address: when its refusal was last logged
+		next        int                      // in Controllers
+		leader      string                   // named by the last one asked
+		last        string                   // the last one asked
+		redirects   int                      // followed since the last pause
+		lastWarning time.Time                // when the last was logged
+		refusals    = map[string]time.Time{} // by address: when its refusal was last logged
 	)
 	backoff := retry.New(pace.backoffMin, pace.backoffMax, retry.FullJitter)
 	busy := retry.New(pace.busyMin, pace.busyMax, retry.FullJitter)
@@ -81,12 +81,12 @@ func (l *Link) keep(ctx context.Context, pace pace) {
 		case elsewhere != nil && !welcomed:
 			l.Logger.Debug("controller is not the leader", "addr", address, "leader", leader)
 		case !welcomed && isRefusal(err):
-			if time.Since(refusals[address]) > complaintInterval {
+			if time.Since(refusals[address]) > warningInterval {
 				refusals[address] = time.Now()
 				l.Logger.Error("registration refused, running jobs are not affected", "addr", address, "error", err)
 			}
-		case welcomed || time.Since(complaint) > complaintInterval:
-			complaint = time.Now()
+		case welcomed || time.Since(lastWarning) > warningInterval:
+			lastWarning = time.Now()
 			l.Logger.Warn("no connection to the leader, jobs keep running", "addr", address, "error", err)
 		}
 		if leader != "" && redirects < maxRedirects {

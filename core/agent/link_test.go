@@ -85,7 +85,7 @@ func TestReconnectRepeatsUnacknowledgedReports(t *testing.T) {
 
 func TestReportWithoutAnswerIsRepeatedOnTheSameStream(t *testing.T) {
 	t.Parallel()
-	_, s := connected(t, func(a *Agent) { a.pace.resend = time.Nanosecond })
+	_, s := connected(t, func(a *Agent) { a.timing.resend = time.Nanosecond })
 	s.launch(testJob(t, 7), script("exit 3"))
 	first := s.reports()
 	if diff := cmp.Diff(first, s.reports()); diff != "" {
@@ -143,7 +143,7 @@ func (s electionStream) Receive() (*wire.ControllerMessage, error) {
 func TestFailedSendWaitsForTheElection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, end := context.WithCancelCause(t.Context())
-		c := &conversation{agent: &Agent{pace: defaultPace()}, stream: electionStream{&fakeStream{ctx: ctx}}, end: end}
+		c := &session{agent: &Agent{timing: defaultTiming()}, stream: electionStream{&fakeStream{ctx: ctx}}, end: end}
 		c.readers = newReaders(c.agent, nil)
 		received := make(chan error, 1)
 		go func() { received <- c.receive(ctx) }()
@@ -189,7 +189,7 @@ func TestEveryControllerIsTriedInTurn(t *testing.T) {
 
 func TestControllersThatNameEachOtherAreAskedWithPauses(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.backoffMin, a.pace.backoffMax = time.Hour, time.Hour })
+	n := startNode(t, t.TempDir(), func(a *Agent) { a.timing.backoffMin, a.timing.backoffMax = time.Hour, time.Hour })
 	for range maxRedirects + 1 {
 		n.accept().refused <- &NotLeaderError{Leader: "c9:6817"}
 	}
@@ -202,7 +202,7 @@ func TestControllersThatNameEachOtherAreAskedWithPauses(t *testing.T) {
 
 func TestSilentControllerIsLeft(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.welcome = 10 * time.Millisecond })
+	n := startNode(t, t.TempDir(), func(a *Agent) { a.timing.welcome = 10 * time.Millisecond })
 	n.accept()
 	if second := n.accept(); second.address != "c2:6817" {
 		t.Errorf("the agent went to %s, want c2:6817", second.address)
@@ -223,7 +223,7 @@ func TestControllerThatDoesNotWelcomeFirstIsLeft(t *testing.T) {
 
 func TestStuckStreamIsLeft(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, t.TempDir(), func(a *Agent) { a.pace.send = 10 * time.Millisecond })
+	n := startNode(t, t.TempDir(), func(a *Agent) { a.timing.send = 10 * time.Millisecond })
 	s := n.accept()
 	s.welcome()
 	for range cap(s.sent) { // nobody takes them
@@ -244,7 +244,7 @@ func TestFailedDialIsTriedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	agent.pace.backoffMin, agent.pace.backoffMax = time.Millisecond, time.Millisecond
+	agent.timing.backoffMin, agent.timing.backoffMax = time.Millisecond, time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- agent.Run(ctx) }()
@@ -265,7 +265,7 @@ func TestRegistryForgetsOnlyWhatIsLongPast(t *testing.T) {
 		j := newJob(spool.Attempt{Job: id, Number: attempt})
 		_, admitted := r.admit(j)
 		if admitted {
-			r.over(j)
+			r.remove(j)
 			r.acknowledged(j.attempt)
 		}
 		return admitted

@@ -222,7 +222,7 @@ func (r *readers) await(ctx context.Context, key spool.Attempt) error {
 	rounds := 1 + len(r.serving)/readersPerPoll
 	r.mu.Unlock()
 	select {
-	case <-time.After(time.Duration(rounds) * r.agent.pace.outputPoll):
+	case <-time.After(time.Duration(rounds) * r.agent.timing.outputPoll):
 	case <-j.done:
 	case <-ctx.Done():
 		return ctx.Err()

@@ -162,7 +162,7 @@ func TestReadOutputSaysWhyThereIsNone(t *testing.T) {
 
 func TestIdleReadersDoNotKeepOthersOut(t *testing.T) {
 	t.Parallel()
-	_, s := connected(t, func(a *Agent) { a.pace.outputPoll = defaultPace().outputPoll })
+	_, s := connected(t, func(a *Agent) { a.timing.outputPoll = defaultTiming().outputPoll })
 	quiet, job := testJob(t, 1), testJob(t, 2)
 	s.launch(quiet, script("exec sleep 300"))
 	const idle = 300

@@ -31,7 +31,7 @@ func (a *Agent) recover() error {
 		if a.registry.find(attempt) != nil {
 			continue
 		}
-		a.registry.recall(attempt)
+		a.registry.markSeen(attempt)
 		r, err := a.spool.Read(attempt)
 		switch {
 		case err != nil:
@@ -82,7 +82,7 @@ func (a *Agent) callShims() error {
 		a.shares.keep(attempt, a.shares.devices.Adopt(share))
 		a.logger.Info("job recovered", "job", attempt.Job, "attempt", attempt.Number)
 		go func() {
-			defer a.registry.over(j)
+			defer a.registry.remove(j)
 			a.adopt(j)
 		}()
 	}

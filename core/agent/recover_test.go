@@ -260,7 +260,7 @@ func TestResultSurvivesARebootDuringTheEpilog(t *testing.T) {
 	t.Parallel()
 	pid := filepath.Join(t.TempDir(), "pid")
 	epilog := hook(t, "echo $$ > "+pid+"; exec sleep 300")
-	n, s := connected(t, func(a *Agent) { a.cfg.Hooks = Hooks{Epilog: epilog, Timeout: patience} })
+	n, s := connected(t, func(a *Agent) { a.cfg.Hooks = Hooks{Epilog: epilog, Timeout: timeout} })
 	s.launch(testJob(t, 5), script("true"))
 	running := pidIn(t, pid)
 	n.stop()

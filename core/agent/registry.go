@@ -75,22 +75,22 @@ func (r *registry) hasSeen(key spool.Attempt) bool {
 
 // adopt notes a job that runs here already.
 func (r *registry) adopt(j *job) {
-	r.recall(j.attempt)
+	r.markSeen(j.attempt)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.live[j.attempt] = j
 	r.running.Add(1)
 }
 
-// recall notes an attempt that an earlier agent process took on.
-func (r *registry) recall(key spool.Attempt) {
+// markSeen notes an attempt that an earlier agent process took on.
+func (r *registry) markSeen(key spool.Attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.newest[key.Job] = max(r.newest[key.Job], key.Number)
 }
 
-// over notes that a job runs no more.
-func (r *registry) over(j *job) {
+// remove notes that a job runs no more.
+func (r *registry) remove(j *job) {
 	r.mu.Lock()
 	delete(r.live, j.attempt)
 	r.mu.Unlock()

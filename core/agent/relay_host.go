@@ -64,7 +64,7 @@ func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
 // hostOf runs a host with the job's share of this node. It returns how the host ended, or nil if the next agent takes
 // it over.
 func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
-	defer a.registry.over(j)
+	defer a.registry.remove(j)
 	spec := *info.Spec // its files and signals are for the script
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
 	if hints := info.Spec.On().Hints; len(hints) > 0 { // for the node's hooks
@@ -72,20 +72,20 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	}
 	host := *info
 	host.Spec = &spec
-	order := a.orderOf(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
+	order := a.shimRequest(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
 	order.Host, order.HetLeader = true, uint64(info.HetLeader())
 	if a.cfg.Hooks.aroundJobs() {
 		order.WholeJob = wire.FromJob(info)
 	}
-	report, over := a.run(j, order)
+	report, over := a.runInShim(j, order)
 	if !over {
 		return nil
 	}
 	a.finish(j.attempt, report)
 	if report.FaultyNode != "" || report.UnknownUser {
 		// The leader must hear of the fault first, or the step fails and the job ends as FAILED.
-		for late := time.Now().Add(a.pace.resend); a.outbox.holds(j.attempt) && !j.isLeft() && time.Now().Before(late); {
-			time.Sleep(a.pace.outputPoll)
+		for late := time.Now().Add(a.timing.resend); a.outbox.holds(j.attempt) && !j.isDetached() && time.Now().Before(late); {
+			time.Sleep(a.timing.outputPoll)
 		}
 	}
 	return &report

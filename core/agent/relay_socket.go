@@ -63,7 +63,7 @@ func (r *relay) serve(ctx context.Context, socket *net.UnixListener) {
 		connections.Go(func() {
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			defer conn.Close()
-			r.converse(conn, &pending)
+			r.serveConn(conn, &pending)
 		})
 	}
 }
@@ -95,8 +95,8 @@ func (s *pendingHellos) readHello(conn net.Conn, in *bufio.Reader, uid uint32) *
 	return hello
 }
 
-// converse passes on the messages from and to one process, until it disconnects.
-func (r *relay) converse(conn *net.UnixConn, pending *pendingHellos) {
+// serveConn passes on the messages from and to one process, until it disconnects.
+func (r *relay) serveConn(conn *net.UnixConn, pending *pendingHellos) {
 	in := bufio.NewReaderSize(conn, 16<<10)
 	uid, err := step.UserOf(conn)
 	if err != nil {

@@ -135,7 +135,7 @@ func TestCallerBeyondItsUsersLimitGetsAnError(t *testing.T) {
 	for i := range maxEnds {
 		r.enter(endName{caller: string(rune('a' + i))}, uint32(os.Getuid()))
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*timeout)
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	defer cancel()

@@ -18,9 +18,9 @@ import (
 // defaultHeartbeat is used when the leader names no interval.
 const defaultHeartbeat = 5 * time.Second
 
-// conversation is one stream, from hello to its loss. One goroutine sends and one
+// session is one stream, from hello to its loss. One goroutine sends and one
 // receives; readers of output hand what they read to the sender.
-type conversation struct {
+type session struct {
 	agent    *Agent
 	stream   Stream
 	end      context.CancelCauseFunc // ends the stream's context
@@ -33,13 +33,13 @@ type conversation struct {
 	welcome  chan time.Duration // the heartbeat interval, once
 }
 
-// converse dials a controller and talks to it until the stream is lost, and returns why
+// runSession dials a controller and talks to it until the stream is lost, and returns why
 // and whether the controller had welcomed the node.
-func (a *Agent) converse(parent context.Context, address string, connected *atomic.Bool) (welcomed bool, err error) {
+func (a *Agent) runSession(parent context.Context, address string, connected *atomic.Bool) (welcomed bool, err error) {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
-	late := time.AfterFunc(a.pace.welcome, func() {
-		end(fmt.Errorf("timed out: controller %s did not acknowledge the registration within %v", address, a.pace.welcome))
+	late := time.AfterFunc(a.timing.welcome, func() {
+		end(fmt.Errorf("timed out: controller %s did not acknowledge the registration within %v", address, a.timing.welcome))
 	})
 	defer late.Stop()
 
@@ -47,7 +47,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	if err != nil {
 		return false, fmt.Errorf("dial controller %s: %w", address, err)
 	}
-	c := &conversation{
+	c := &session{
 		agent: a, stream: stream, end: end,
 		chunks:   make(chan *wire.OutputChunk, 4),
 		answers:  make(chan *wire.StepAnswer),
@@ -66,7 +66,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 		case interval = <-c.welcome:
 			welcomed = late.Stop()
 		case <-c.recall:
-			late.Reset(recallTimeouts * a.pace.welcome)
+			late.Reset(recallTimeouts * a.timing.welcome)
 			err = c.send(a.recalled())
 		case <-ctx.Done():
 		}
@@ -74,7 +74,7 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 	if welcomed {
 		a.logger.Info("node registered", "addr", address, "node", a.cfg.NodeName)
 		connected.Store(true)
-		err = c.talk(ctx, interval)
+		err = c.sendLoop(ctx, interval)
 		connected.Store(false)
 	}
 	return welcomed, c.close(ctx, err, received)
@@ -82,13 +82,13 @@ func (a *Agent) converse(parent context.Context, address string, connected *atom
 
 // close ends the stream, waits for its goroutines and returns why it was lost. The
 // peer's own reason, which Receive gives, says more than a failed Send (io.EOF).
-func (c *conversation) close(ctx context.Context, sent error, received <-chan error) error {
+func (c *session) close(ctx context.Context, sent error, received <-chan error) error {
 	var why error
 	if errors.Is(sent, io.EOF) {
 		select {
 		case why = <-received:
 			sent = nil
-		case <-time.After(c.agent.pace.send): // Receive may be waiting for an election
+		case <-time.After(c.agent.timing.send): // Receive may be waiting for an election
 		}
 	}
 	cause := context.Cause(ctx)
@@ -145,9 +145,9 @@ func (a *Agent) hello() *wire.AgentHello {
 	}
 }
 
-// talk sends reports, heartbeats and output until the stream is lost. Output goes only
+// sendLoop sends reports, heartbeats and output until the stream is lost. Output goes only
 // when nothing else is due, one chunk at a time, so it never holds the others up.
-func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
+func (c *session) sendLoop(ctx context.Context, interval time.Duration) error {
 	outbox := c.agent.outbox
 	outbox.resend(time.Now()) // all that earlier streams may have lost
 	c.agent.records.resend(time.Now())
@@ -195,7 +195,7 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) error {
 }
 
 // sendSteps sends one batch of the step messages that no direct link can carry.
-func (c *conversation) sendSteps() error {
+func (c *session) sendSteps() error {
 	for _, p := range c.agent.relay.up.Take() {
 		m, err := p.Decode()
 		if err != nil {
@@ -209,7 +209,7 @@ func (c *conversation) sendSteps() error {
 	return nil
 }
 
-func (c *conversation) sendReports() error {
+func (c *session) sendReports() error {
 	news := c.agent.epilogs.take() // first, so that it follows the reports that were due before it
 	due := c.agent.outbox.take(time.Now())
 	steps, more := c.agent.records.takeFinal(due)
@@ -225,7 +225,7 @@ func (c *conversation) sendReports() error {
 }
 
 // sendEnds reports finished steps and jobs, if there are any.
-func (c *conversation) sendEnds(steps []*wire.StepReport, jobs []core.JobReport) error {
+func (c *session) sendEnds(steps []*wire.StepReport, jobs []core.JobReport) error {
 	if len(steps)+len(jobs) == 0 {
 		return nil
 	}
@@ -237,17 +237,17 @@ func (c *conversation) sendEnds(steps []*wire.StepReport, jobs []core.JobReport)
 }
 
 // sendHeartbeat also makes reports due that got no answer for long.
-func (c *conversation) sendHeartbeat() error {
+func (c *session) sendHeartbeat() error {
 	now := time.Now()
-	c.agent.outbox.resend(now.Add(-c.agent.pace.resend))
-	c.agent.records.resend(now.Add(-c.agent.pace.resend))
+	c.agent.outbox.resend(now.Add(-c.agent.timing.resend))
+	c.agent.records.resend(now.Add(-c.agent.timing.resend))
 	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Heartbeat{Heartbeat: c.agent.heartbeat(now)}})
 }
 
 // send gives up on a stream that takes no message for too long.
-func (c *conversation) send(message *wire.AgentMessage) error {
-	stuck := time.AfterFunc(c.agent.pace.send, func() {
-		c.end(fmt.Errorf("timed out: the controller read no message for %v", c.agent.pace.send))
+func (c *session) send(message *wire.AgentMessage) error {
+	stuck := time.AfterFunc(c.agent.timing.send, func() {
+		c.end(fmt.Errorf("timed out: the controller read no message for %v", c.agent.timing.send))
 	})
 	defer stuck.Stop()
 	message.SentAt = wire.FromTime(time.Now())
@@ -258,7 +258,7 @@ func (c *conversation) send(message *wire.AgentMessage) error {
 }
 
 // receive carries out what the leader says. It never waits for a job or a file.
-func (c *conversation) receive(ctx context.Context) (err error) {
+func (c *session) receive(ctx context.Context) (err error) {
 	defer func() { c.end(err) }()
 	welcomed := false
 	for {
@@ -289,11 +289,11 @@ func (c *conversation) receive(ctx context.Context) (err error) {
 		if !welcomed {
 			return fmt.Errorf("the controller's first message is %T, not a welcome", message.GetKind())
 		}
-		c.obey(ctx, message)
+		c.handleMessage(ctx, message)
 	}
 }
 
-func (c *conversation) obey(ctx context.Context, message *wire.ControllerMessage) {
+func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMessage) {
 	a := c.agent
 	switch kind := message.GetKind().(type) {
 	case *wire.ControllerMessage_Launch:

@@ -21,7 +21,7 @@ func (a *Agent) awaitRelease(attempt spool.Attempt, d demand) {
 		suspended, ending := map[spool.Attempt]bool{}, false
 		for _, j := range a.registry.jobs() {
 			j.mu.Lock()
-			stopped, left := j.stopped != nil, j.left
+			stopped, left := j.stopped != nil, j.detached
 			suspended[j.attempt] = j.paused.GetSuspended() && !stopped
 			j.mu.Unlock()
 			if j.attempt == attempt && (stopped || left) {

@@ -16,7 +16,7 @@ import (
 const stepQueryTimeout = 2 * time.Second
 
 // answer passes the answer to a step query to the stream's sender.
-func (c *conversation) answer(ctx context.Context, query *wire.StepQuery) {
+func (c *session) answer(ctx context.Context, query *wire.StepQuery) {
 	answer := c.agent.answerSteps(ctx, query)
 	wire.RepairText(answer)
 	chans.Send(ctx, c.answers, answer)

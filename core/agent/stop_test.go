@@ -59,7 +59,7 @@ sh -c 'trap "echo child > told; exit" USR1; while :; do sleep 0.01; done' & wait
 				if string(told) == name+"\n" {
 					return
 				}
-				if after > patience/2 || len(told) > 0 {
+				if after > timeout/2 || len(told) > 0 {
 					t.Fatalf("%q was told, want the %s", told, name)
 				}
 			}

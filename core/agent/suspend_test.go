@@ -45,20 +45,20 @@ func TestSuspendedJobStandsStillAndSoDoesItsTime(t *testing.T) {
 	job.Spec.TimeLimit = 2 * time.Second
 	s.launch(job, script(`sh -c 'while :; do echo x >> ticks; sleep 0.01; done' & wait`))
 	ticks := job.Spec.WorkDir + "/ticks"
-	if !grows(t, ticks, patience) {
+	if !grows(t, ticks, timeout) {
 		t.Fatal("the job does not run")
 	}
 	began := time.Now()
 	s.suspend(job, true)
 	for grows(t, ticks, 300*time.Millisecond) { // until the order has come
-		if time.Since(began) > patience {
+		if time.Since(began) > timeout {
 			t.Fatal("the job runs on")
 		}
 	}
 	s.suspend(job, true) // repeated after a new connection
 	time.Sleep(max(0, job.Spec.TimeLimit-time.Since(began)))
 	s.suspend(job, false)
-	if !grows(t, ticks, patience) {
+	if !grows(t, ticks, timeout) {
 		t.Fatal("the job does not run on, past its time limit by the clock")
 	}
 	if report := s.report(); report.State != core.JobTimeout {

@@ -52,7 +52,7 @@ func TestUsageSeriesIsBoundedAndKeepsSumsAndPeaks(t *testing.T) {
 
 func TestUsageSeriesOutlastsItsJob(t *testing.T) {
 	t.Parallel()
-	n, s := connected(t, func(a *Agent) { a.pace.usage = 10 * time.Millisecond })
+	n, s := connected(t, func(a *Agent) { a.timing.usage = 10 * time.Millisecond })
 	job := testJob(t, 7)
 	s.launch(job, script("(while ! test -e go; do :; done) & wait"))
 	cpu := func() (sum uint64) {

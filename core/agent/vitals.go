@@ -122,8 +122,8 @@ func (a *Agent) useChecks(checks *wire.Checks) {
 	a.vitals.tell <- time.Duration(checks.GetFactsSeconds()) * time.Second
 }
 
-// keepMeasured measures for the leader, as often as it wants, until ctx is done.
-func (a *Agent) keepMeasured(ctx context.Context) {
+// measureVitalsLoop measures for the leader, as often as it wants, until ctx is done.
+func (a *Agent) measureVitalsLoop(ctx context.Context) {
 	var every time.Duration
 	due := time.NewTimer(0)
 	defer due.Stop()

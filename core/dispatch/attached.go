@@ -29,7 +29,7 @@ const (
 // clients ends attached jobs whose client is gone. The timeout starts when this leader first sees a job, so it also
 // covers a client that died before it made contact, or under an earlier leader.
 type clients struct {
-	tenure *tenure
+	term *leaderTerm
 
 	// Only run uses these.
 	absent          map[core.JobID]time.Duration // for every unfinished attached job; counted in ticks, so not in a stall
@@ -41,8 +41,8 @@ type clients struct {
 	left    map[core.JobID]bool        // a call has ended since the last tick
 }
 
-func newClients(t *tenure) *clients {
-	return &clients{tenure: t, calls: map[core.JobID]int{}, left: map[core.JobID]bool{}, notices: map[core.JobID]chan string{}}
+func newClients(t *leaderTerm) *clients {
+	return &clients{term: t, calls: map[core.JobID]int{}, left: map[core.JobID]bool{}, notices: map[core.JobID]chan string{}}
 }
 
 // Attend keeps an attached job until ctx is done or beat fails. It calls beat at once and then regularly, and
@@ -93,7 +93,7 @@ func (c *clients) count(id core.JobID, change int) <-chan string {
 
 func (c *clients) run(ctx context.Context) {
 	for retry.Sleep(ctx, clientCheckInterval) {
-		view := c.tenure.view()
+		view := c.term.view()
 		c.findJobs(view)
 		c.endJobs(ctx, c.abandoned(view))
 		if len(c.absent) == 0 {
@@ -153,12 +153,12 @@ func (c *clients) endJobs(ctx context.Context, jobs []*core.Job) {
 	for user, all := range byUser {
 		for refs := range slices.Chunk(all, maxCancelled) {
 			command := core.CancelJobs{JobSelection: core.JobSelection{Refs: refs}, By: user}
-			if _, err := c.tenure.proposer.Propose(ctx, command); err != nil {
-				c.tenure.logger.Warn("cannot cancel the jobs of disconnected clients, retrying", "error", err)
+			if _, err := c.term.proposer.Propose(ctx, command); err != nil {
+				c.term.logger.Warn("cannot cancel the jobs of disconnected clients, retrying", "error", err)
 				return
 			}
 			for _, ref := range refs {
-				c.tenure.logger.Info("job cancelled, its srun or salloc has disconnected", "job", ref.ID)
+				c.term.logger.Info("job cancelled, its srun or salloc has disconnected", "job", ref.ID)
 			}
 		}
 	}
@@ -167,7 +167,7 @@ func (c *clients) endJobs(ctx context.Context, jobs []*core.Job) {
 // release has the host on the first node of a running allocation end it, unless the client has reached that host. The
 // host then watches the client, which needs no controller any more.
 func (c *clients) release(job *core.Job) {
-	c.tenure.steps.offer(job.BatchHost(), transit(&wire.StepMessage{
+	c.term.steps.offer(job.BatchHost(), transit(&wire.StepMessage{
 		Job: uint64(job.ID), Attempt: job.Attempt, Node: job.BatchHost(),
 		Undelivered: "the job's client has disconnected", Final: true,
 	}, job.Spec.UID, nil))

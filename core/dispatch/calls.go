@@ -37,7 +37,7 @@ func (d *Dispatch) RunOnNode(ctx context.Context, call *core.CommandCall) (core.
 		s = t.session(call.Nodes)
 	}
 	switch {
-	case s == nil || !s.welcomed.Load() || s.over():
+	case s == nil || !s.welcomed.Load() || s.isClosed():
 		return core.CommandOutcome{}, core.Errorf(core.Unavailable, "node %s is unreachable", call.Nodes)
 	case call.Agent != "" && call.Agent != s.agent: // it has rebooted
 		return core.CommandOutcome{ID: call.ID}, nil

@@ -54,8 +54,8 @@ func measuresJobs(view *state.View) bool {
 	return slices.ContainsFunc(view.PluginSlots(core.PluginAutomation), func(slot *core.PluginSlot) bool { return slot.Active != nil })
 }
 
-// tellChecks tells an agent of the checks, if that is news to it.
-func (s *session) tellChecks(view *state.View) {
+// sendChecks tells an agent of the checks, if that is news to it.
+func (s *session) sendChecks(view *state.View) {
 	checks := checksFor(view, s.node)
 	if proto.Equal(s.checks, checks) {
 		return
@@ -67,16 +67,16 @@ func (s *session) tellChecks(view *state.View) {
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Checks{Checks: checks}})
 }
 
-// checkNews notices what agents have to be told of checks: what is active, and which nodes a
+// checkUpdates notices what agents have to be told of checks: what is active, and which nodes a
 // check has to itself.
-type checkNews struct {
+type checkUpdates struct {
 	slots  uint64                // the newest change of a check's or an automation's slot
 	claims map[string]core.Claim // by node
 	rules  *cluster.Rules        // which decide the scopes
 }
 
 // follow returns the nodes whose agents have to hear of a view; all: every one.
-func (n *checkNews) follow(view *state.View) (nodes []string, all bool) {
+func (n *checkUpdates) follow(view *state.View) (nodes []string, all bool) {
 	var newest uint64
 	for _, slot := range append(view.PluginSlots(core.PluginCheck), view.PluginSlots(core.PluginAutomation)...) {
 		newest = max(newest, slot.ModifyIndex)
@@ -105,13 +105,13 @@ func (r *router) followChecks(view *state.View) {
 	nodes, all := r.checks.follow(view)
 	if all {
 		for _, s := range r.joined {
-			s.tellChecks(view)
+			s.sendChecks(view)
 		}
 		return
 	}
 	for _, node := range nodes {
 		if s := r.joined[node]; s != nil {
-			s.tellChecks(view)
+			s.sendChecks(view)
 		}
 	}
 }

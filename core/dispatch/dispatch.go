@@ -78,15 +78,15 @@ type Terms interface {
 
 // Dispatch serves agents. Its methods may be called from any goroutine.
 type Dispatch struct {
-	config   Config
-	view     func() *state.View
-	proposer Proposer
-	heart    Heart
-	logger   hclog.Logger
+	config     Config
+	view       func() *state.View
+	proposer   Proposer
+	heartbeats Heart
+	logger     hclog.Logger
 
 	relayed struct{ messages, bytes atomic.Uint64 } // of steps
 
-	tenure atomic.Pointer[tenure] // nil unless Run is running
+	term atomic.Pointer[leaderTerm] // nil unless Run is running
 }
 
 // New returns a Dispatch that serves nobody until Run is called. view returns the newest
@@ -95,18 +95,18 @@ func New(config Config, view func() *state.View, proposer Proposer, heart Heart,
 	if config.Heartbeat == 0 {
 		config.Heartbeat = DefaultHeartbeat
 	}
-	return &Dispatch{config: config, view: view, proposer: proposer, heart: heart, logger: logger}
+	return &Dispatch{config: config, view: view, proposer: proposer, heartbeats: heart, logger: logger}
 }
 
 // Run serves agents until ctx is done, which must be when this controller no longer
 // leads: all sessions then end at once, so that agents look for the new leader. It
 // returns nil when ctx is done, and a Conflict error if another Run is active.
 func (d *Dispatch) Run(ctx context.Context) error {
-	t := newTenure(d, ctx.Done())
-	if !d.tenure.CompareAndSwap(nil, t) {
+	t := newLeaderTerm(d, ctx.Done())
+	if !d.term.CompareAndSwap(nil, t) {
 		return core.Errorf(core.Conflict, "dispatch is already running")
 	}
-	defer d.tenure.Store(nil)
+	defer d.term.Store(nil)
 	var group errgroup.Group
 	group.Go(func() error { newRouter(t).run(ctx); return nil })
 	group.Go(func() error { t.reports.run(ctx); return nil })
@@ -144,7 +144,7 @@ func (d *Dispatch) Connected(node *core.Node) bool {
 		return false
 	}
 	s := t.session(node.Name)
-	return s != nil && s.agent == node.Agent && !s.over() && !s.spool.mayEndPendingJob(d.view)
+	return s != nil && s.agent == node.Agent && !s.isClosed() && !s.spool.mayEndPendingJob(d.view)
 }
 
 // TakeUnequalShares reports whether all connected agents can tell a job that its nodes have unequal numbers of tasks.
@@ -166,7 +166,7 @@ func (d *Dispatch) LeadingSince() time.Time {
 	return time.Time{}
 }
 
-func (d *Dispatch) current() *tenure { return d.tenure.Load() }
+func (d *Dispatch) current() *leaderTerm { return d.term.Load() }
 
 func errNotLeading() error {
 	return core.Errorf(core.NotLeader, "this controller is not the leader: agents must connect to the leader")

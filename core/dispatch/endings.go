@@ -22,41 +22,41 @@ type endings struct {
 }
 
 type heldReport struct {
-	filed
+	queuedReport
 	awaited map[string]bool // nodes that were asked
 	cleared map[string]bool // nodes that have answered
 }
 
 // takeExits files the results of jobs whose epilog is running.
 func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit) {
-	view := s.tenure.view()
+	view := s.term.view()
 	for _, exit := range statuses {
 		job := view.Job(core.JobID(exit.GetJob().GetJob()))
 		if !s.isLate(job, core.JobReport{Attempt: exit.GetJob().GetAttempt()}) && len(job.Placements) > 1 {
-			s.tenure.endings.exits.Store(job.ID, exit)
+			s.term.endings.exits.Store(job.ID, exit)
 		}
 	}
 	for _, message := range messages {
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
 			report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
-			s.fileExit(view, report)
+			s.queueExit(view, report)
 		}
 	}
 }
 
-// fileExit makes a job COMPLETING. The final report does as much, so this one may be lost.
-func (s *session) fileExit(view *state.View, report core.JobReport) {
+// queueExit makes a job COMPLETING. The final report does as much, so this one may be lost.
+func (s *session) queueExit(view *state.View, report core.JobReport) {
 	job := view.Job(report.Job)
 	current := view.Has(feature.Completing) && !s.isLate(job, report) && job.State != core.JobCompleting
 	if current || s.hasLateResult(view, report) {
 		report.Completing = true
-		s.tenure.reports.add(filed{report: report})
+		s.term.reports.add(queuedReport{report: report})
 	}
 }
 
 // holdForOtherNodes reports whether the end of a job must wait for its other nodes, and asks those for their answer.
 func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) bool {
-	job, e := view.Job(report.Job), &s.tenure.endings
+	job, e := view.Job(report.Job), &s.term.endings
 	if len(job.Placements) < 2 || !view.Has(feature.Completing) {
 		return false
 	}
@@ -66,9 +66,9 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 	if held == nil || held.report.Attempt != report.Attempt {
 		held = &heldReport{cleared: map[string]bool{}}
 	}
-	held.filed, held.awaited = filed{report: report, from: s}, map[string]bool{}
+	held.queuedReport, held.awaited = queuedReport{report: report, from: s}, map[string]bool{}
 	for _, on := range job.Placements[1:] {
-		other := s.tenure.session(on.Node)
+		other := s.term.session(on.Node)
 		if other != nil && other.welcomed.Load() && other.delaysEnd(view) && !held.cleared[on.Node] {
 			held.awaited[on.Node] = true
 			other.askToConfirm(job)
@@ -78,14 +78,14 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 		return false
 	}
 	lazymap.Set(&e.held, job.ID, held)
-	s.fileExit(view, report)
-	s.tenure.releaseIfSlow(attempt{job.ID, job.Attempt}, s.node)
+	s.queueExit(view, report)
+	s.term.releaseIfSlow(attempt{job.ID, job.Attempt}, s.node)
 	return true
 }
 
 // askToConfirm has the session's node answer once nothing of a job is left on it.
 func (s *session) askToConfirm(job *core.Job) {
-	order := s.tenure.endings.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
+	order := s.term.endings.withExit(terminate(attempt{job.ID, job.Attempt}, "the job has ended"))
 	order.GetTerminate().Confirm = true
 	s.push(order)
 }
@@ -109,11 +109,11 @@ func (e *endings) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
 // takeCleared notes that nothing of these attempts is left on the session's node, and files the reports that waited
 // only for that.
 func (s *session) takeCleared(attempts []*wire.RunningJob) {
-	e := &s.tenure.endings
+	e := &s.term.endings
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, run := range attempts {
-		s.tenure.releaseIfSlow(attempt{core.JobID(run.GetJob()), run.GetAttempt()}, s.node)
+		s.term.releaseIfSlow(attempt{core.JobID(run.GetJob()), run.GetAttempt()}, s.node)
 		held := e.held[core.JobID(run.GetJob())]
 		if held == nil || held.report.Attempt != run.GetAttempt() || !held.awaited[s.node] {
 			continue
@@ -121,7 +121,7 @@ func (s *session) takeCleared(attempts []*wire.RunningJob) {
 		held.cleared[s.node] = true
 		if delete(held.awaited, s.node); len(held.awaited) == 0 {
 			delete(e.held, held.report.Job)
-			s.tenure.reports.add(held.filed)
+			s.term.reports.add(held.queuedReport)
 		}
 	}
 }

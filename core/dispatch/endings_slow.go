@@ -21,7 +21,7 @@ type slowEnd struct {
 }
 
 // watchEnd starts the time after which the slowest node of a job no longer holds the others.
-func (t *tenure) watchEnd(view *state.View, job *core.Job) {
+func (t *leaderTerm) watchEnd(view *state.View, job *core.Job) {
 	if job.State != core.JobCompleting || len(job.Placements) < 2 || !view.Has(feature.EarlyRelease) {
 		return
 	}
@@ -37,7 +37,7 @@ func (t *tenure) watchEnd(view *state.View, job *core.Job) {
 }
 
 // askOtherNodes releases the first node if it has reported, and asks the others whether they are done.
-func (t *tenure) askOtherNodes(id core.JobID, slow *slowEnd) {
+func (t *leaderTerm) askOtherNodes(id core.JobID, slow *slowEnd) {
 	e, view := &t.endings, t.view()
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -57,8 +57,8 @@ func (t *tenure) askOtherNodes(id core.JobID, slow *slowEnd) {
 }
 
 // releaseIfSlow frees a node on which nothing is left of an attempt. The caller holds endings.mu.
-func (t *tenure) releaseIfSlow(run attempt, node string) {
+func (t *leaderTerm) releaseIfSlow(run attempt, node string) {
 	if slow := t.endings.slow[run.job]; slow != nil && slow.due && slow.attempt == run.number && !slow.filed[node] {
-		slow.filed[node] = t.reports.add(filed{report: core.JobReport{Job: run.job, Attempt: run.number}, about: nodeCleared, node: node})
+		slow.filed[node] = t.reports.add(queuedReport{report: core.JobReport{Job: run.job, Attempt: run.number}, kind: nodeCleared, node: node})
 	}
 }

@@ -75,7 +75,7 @@ func addHeldAttempts(held map[attempt]bool, view *state.View, slot string) {
 
 // holdLaunch reports whether a launch must wait. If so, followHeldLaunches looks at the job again.
 func (r *router) holdLaunch(view *state.View, job *core.Job) bool {
-	if !r.tenure.launches.has(view, job) {
+	if !r.term.launches.has(view, job) {
 		return false
 	}
 	r.waiting[job.ID] = true
@@ -86,18 +86,18 @@ func (r *router) holdLaunch(view *state.View, job *core.Job) bool {
 func (r *router) followHeldLaunches(view *state.View) {
 	for id := range r.waiting {
 		job := view.Job(id)
-		if job != nil && r.tenure.launches.has(view, job) {
+		if job != nil && r.term.launches.has(view, job) {
 			continue
 		}
 		delete(r.waiting, id)
 		if job != nil {
-			r.observe(view, job)
+			r.syncJob(view, job)
 		}
 	}
 }
 
 // awaitLaunch waits briefly while the launch of a job is held, and returns a Conflict error if it still is.
-func (t *tenure) awaitLaunch(ctx context.Context, id core.JobID) error {
+func (t *leaderTerm) awaitLaunch(ctx context.Context, id core.JobID) error {
 	var late <-chan time.Time
 	for {
 		view := t.view()

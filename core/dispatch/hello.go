@@ -31,9 +31,9 @@ func (s *session) awaitHello(ctx context.Context, incoming <-chan received, tick
 	return hello, nil
 }
 
-// greet takes the node's place, registers it, queues Welcome and hands the session to
+// register takes the node's place, registers it, queues Welcome and hands the session to
 // the router. If it fails the place is free again.
-func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) (err error) {
+func (s *session) register(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) (err error) {
 	registration := wire.ToRegisterNode(hello.GetNode())
 	if registration.Address == "" {
 		registration.Address = host(s.address)
@@ -44,26 +44,26 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func()
 	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
 	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
 	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()
-	if err := s.tenure.checkCluster(hello); err != nil {
-		s.tenure.refusedNodes.note(s.node)
+	if err := s.term.checkCluster(hello); err != nil {
+		s.term.refusedNodes.note(s.node)
 		return err
 	}
-	if err := s.tenure.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
+	if err := s.term.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
 		return err
 	}
-	if err := s.tenure.checkTakeover(hello.GetNode()); err != nil {
+	if err := s.term.checkTakeover(hello.GetNode()); err != nil {
 		return err
 	}
 	for _, run := range hello.GetRunning() {
 		s.spool.list(attempt{core.JobID(run.GetJob()), run.GetAttempt()})
 	}
 	registration.Spooled = s.noteReboot(hello)
-	if err := s.tenure.admit(s); err != nil {
+	if err := s.term.addSession(s); err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil {
-			s.tenure.leave(s)
+			s.term.removeSession(s)
 		}
 	}()
 	if err := s.recall(ctx, hello, next); err != nil {
@@ -75,44 +75,44 @@ func (s *session) greet(ctx context.Context, hello *wire.AgentHello, next func()
 		return core.Errorf(core.KindOf(err), "end the lost jobs of node %s: %w", s.node, err)
 	}
 	if hello.GetSteps() != nil { // a Kubernetes node has none, and its capacity follows its other pods
-		if err := s.tenure.drainIfShrunk(register, registration); err != nil {
+		if err := s.term.drainIfShrunk(register, registration); err != nil {
 			return core.Errorf(core.KindOf(err), "drain node %s: %w", s.node, err)
 		}
 	}
 	// Its success proves that this controller leads and that the view has all that was
 	// committed before: a job whose end another leader acknowledged is over in it.
-	if _, err := s.tenure.proposer.Propose(register, registration); err != nil {
+	if _, err := s.term.proposer.Propose(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
-	if node := s.tenure.view().Node(s.node); node != nil {
+	if node := s.term.view().Node(s.node); node != nil {
 		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
 	}
-	s.tenure.refusedNodes.forget(s.node)
-	s.tenure.steps.nodes.announce(registration, hello.GetSteps())
+	s.term.refusedNodes.forget(s.node)
+	s.term.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
-	s.tenure.timeLimits.Store(s.node, hello.GetTimeLimits())
-	s.heard.Store(int64(time.Since(s.began))) // nobody listened meanwhile
+	s.term.timeLimits.Store(s.node, hello.GetTimeLimits())
+	s.lastReceived.Store(int64(time.Since(s.began))) // nobody listened meanwhile
 	s.spool.awaitReports()
-	s.checks = checksFor(s.tenure.view(), s.node)
-	s.outbox.begin(welcome(s.tenure.config, s.tenure.binding(), s.checks), &s.welcomed)
-	join := joining{session: s, stepJobs: hello.GetSteps().GetJobs()}
+	s.checks = checksFor(s.term.view(), s.node)
+	s.outbox.begin(welcome(s.term.config, s.term.binding(), s.checks), &s.welcomed)
+	join := joinRequest{session: s, stepJobs: hello.GetSteps().GetJobs()}
 	for _, run := range hello.GetRunning() {
 		join.running = append(join.running, attempt{core.JobID(run.GetJob()), run.GetAttempt()})
 	}
-	return s.enter(ctx, join)
+	return s.joinRouter(ctx, join)
 }
 
-// enter hands the session to the router and returns once that has noted what the agent runs: a report taken
+// joinRouter hands the session to the router and returns once that has noted what the agent runs: a report taken
 // before would be forgotten, and the agent told to end what has ended.
-func (s *session) enter(ctx context.Context, join joining) error {
-	door := s.tenure.joining
+func (s *session) joinRouter(ctx context.Context, join joinRequest) error {
+	joins := s.term.joins
 	for {
 		select {
-		case door <- join:
-			door = nil
+		case joins <- join:
+			joins = nil
 		case <-s.reconciled:
 			return nil
-		case <-s.tenure.done:
+		case <-s.term.done:
 			return errNotLeading()
 		case <-s.done:
 			return s.cause

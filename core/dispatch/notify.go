@@ -31,10 +31,10 @@ func (d *Dispatch) Notify(ctx context.Context, job *core.Job, message string) er
 	return err
 }
 
-func (t *tenure) notifyHolder(job *core.Job, message string) error {
+func (t *leaderTerm) notifyHolder(job *core.Job, message string) error {
 	node := job.BatchHost()
 	switch s := t.session(node); {
-	case s == nil || !s.welcomed.Load() || s.over():
+	case s == nil || !s.welcomed.Load() || s.isClosed():
 		return core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
 	case s.settings == nil: // they came in the same release as notices
 		return core.Refuse(core.Conflict, "notice_needs_upgrade", job.DisplayID(), node)

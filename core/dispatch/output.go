@@ -47,7 +47,7 @@ func (d *Dispatch) read(ctx context.Context, job *core.Job, ask *wire.ReadOutput
 	s, known := t.session(node), t.view().Node(node)
 	if connected := s != nil && s.welcomed.Load(); connected && (known == nil || !known.Down) {
 		if !job.State.Terminal() {
-			if err := t.awaitTold(ctx, node); err != nil {
+			if err := t.awaitRouted(ctx, node); err != nil {
 				return err
 			}
 		}

@@ -13,7 +13,7 @@ const maxStandIns = 3
 
 // readElsewhere reads an output file through another node, which has it if the file system is shared. It reports false
 // if none had it. Those that have run the job are asked first, and then those of its partition.
-func (t *tenure) readElsewhere(ctx context.Context, job *core.Job, ask *wire.ReadOutput, each func(*wire.OutputChunk) error) (bool, error) {
+func (t *leaderTerm) readElsewhere(ctx context.Context, job *core.Job, ask *wire.ReadOutput, each func(*wire.OutputChunk) error) (bool, error) {
 	ask.Follow = false // the job writes no more, as far as anyone can tell
 	for _, s := range t.standIns(job) {
 		began := false
@@ -28,7 +28,7 @@ func (t *tenure) readElsewhere(ctx context.Context, job *core.Job, ask *wire.Rea
 	return false, nil
 }
 
-func (t *tenure) standIns(job *core.Job) (found []*session) {
+func (t *leaderTerm) standIns(job *core.Job) (found []*session) {
 	view := t.view()
 	add := func(name string) (more bool) {
 		s := t.session(name)

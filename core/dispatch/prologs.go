@@ -14,8 +14,8 @@ func (r *router) startHost(s *session, job *core.Job) {
 	if s == nil || !s.hooksAtAllocation || s.node == job.BatchHost() || job.State != core.JobRunning {
 		return
 	}
-	r.tenure.steps.note(s, job)
-	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: r.tenure.steps.jobs.hostRecord(job, s)}})
+	r.term.steps.note(s, job)
+	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: r.term.steps.jobs.hostRecord(job, s)}})
 }
 
 // slurmSettingsOf returns the slurm block with a node's place in the topology.
@@ -27,8 +27,8 @@ func slurmSettingsOf(view *state.View, node string) *wire.SlurmSettings {
 	return settings
 }
 
-// tellSlurmSettings sends those settings if they have changed. Only a job's first node gets them with the job.
-func (s *session) tellSlurmSettings(view *state.View) {
+// sendSlurmSettings sends those settings if they have changed. Only a job's first node gets them with the job.
+func (s *session) sendSlurmSettings(view *state.View) {
 	if !s.takesSlurmSettings {
 		return
 	}

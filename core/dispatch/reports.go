@@ -23,15 +23,15 @@ const (
 	firstRetry        = 100 * time.Millisecond
 	lastRetry         = 5 * time.Second
 
-	// gatherTime is how long at least a command is after the one before, while other jobs run. Each costs a look at the
+	// batchInterval is how long at least a command is after the one before, while other jobs run. Each costs a look at the
 	// queue, a plan and two entries of the log, whether one job has ended or many: that would limit how many can be.
-	gatherTime = 10 * time.Millisecond
+	batchInterval = 10 * time.Millisecond
 )
 
-// reports gathers what all agents report into commands. One command is under way at any
+// reportBatcher gathers what all agents report into commands. One command is under way at any
 // time; what comes meanwhile makes the next, so an idle cluster waits for nothing and a
 // busy one writes few entries.
-type reports struct {
+type reportBatcher struct {
 	proposer Proposer
 	running  func() int // how many jobs do
 	logger   hclog.Logger
@@ -39,44 +39,44 @@ type reports struct {
 	ready    chan struct{} // holds a token while something may wait
 
 	mu      sync.Mutex
-	waiting []filed // guarded by mu
+	waiting []queuedReport // guarded by mu
 }
 
-// filed is a report and the session to tell when it is durable; nil: nobody.
-type filed struct {
+// queuedReport is a report and the session to tell when it is durable; nil: nobody.
+type queuedReport struct {
 	report core.JobReport
 	from   *session
-	about  subject
+	kind   reportKind
 	node   string // with nodeCleared
 	more   bool   // of the same report follows: it is not to be acknowledged yet
 }
 
-// subject is what a report is about.
-type subject uint8
+// reportKind is what a report is about.
+type reportKind uint8
 
 const (
-	jobsEnd         subject = iota // a job is over
-	tasksUsage                     // what its tasks used on a node where its script did not run
-	nodesDrain                     // no job, only that the session's node must take no more of them
-	otherNodesFault                // the session's node has failed a job whose script runs elsewhere; filed as jobsEnd
-	lateResult                     // a job that was presumed lost has a result
-	nodeCleared                    // nothing is left of a job on one of its nodes
+	jobEnd         reportKind = iota // a job is over
+	taskUsage                        // what its tasks used on a node where its script did not run
+	nodeDrain                        // no job, only that the session's node must take no more of them
+	otherNodeFault                   // the session's node has failed a job whose script runs elsewhere; filed as jobEnd
+	lateResult                       // a job that was presumed lost has a result
+	nodeCleared                      // nothing is left of a job on one of its nodes
 )
 
 // batch returns the subject with whose reports this one's share a command. The nodes of a wide job alternate between two.
-func (s subject) batch() subject {
+func (s reportKind) batch() reportKind {
 	if s == nodeCleared {
-		return tasksUsage
+		return taskUsage
 	}
 	return s
 }
 
-func newReports(proposer Proposer, running func() int, logger hclog.Logger) *reports {
-	return &reports{proposer: proposer, running: running, logger: logger, steps: newStepReports(), ready: make(chan struct{}, 1)}
+func newReportBatcher(proposer Proposer, running func() int, logger hclog.Logger) *reportBatcher {
+	return &reportBatcher{proposer: proposer, running: running, logger: logger, steps: newStepReports(), ready: make(chan struct{}, 1)}
 }
 
 // add files a report and returns whether there was room. It does not block.
-func (r *reports) add(report filed) bool {
+func (r *reportBatcher) add(report queuedReport) bool {
 	r.mu.Lock()
 	full := len(r.waiting) >= maxWaitingReports
 	if !full {
@@ -88,16 +88,16 @@ func (r *reports) add(report filed) bool {
 }
 
 // take returns the oldest reports that make one command, at most a batch of them.
-func (r *reports) take() []filed {
+func (r *reportBatcher) take() []queuedReport {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	n := min(len(r.waiting), maxBatch)
 	if n > 0 {
-		first := r.waiting[0].about.batch()
-		if other := slices.IndexFunc(r.waiting[:n], func(f filed) bool { return f.about.batch() != first }); other >= 0 {
+		first := r.waiting[0].kind.batch()
+		if other := slices.IndexFunc(r.waiting[:n], func(f queuedReport) bool { return f.kind.batch() != first }); other >= 0 {
 			n = other
 		}
-		if first == nodesDrain {
+		if first == nodeDrain {
 			n = 1
 		}
 	}
@@ -113,7 +113,7 @@ func (r *reports) take() []filed {
 
 // run proposes what is filed until ctx is done. What is not durable by then is not
 // acknowledged either: agents report it again to the next leader.
-func (r *reports) run(ctx context.Context) {
+func (r *reportBatcher) run(ctx context.Context) {
 	var last time.Time
 	for {
 		select {
@@ -124,26 +124,26 @@ func (r *reports) run(ctx context.Context) {
 			continue
 		case <-r.ready:
 		}
-		if rest := gatherTime - time.Since(last); rest > 0 && r.others() {
+		if rest := batchInterval - time.Since(last); rest > 0 && r.othersRunning() {
 			time.Sleep(rest)
 		}
 		last = time.Now()
 		if batch := r.take(); len(batch) > 0 {
 			r.recordSteps(ctx)
-			r.settle(ctx, batch)
+			r.commitBatch(ctx, batch)
 		}
 	}
 }
 
-// others reports whether more jobs run than those that have ended by what is filed.
-func (r *reports) others() bool {
+// othersRunning reports whether more jobs run than those that have ended by what is filed.
+func (r *reportBatcher) othersRunning() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.running() > len(r.waiting)
 }
 
-// settle proposes a batch until it is in, and acknowledges it.
-func (r *reports) settle(ctx context.Context, batch []filed) {
+// commitBatch proposes a batch until it is in, and acknowledges it.
+func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 	command := commandOf(batch)
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
@@ -154,11 +154,11 @@ func (r *reports) settle(ctx context.Context, batch []filed) {
 			return
 		case ctx.Err() != nil:
 			return
-		case core.KindOf(err) == core.Conflict && batch[0].about == tasksUsage: // a controller is too old to count it
+		case core.KindOf(err) == core.Conflict && batch[0].kind == taskUsage: // a controller is too old to count it
 			acknowledge(batch)
 			return
 		case core.KindOf(err) == core.Invalid, core.KindOf(err) == core.NotFound:
-			r.divide(ctx, batch, err)
+			r.splitBatch(ctx, batch, err)
 			return
 		}
 		delay := backoff.Next()
@@ -169,15 +169,15 @@ func (r *reports) settle(ctx context.Context, batch []filed) {
 	}
 }
 
-func commandOf(batch []filed) core.Command {
-	switch first := batch[0]; first.about {
-	case nodesDrain:
+func commandOf(batch []queuedReport) core.Command {
+	switch first := batch[0]; first.kind {
+	case nodeDrain:
 		return core.DrainNode{Name: first.from.node, Drain: true, Reason: first.report.Drain, By: "agent"}
-	case tasksUsage, nodeCleared:
+	case taskUsage, nodeCleared:
 		var command core.ReportUsage
-		byJob := func(a, b filed) int { return cmp.Compare(a.report.Job, b.report.Job) } // each series copies its job's placements
+		byJob := func(a, b queuedReport) int { return cmp.Compare(a.report.Job, b.report.Job) } // each series copies its job's placements
 		for _, f := range slices.SortedStableFunc(slices.Values(batch), byJob) {
-			if f.about == nodeCleared {
+			if f.kind == nodeCleared {
 				command.Cleared = append(command.Cleared, core.NodeUsage{Job: f.report.Job, Attempt: f.report.Attempt, Node: f.node})
 				continue
 			}
@@ -195,19 +195,19 @@ func commandOf(batch []filed) core.Command {
 	return command
 }
 
-func (r *reports) propose(ctx context.Context, command core.Command) error {
+func (r *reportBatcher) propose(ctx context.Context, command core.Command) error {
 	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	_, err := r.proposer.Propose(ctx, command)
 	return err
 }
 
-// divide finds the report for which a batch was refused, so that it holds up no other.
+// splitBatch finds the report for which a batch was refused, so that it holds up no other.
 // Its agent is told by the end of its session.
-func (r *reports) divide(ctx context.Context, batch []filed, cause error) {
+func (r *reportBatcher) splitBatch(ctx context.Context, batch []queuedReport, cause error) {
 	if half := len(batch) / 2; half > 0 {
-		r.settle(ctx, batch[:half])
-		r.settle(ctx, batch[half:])
+		r.commitBatch(ctx, batch[:half])
+		r.commitBatch(ctx, batch[half:])
 		return
 	}
 	r.logger.Error("job report refused", "job", batch[0].report.Job, "attempt", batch[0].report.Attempt, "error", cause)
@@ -217,7 +217,7 @@ func (r *reports) divide(ctx context.Context, batch []filed, cause error) {
 }
 
 // acknowledge tells each session, in one message, which of its reports are durable.
-func acknowledge(batch []filed) {
+func acknowledge(batch []queuedReport) {
 	acks := make(map[*session][]*wire.RunningJob)
 	for _, f := range batch {
 		if f.from != nil && !f.more {
@@ -237,8 +237,8 @@ func ack(jobs []*wire.RunningJob) *wire.ControllerMessage {
 // to be over, or whose script runs elsewhere, is acknowledged at once and has no effect, but for what
 // its tasks used here, a result that replaces a presumed loss, and unless the node must take no more jobs after it.
 func (s *session) takeReports(messages []*wire.JobReport) error {
-	view := s.tenure.view()
-	var void []*wire.RunningJob
+	view := s.term.view()
+	var ignored []*wire.RunningJob
 	for _, message := range messages {
 		report, err := wire.ToReport(message)
 		if err == nil && !report.State.Terminal() {
@@ -249,31 +249,31 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		}
 		report = s.interpret(view, report)
 		report.Completing = false
-		subjects := s.subjectsOf(view, report)
-		if len(subjects) > 0 && subjects[0] == jobsEnd && s.holdForOtherNodes(view, report) {
+		kinds := s.kindsOf(view, report)
+		if len(kinds) > 0 && kinds[0] == jobEnd && s.holdForOtherNodes(view, report) {
 			continue
 		}
-		for i, about := range subjects {
-			if about == otherNodesFault { // comes last; the rest of the report is filed already
+		for i, about := range kinds {
+			if about == otherNodeFault { // comes last; the rest of the report is filed already
 				end := core.JobNodeFail
 				if s.prologFailed(report) {
 					end = core.JobBootFail
 				}
-				about, report = jobsEnd, core.JobReport{
+				about, report = jobEnd, core.JobReport{
 					Job: report.Job, Attempt: report.Attempt, State: end, Reason: report.Reason,
 					Message: "node " + s.node + ": " + report.Message, Unstarted: report.Unstarted, FaultyNode: s.node,
 				}
 			}
-			if !s.tenure.reports.add(filed{report: report, from: s, about: about, more: i+1 < len(subjects)}) {
+			if !s.term.reports.add(queuedReport{report: report, from: s, kind: about, more: i+1 < len(kinds)}) {
 				return errTooManyReports()
 			}
 		}
-		if len(subjects) == 0 {
-			void = append(void, &wire.RunningJob{Job: message.GetJob(), Attempt: message.GetAttempt()})
+		if len(kinds) == 0 {
+			ignored = append(ignored, &wire.RunningJob{Job: message.GetJob(), Attempt: message.GetAttempt()})
 		}
 	}
-	if len(void) > 0 {
-		s.push(ack(void))
+	if len(ignored) > 0 {
+		s.push(ack(ignored))
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 		report.FaultyNode = s.node // an agent speaks for no other node
 	}
 	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
-		return s.tenure.users.classify(view, s.node, job, report)
+		return s.term.users.classify(view, s.node, job, report)
 	}
 	return report
 }
@@ -323,29 +323,29 @@ func (s *session) isLate(job *core.Job, report core.JobReport) bool {
 		job.BatchHost() != s.node // it is about a host of the job's tasks there
 }
 
-// subjectsOf says what a report has to be filed for; none: it has no effect.
-func (s *session) subjectsOf(view *state.View, report core.JobReport) (subjects []subject) {
+// kindsOf says what a report has to be filed for; none: it has no effect.
+func (s *session) kindsOf(view *state.View, report core.JobReport) (kinds []reportKind) {
 	job, node := view.Job(report.Job), view.Node(s.node)
 	if s.hasLateResult(view, report) {
-		subjects = append(subjects, lateResult)
+		kinds = append(kinds, lateResult)
 	} else {
 		s.spool.dismiss(attempt{report.Job, report.Attempt})
 	}
 	if !s.isLate(job, report) {
-		s.ledger.markReported(attempt{report.Job, report.Attempt})
-		return []subject{jobsEnd}
+		s.attempts.markReported(attempt{report.Job, report.Attempt})
+		return []reportKind{jobEnd}
 	}
-	told := len(subjects) > 0 || job == nil || job.Attempt == report.Attempt && job.BatchHost() == s.node // how the script ended, or nobody can be told
+	told := len(kinds) > 0 || job == nil || job.Attempt == report.Attempt && job.BatchHost() == s.node // how the script ended, or nobody can be told
 	if !told && report.Usage != (core.Usage{}) {
-		subjects = append(subjects, tasksUsage)
+		kinds = append(kinds, taskUsage)
 	}
 	if report.Drain != "" && node != nil && !node.Drain { // a reason that is there stays
-		subjects = append(subjects, nodesDrain)
+		kinds = append(kinds, nodeDrain)
 	}
 	if !told && s.failsJob(job, report) {
-		subjects = append(subjects, otherNodesFault)
+		kinds = append(kinds, otherNodeFault)
 	}
-	return subjects
+	return kinds
 }
 
 func errTooManyReports() error {

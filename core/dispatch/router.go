@@ -18,189 +18,189 @@ import (
 // from an older view can never follow one made from a newer. It touches only the
 // sessions of jobs that changed, and waits for none.
 type router struct {
-	tenure   *tenure
-	index    uint64                  // of the last view looked at
-	restored uint64                  // when the state in it was restored from a backup
-	joined   map[string]*session     // by node; possibly over
-	holders  map[core.JobID]*session // whose ledger has the job; possibly over
-	waiting  map[core.JobID]bool     // jobs whose launch is held
-	rules    *cluster.Rules          // of the last view
-	topology *core.Topology          // the default, as the joined agents know it
-	checks   checkNews
-	losses   lossWatch
+	term      *leaderTerm
+	index     uint64                  // of the last view looked at
+	restored  uint64                  // when the state in it was restored from a backup
+	joined    map[string]*session     // by node; possibly over
+	sessionOf map[core.JobID]*session // whose ledger has the job; possibly over
+	waiting   map[core.JobID]bool     // jobs whose launch is held
+	rules     *cluster.Rules          // of the last view
+	topology  *core.Topology          // the default, as the joined agents know it
+	checks    checkUpdates
+	losses    lossWatch
 
 	controllers []string // API addresses, as of listedAt
 	listedAt    time.Time
 }
 
-func newRouter(t *tenure) *router {
+func newRouter(t *leaderTerm) *router {
 	return &router{
-		tenure: t, joined: make(map[string]*session), holders: make(map[core.JobID]*session), waiting: make(map[core.JobID]bool),
+		term: t, joined: make(map[string]*session), sessionOf: make(map[core.JobID]*session), waiting: make(map[core.JobID]bool),
 	}
 }
 
 // run follows the state until ctx is done.
 func (r *router) run(ctx context.Context) {
-	view := r.tenure.view() // nobody has joined: there is nothing to say yet
+	view := r.term.view() // nobody has joined: there is nothing to say yet
 	r.index, r.restored = view.Index(), view.Restored()
 	for {
-		view := r.tenure.view()
-		r.follow(view)
+		view := r.term.view()
+		r.syncView(view)
 		r.followControllers()
 		select {
 		case <-ctx.Done():
 			return
-		case join := <-r.tenure.joining:
-			r.reconcile(join)
+		case join := <-r.term.joins:
+			r.reconcileSession(join)
 		case <-view.Changed():
 		}
 	}
 }
 
-// follow looks at what changed since the last view.
-func (r *router) follow(view *state.View) {
+// syncView looks at what changed since the last view.
+func (r *router) syncView(view *state.View) {
 	if view.Index() < r.index || view.Restored() != r.restored { // what agents know may be untrue
-		r.tenure.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: reconnect"))
+		r.term.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: reconnect"))
 		clear(r.joined)
-		clear(r.holders)
-		r.tenure.steps.jobs.clear()
+		clear(r.sessionOf)
+		r.term.steps.jobs.clear()
 	} else {
 		network := topology.Of(view).Default()
 		if r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm || !reflect.DeepEqual(r.topology, network.Topology) {
 			r.topology = network.Topology
 			for _, s := range r.joined {
-				s.tellSlurmSettings(view)
+				s.sendSlurmSettings(view)
 			}
 		}
 		for job := range view.JobsModifiedSince(r.index) {
-			r.observe(view, job)
+			r.syncJob(view, job)
 		}
 		r.followHeldLaunches(view)
 		if r.rules != view.Rules() { // over_time_limit may have changed
 			for job := range view.Allocated() {
 				if s := r.joined[job.BatchHost()]; s != nil {
-					r.tellTimeLimit(s, view, job)
+					r.sendTimeLimit(s, view, job)
 				}
 			}
 		}
 		r.followChecks(view)
 		if r.losses.changed(view) {
-			r.tenure.steps.jobs.followLosses(view)
+			r.term.steps.jobs.followLosses(view)
 		}
 	}
 	r.index, r.restored, r.rules = view.Index(), view.Restored(), view.Rules()
-	r.tenure.routed.reach(r.index)
+	r.term.progress.advance(r.index)
 }
 
-// reconcile brings together what a newly connected agent has and what the state wants
+// reconcileSession brings together what a newly connected agent has and what the state wants
 // of it. What the state does not hold as running there, agents must end: it was given
 // up for lost, or is unknown. Its report is acknowledged when it comes, without effect.
-func (r *router) reconcile(join joining) {
+func (r *router) reconcileSession(join joinRequest) {
 	s := join.session
 	defer close(s.reconciled)
-	if r.tenure.session(s.node) != s {
+	if r.term.session(s.node) != s {
 		return // a newer connection of the node has its place
 	}
-	view := r.tenure.view()
+	view := r.term.view()
 	r.joined[s.node] = s
-	s.tellChecks(view) // they may have changed since the welcome
-	s.tellSlurmSettings(view)
-	s.tellControllers(r.controllers)
-	r.tenure.steps.jobs.join(view, s, join.stepJobs)
+	s.sendChecks(view) // they may have changed since the welcome
+	s.sendSlurmSettings(view)
+	s.sendControllers(r.controllers)
+	r.term.steps.jobs.join(view, s, join.stepJobs)
 	for _, run := range join.running {
 		job := view.Job(run.job)
-		if job != nil && r.tenure.steps.keep(s, job, run) {
+		if job != nil && r.term.steps.keep(s, job, run) {
 			continue
 		}
 		if job == nil || !job.State.Allocated() || job.Attempt != run.number || job.BatchHost() != s.node {
 			s.push(withCause(job, terminate(run, "the controller has no record of this attempt running on this node")))
 			continue
 		}
-		r.note(s, job, launched)
+		r.track(s, job, launched)
 		if job.Paused().Suspended() {
 			r.suspend(s, job) // what it was told last, nobody remembers
 		}
 	}
 	for job := range view.JobsOn(s.node) {
-		r.observe(view, job)
-		if !r.tenure.launches.has(view, job) {
+		r.syncJob(view, job)
+		if !r.term.launches.has(view, job) {
 			r.startHost(s, job)
 		}
 	}
 }
 
-// observe compares one job with what agents were told about it, and tells them the rest.
-func (r *router) observe(view *state.View, job *core.Job) {
-	r.tenure.steps.jobs.observe(view, job)
-	r.settle(job)
-	r.tenure.steps.settle(job)
-	r.tenure.endings.forget(job)
-	r.tenure.watchEnd(view, job)
+// syncJob compares one job with what agents were told about it, and tells them the rest.
+func (r *router) syncJob(view *state.View, job *core.Job) {
+	r.term.steps.jobs.observe(view, job)
+	r.forgetEnded(job)
+	r.term.steps.settle(job)
+	r.term.endings.forget(job)
+	r.term.watchEnd(view, job)
 	s := r.joined[job.BatchHost()]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return
 	}
-	standing := s.ledger.of(job)
-	r.tellTimeLimit(s, view, job)
-	r.tellGrace(s, job)
+	current := s.attempts.stateOf(job)
+	r.sendTimeLimit(s, view, job)
+	r.sendGrace(s, job)
 	switch {
-	case job.State != core.JobCompleting && standing == 0 && wasRestored(view, job):
+	case job.State != core.JobCompleting && current == 0 && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
-		r.giveUp(s, job, core.JobReport{
+		r.reportNotLaunched(s, job, core.JobReport{
 			State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node",
 			EndedAt: view.SavedAt(),
 		})
-	case job.State != core.JobCompleting && standing == 0 && r.holdLaunch(view, job):
-	case job.State != core.JobCompleting && standing == 0:
+	case job.State != core.JobCompleting && current == 0 && r.holdLaunch(view, job):
+	case job.State != core.JobCompleting && current == 0:
 		r.launch(s, view, job)
 		if job.State == core.JobSuspended {
 			r.suspend(s, job)
 		}
-	case standing == launched && (job.State == core.JobSuspended) != s.ledger.entry(job.ID).suspended && job.State != core.JobCompleting:
+	case current == launched && (job.State == core.JobSuspended) != s.attempts.entry(job.ID).suspended && job.State != core.JobCompleting:
 		r.suspend(s, job)
-	case job.State == core.JobCompleting && standing == launched:
-		s.push(withCause(job, terminate(attempt{job.ID, job.Attempt}, why(job))))
-		r.note(s, job, terminating)
-	case job.State == core.JobCompleting && standing == 0:
+	case job.State == core.JobCompleting && current == launched:
+		s.push(withCause(job, terminate(attempt{job.ID, job.Attempt}, terminationMessage(job))))
+		r.track(s, job, terminating)
+	case job.State == core.JobCompleting && current == 0:
 		// The agent lists all it ever received, so it never heard of this one and never
 		// will: nobody else can say that it is over.
-		r.giveUp(s, job, core.JobReport{State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt})
+		r.reportNotLaunched(s, job, core.JobReport{State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt})
 	}
 }
 
-// settle closes the account of an attempt that the state no longer holds as running: it
+// forgetEnded closes the account of an attempt that the state no longer holds as running: it
 // is over, or the job was queued again. If the agent did not say so itself it still runs
 // it, as after NODE_FAIL, and must end it.
-func (r *router) settle(job *core.Job) {
-	holder := r.holders[job.ID]
+func (r *router) forgetEnded(job *core.Job) {
+	holder := r.sessionOf[job.ID]
 	if holder == nil {
 		return
 	}
-	entry := holder.ledger.entry(job.ID)
+	entry := holder.attempts.entry(job.ID)
 	if job.State.Allocated() && job.Attempt == entry.attempt {
 		return
 	}
-	if entry.standing == launched {
-		holder.push(withCause(job, terminate(attempt{job.ID, entry.attempt}, why(job))))
+	if entry.state == launched {
+		holder.push(withCause(job, terminate(attempt{job.ID, entry.attempt}, terminationMessage(job))))
 	}
-	holder.ledger.remove(job.ID)
-	delete(r.holders, job.ID)
+	holder.attempts.remove(job.ID)
+	delete(r.sessionOf, job.ID)
 }
 
-// note writes down what an agent now knows of a job.
-func (r *router) note(s *session, job *core.Job, standing standing) {
-	s.ledger.set(job.ID, told{attempt: job.Attempt, standing: standing})
-	r.holders[job.ID] = s
+// track writes down what an agent now knows of a job.
+func (r *router) track(s *session, job *core.Job, current launchState) {
+	s.attempts.set(job.ID, trackedAttempt{attempt: job.Attempt, state: current})
+	r.sessionOf[job.ID] = s
 }
 
 // suspend tells an agent to stop a job's processes, or to let them run on.
 func (r *router) suspend(s *session, job *core.Job) {
-	if s.ledger.of(job) != launched {
+	if s.attempts.stateOf(job) != launched {
 		return // a job that could not be launched
 	}
-	entry := s.ledger.entry(job.ID)
+	entry := s.attempts.entry(job.ID)
 	entry.suspended = job.State == core.JobSuspended
-	s.ledger.set(job.ID, entry)
+	s.attempts.set(job.ID, entry)
 	s.push(suspension(job))
 }
 
@@ -215,20 +215,20 @@ func suspension(job *core.Job) *wire.ControllerMessage {
 func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	payload := view.Payload(job.ID)
 	if payload == nil {
-		r.giveUp(s, job, core.JobReport{State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: "the job's script or command is missing from the state"})
+		r.reportNotLaunched(s, job, core.JobReport{State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: "the job's script or command is missing from the state"})
 		return
 	}
-	r.note(s, job, launched)
-	s.ledger.setLimit(job, 0)
+	r.track(s, job, launched)
+	s.attempts.setLimit(job, 0)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
-		ManagedSteps:   r.tenure.steps.nodes.managed(view, job),
+		ManagedSteps:   r.term.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
 	}}})
-	r.tellTimeLimit(s, view, job)
-	r.tenure.steps.jobs.launched(job)
+	r.sendTimeLimit(s, view, job)
+	r.term.steps.jobs.launched(job)
 	for _, on := range job.Placements[1:] {
 		r.startHost(r.joined[on.Node], job)
 	}
@@ -244,11 +244,11 @@ func addresses(view *state.View, job *core.Job) (all []string) {
 	return all
 }
 
-// giveUp reports the end of an attempt in the place of an agent that never had it.
-func (r *router) giveUp(s *session, job *core.Job, report core.JobReport) {
+// reportNotLaunched reports the end of an attempt in the place of an agent that never had it.
+func (r *router) reportNotLaunched(s *session, job *core.Job, report core.JobReport) {
 	report.Job, report.Attempt = job.ID, job.Attempt
-	r.note(s, job, reported)
-	if !r.tenure.reports.add(filed{report: report}) {
+	r.track(s, job, reported)
+	if !r.term.reports.add(queuedReport{report: report}) {
 		s.end(errTooManyReports()) // the next session comes to the same point
 	}
 }
@@ -259,8 +259,8 @@ func wasRestored(view *state.View, job *core.Job) bool {
 	return view.Restored() > 0 && job.ModifyIndex <= view.Restored()
 }
 
-// why says in words why a job must end.
-func why(job *core.Job) string {
+// terminationMessage says in words why a job must end.
+func terminationMessage(job *core.Job) string {
 	if job.CancelledBy != "" {
 		return "cancelled by " + job.CancelledBy
 	}

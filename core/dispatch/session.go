@@ -22,25 +22,25 @@ import (
 // everything that is about the session; one that sends; one that receives. None of them
 // waits for another session, and nobody else waits for any of them.
 type session struct {
-	tenure  *tenure
+	term    *leaderTerm
 	stream  Stream
 	began   time.Time
 	node    string // node, agent and address are set before others see the session
 	agent   string
 	address string
 
-	clock   nodeClock // only serve's goroutine
-	ledger  ledger
-	spool   spoolListing
-	outbox  *outbox
-	outputs *outputs
-	queries stepQueries
-	calls   commandCalls
-	checks  *wire.Checks // that the agent was told of last; once it has joined the router's alone
+	clock    nodeClock // only serve's goroutine
+	attempts attemptTracker
+	spool    spoolListing
+	outbox   *outbox
+	outputs  *outputs
+	queries  stepQueries
+	calls    commandCalls
+	checks   *wire.Checks // that the agent was told of last; once it has joined the router's alone
 
 	welcomed     atomic.Bool  // the outbox begins with Welcome
 	joined       atomic.Bool  // the jobs that its hello lists for direct links are reconciled
-	heard        atomic.Int64 // of began: when the last message came, as a time.Duration
+	lastReceived atomic.Int64 // of began: when the last message came, as a time.Duration
 	sendingSince atomic.Int64 // of began: when the Send under way began; 0: none is
 
 	reconciled chan struct{} // closed once the router has compared the hello with the state
@@ -62,16 +62,16 @@ type session struct {
 	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
 
-func newSession(t *tenure, address string, stream Stream) *session {
+func newSession(t *leaderTerm, address string, stream Stream) *session {
 	return &session{
-		tenure:  t,
-		stream:  stream,
-		began:   time.Now(),
-		address: address,
-		ledger:  ledger{jobs: make(map[core.JobID]told)},
-		outbox:  newOutbox(),
-		outputs: &outputs{},
-		done:    make(chan struct{}),
+		term:     t,
+		stream:   stream,
+		began:    time.Now(),
+		address:  address,
+		attempts: attemptTracker{jobs: make(map[core.JobID]trackedAttempt)},
+		outbox:   newOutbox(),
+		outputs:  &outputs{},
+		done:     make(chan struct{}),
 
 		reconciled: make(chan struct{}),
 	}
@@ -86,25 +86,25 @@ func (s *session) end(cause error) {
 	})
 }
 
-func (s *session) over() bool {
+func (s *session) isClosed() bool {
 	return chans.Closed(s.done)
 }
 
-// silence returns how long the agent has said nothing.
-func (s *session) silence() time.Duration {
-	return time.Since(s.began) - time.Duration(s.heard.Load())
+// idleTime returns how long the agent has said nothing.
+func (s *session) idleTime() time.Duration {
+	return time.Since(s.began) - time.Duration(s.lastReceived.Load())
 }
 
 // push queues a message unless the session is over, or ends the session if its agent does not keep up: it will
 // come back and be told what is still true.
 func (s *session) push(message *wire.ControllerMessage) {
-	if !s.over() && !s.outbox.push(message) {
+	if !s.isClosed() && !s.outbox.push(message) {
 		s.end(core.Errorf(core.Exhausted, "the agent of node %s reads too slowly: %d messages are queued", s.node, maxOutbox))
 	}
 }
 
-// offer queues a message that may be lost, and loses it if much waits already.
-func (s *session) offer(message *wire.ControllerMessage) {
+// pushIfRoom queues a message that may be lost, and loses it if much waits already.
+func (s *session) pushIfRoom(message *wire.ControllerMessage) {
 	if s.outbox.reserve(proto.Size(message)) {
 		s.push(message)
 	}
@@ -125,7 +125,7 @@ func (s *session) serve(ctx context.Context) error {
 		defer close(sent)
 		s.send()
 	}()
-	s.end(s.converse(ctx, incoming))
+	s.end(s.run(ctx, incoming))
 	s.outputs.end(core.Errorf(core.Unavailable, "the connection to node %s was lost", s.node))
 	// Before the welcome no Send can be under way, and an abort would keep the refusal from the agent.
 	if aborter, ok := s.stream.(Aborter); ok && s.welcomed.Load() {
@@ -135,20 +135,20 @@ func (s *session) serve(ctx context.Context) error {
 	return s.cause
 }
 
-// converse greets the agent and handles what it says until the session ends.
-func (s *session) converse(ctx context.Context, incoming <-chan received) error {
-	tick := time.NewTicker(s.tenure.config.Heartbeat)
+// run greets the agent and handles what it says until the session ends.
+func (s *session) run(ctx context.Context, incoming <-chan received) error {
+	tick := time.NewTicker(s.term.config.Heartbeat)
 	defer tick.Stop()
 	hello, err := s.awaitHello(ctx, incoming, tick.C)
 	if err != nil {
 		return err
 	}
-	if err := s.greet(ctx, hello, func() (*wire.AgentMessage, error) { return s.next(ctx, incoming, tick.C) }); err != nil {
-		s.tenure.logRefusal(s, err)
+	if err := s.register(ctx, hello, func() (*wire.AgentMessage, error) { return s.next(ctx, incoming, tick.C) }); err != nil {
+		s.term.logRefusal(s, err)
 		return err
 	}
-	defer s.tenure.leave(s)
-	log := s.tenure.logger.With("node", s.node, "addr", s.address)
+	defer s.term.removeSession(s)
+	log := s.term.logger.With("node", s.node, "addr", s.address)
 	log.Info("agent connected")
 	for err == nil {
 		var message *wire.AgentMessage
@@ -156,15 +156,15 @@ func (s *session) converse(ctx context.Context, incoming <-chan received) error 
 			err = s.handle(message)
 		}
 	}
-	log.Info("agent disconnected", "reason", reason(err))
+	log.Info("agent disconnected", "reason", disconnectReason(err))
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
 	return err
 }
 
-// reason is the word for an end that is no error.
-func reason(err error) string {
+// disconnectReason is the word for an end that is no error.
+func disconnectReason(err error) string {
 	if errors.Is(err, io.EOF) {
 		return "closed by the agent"
 	}
@@ -175,18 +175,18 @@ func reason(err error) string {
 func (s *session) next(ctx context.Context, incoming <-chan received, tick <-chan time.Time) (*wire.AgentMessage, error) {
 	for {
 		select {
-		case <-s.tenure.done:
+		case <-s.term.done:
 			return nil, errNotLeading()
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-s.done:
 			return nil, s.cause
 		case <-tick:
-			if err := cmp.Or(s.checkLife(), s.checkRemoved()); err != nil {
+			if err := cmp.Or(s.checkTimeouts(), s.checkRemoved()); err != nil {
 				return nil, err
 			}
 		case r := <-incoming:
-			s.heard.Store(int64(time.Since(s.began)))
+			s.lastReceived.Store(int64(time.Since(s.began)))
 			if r.err != nil && !errors.Is(r.err, io.EOF) {
 				return nil, core.Errorf(core.Unavailable, "receive from node %q: %w", s.node, r.err)
 			}
@@ -196,10 +196,10 @@ func (s *session) next(ctx context.Context, incoming <-chan received, tick <-cha
 	}
 }
 
-// checkLife returns an error if the agent neither speaks nor reads.
-func (s *session) checkLife() error {
-	limit := silentHeartbeats * s.tenure.config.Heartbeat
-	if silence := s.silence(); silence >= limit {
+// checkTimeouts returns an error if the agent neither speaks nor reads.
+func (s *session) checkTimeouts() error {
+	limit := silentHeartbeats * s.term.config.Heartbeat
+	if silence := s.idleTime(); silence >= limit {
 		return core.Errorf(core.Unavailable, "timed out: node %q at %s sent nothing for %v", s.node, s.address, silence.Round(time.Millisecond))
 	}
 	since := time.Duration(s.sendingSince.Load())
@@ -213,7 +213,7 @@ func (s *session) checkLife() error {
 // its jobs.
 func (s *session) checkRemoved() error {
 	before := s.removed
-	s.removed = s.welcomed.Load() && s.tenure.view().Node(s.node) == nil
+	s.removed = s.welcomed.Load() && s.term.view().Node(s.node) == nil
 	if before && s.removed {
 		return core.Errorf(core.Unavailable, "node %s was removed from the cluster", s.node)
 	}
@@ -224,11 +224,11 @@ func (s *session) checkRemoved() error {
 func (s *session) handle(message *wire.AgentMessage) error {
 	switch kind := message.GetKind().(type) {
 	case *wire.AgentMessage_Heartbeat:
-		s.tenure.heart.Heard(s.node, s.agent, vitals(kind.Heartbeat))
+		s.term.heartbeats.Heard(s.node, s.agent, vitals(kind.Heartbeat))
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
 		}
-		if s.undivided && s.tenure.view().Has(feature.Shards) {
+		if s.undivided && s.term.view().Has(feature.Shards) {
 			return core.Errorf(core.Unavailable, "the cluster now supports shards: node %s must register again", s.node)
 		}
 		return nil
@@ -249,7 +249,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		}
 		return nil
 	case *wire.AgentMessage_Step:
-		s.tenure.steps.pass(kind.Step.GetMessage(), kind.Step.GetUid(), s.node)
+		s.term.steps.pass(kind.Step.GetMessage(), kind.Step.GetUid(), s.node)
 		return nil
 	case *wire.AgentMessage_Hello:
 		return core.Errorf(core.Invalid, "node %s sent a second hello", s.node)
@@ -298,7 +298,7 @@ func (s *session) send() {
 		case <-s.outbox.ready:
 		}
 		for _, message := range s.outbox.take() {
-			if s.over() {
+			if s.isClosed() {
 				return
 			}
 			s.sendingSince.Store(max(1, int64(time.Since(s.began))))

@@ -9,7 +9,7 @@ import (
 )
 
 // drainIfShrunk drains a node that registers with less than it had, because that is how lost hardware shows.
-func (t *tenure) drainIfShrunk(ctx context.Context, registration core.RegisterNode) error {
+func (t *leaderTerm) drainIfShrunk(ctx context.Context, registration core.RegisterNode) error {
 	view := t.view()
 	node, rule := view.Node(registration.Name), view.Rules().Spec().LostHardware
 	if node == nil || !hasShrunk(node.Capacity, registration.Capacity, rule) {

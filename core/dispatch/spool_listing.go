@@ -63,14 +63,14 @@ func (l *spoolListing) mayEndPendingJob(view func() *state.View) bool {
 
 // noteReboot returns the attempts that a node has kept in its spool through a reboot.
 func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt) {
-	view := s.tenure.view()
+	view := s.term.view()
 	node := view.Node(s.node)
 	if !view.Has(feature.Results) || !sameSpool(node, hello.GetNode()) || node.BootID == hello.GetNode().GetBootId() {
 		return nil
 	}
 	s.spool.beforeReboot = map[attempt]bool{}
-	if !node.RegisteredAt.After(s.tenure.outage) {
-		s.spool.lostAt = s.tenure.outage
+	if !node.RegisteredAt.After(s.term.outage) {
+		s.spool.lostAt = s.term.outage
 	}
 	if view.Rebuild().Unheard(node) {
 		s.spool.lostAt = view.Rebuild().SavedAt
@@ -106,7 +106,7 @@ func (s *session) hasLateResult(view *state.View, report core.JobReport) bool {
 		return false
 	}
 	if job := view.Job(report.Job); job.Attempt > report.Attempt {
-		s.tenure.logger.Warn("a job had finished on an unreachable node, and has been started again",
+		s.term.logger.Warn("a job had finished on an unreachable node, and has been started again",
 			"job", report.Job, "attempt", report.Attempt, "node", s.node, "state", report.State.String())
 	}
 	return true

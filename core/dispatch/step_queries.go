@@ -81,7 +81,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 
 // querySteps asks the step manager of a job. An Unavailable error means that its agent did not answer, a NotFound
 // error that the agent is too old to manage steps.
-func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuery) ([]core.Step, error) {
+func (t *leaderTerm) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuery) ([]core.Step, error) {
 	if job.HetLeader() != 0 && m.GetNotice() == "" {
 		m.Component = uint64(job.ID)
 		job = managing(t.view(), job)
@@ -90,15 +90,15 @@ func (t *tenure) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuer
 	return answer.steps, cmp.Or(err, answer.err)
 }
 
-func (t *tenure) queryNode(ctx context.Context, node string, job *core.Job, m *wire.StepQuery) (none stepAnswer, _ error) {
+func (t *leaderTerm) queryNode(ctx context.Context, node string, job *core.Job, m *wire.StepQuery) (none stepAnswer, _ error) {
 	s := t.session(node)
-	if s == nil || !s.welcomed.Load() || s.over() {
+	if s == nil || !s.welcomed.Load() || s.isClosed() {
 		return none, core.Refuse(core.Unavailable, "job_node_unreachable", node, job.DisplayID())
 	}
 	if !s.queries.supported {
 		return none, core.Refuse(core.NotFound, "steps_need_upgrade", job.DisplayID(), node)
 	}
-	if err := t.awaitTold(ctx, node); err != nil {
+	if err := t.awaitRouted(ctx, node); err != nil {
 		return none, core.Refuse(core.Unavailable, "job_node_not_asked", node, job.DisplayID(), err)
 	}
 	query := stepQuery{job: job, changes: m.GetNotice() != "" || m.GetTimeLimit() != nil, answer: make(chan stepAnswer, 1)}

@@ -77,7 +77,7 @@ func (q *stepReports) takeAll() []stepReport {
 
 // recordSteps proposes all queued steps. It runs before each batch of job ends, so that steps precede the end of
 // their job in the log. It does not retry: steps must never hold up job ends.
-func (r *reports) recordSteps(ctx context.Context) {
+func (r *reportBatcher) recordSteps(ctx context.Context) {
 	for rest := r.steps.takeAll(); len(rest) > 0; {
 		var command core.RecordSteps
 		if r.steps.history != nil {
@@ -107,7 +107,7 @@ func stepsAck(ranges ...*wire.StepRange) *wire.ControllerMessage {
 // takeSteps queues the finished steps that an agent reports. Below the feature level of steps they stay in its spool.
 // Steps of a job that the state has forgotten, or whose first node is another, are acknowledged and discarded.
 func (s *session) takeSteps(reports []*wire.StepReport) {
-	view := s.tenure.view()
+	view := s.term.view()
 	if !view.Has(feature.Steps) {
 		return
 	}
@@ -126,7 +126,7 @@ func (s *session) takeSteps(reports []*wire.StepReport) {
 			s.push(stepsAck(m.GetRange()))
 			continue
 		}
-		s.tenure.reports.steps.add(report)
+		s.term.reports.steps.add(report)
 	}
 }
 

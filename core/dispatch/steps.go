@@ -15,13 +15,13 @@ import (
 // steps passes messages between callers and hosts of steps. It keeps none of them: both ends
 // repeat what was lost. What it knows of hosts is for ending them with their job.
 type steps struct {
-	tenure *tenure
-	nodes  stepNodes
-	jobs   stepJobs
+	term  *leaderTerm
+	nodes stepNodes
+	jobs  stepJobs
 
 	mu      sync.Mutex
-	callers map[string]*caller               // guarded by mu; those that follow this controller, by name
-	hosts   map[core.JobID]map[*session]told // guarded by mu; where there may be one, beside the first node's
+	callers map[string]*caller                         // guarded by mu; those that follow this controller, by name
+	hosts   map[core.JobID]map[*session]trackedAttempt // guarded by mu; where there may be one, beside the first node's
 }
 
 // caller follows a controller, not an agent.
@@ -31,8 +31,8 @@ type caller struct {
 	bytes    atomic.Int64 // in messages
 }
 
-func newSteps(t *tenure) *steps {
-	s := &steps{tenure: t, callers: make(map[string]*caller), hosts: make(map[core.JobID]map[*session]told)}
+func newSteps(t *leaderTerm) *steps {
+	s := &steps{term: t, callers: make(map[string]*caller), hosts: make(map[core.JobID]map[*session]trackedAttempt)}
 	s.jobs.steps, s.jobs.jobs = s, make(map[core.JobID]*stepJob)
 	return s
 }
@@ -50,7 +50,7 @@ func (d *Dispatch) PostStep(ctx context.Context, m *wire.StepMessage, uid uint32
 		return errNotLeading()
 	}
 	if job := t.view().Job(core.JobID(m.GetJob())); job != nil {
-		if err := t.awaitTold(ctx, job.BatchHost()); err != nil {
+		if err := t.awaitRouted(ctx, job.BatchHost()); err != nil {
 			return err
 		}
 	}
@@ -104,8 +104,8 @@ func (s *steps) leave(name string, this *caller) {
 // pass sends a message on, or tells its sender why there is nobody to have it. node is whose agent
 // it comes from, empty for a caller that follows this controller.
 func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
-	s.tenure.relayed.messages.Add(1)
-	s.tenure.relayed.bytes.Add(uint64(proto.Size(m)))
+	s.term.relayed.messages.Add(1)
+	s.term.relayed.bytes.Add(uint64(proto.Size(m)))
 	if m == nil {
 		return
 	}
@@ -121,7 +121,7 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	answer := &wire.StepMessage{
 		Job: m.GetJob(), Attempt: m.GetAttempt(), Node: m.GetNode(), Caller: m.GetCaller(), CallerNode: m.GetCallerNode(),
 		ToCaller: !m.GetToCaller(), Manager: m.GetManager(), Undelivered: why,
-		Final: m.GetToCaller() && whyLost(s.tenure.view(), m.GetCallerNode()) != "",
+		Final: m.GetToCaller() && whyLost(s.term.view(), m.GetCallerNode()) != "",
 	}
 	if node == "" {
 		s.tell(answer, uid)
@@ -134,7 +134,7 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 // nowhere in particular. It returns why there is nobody to have it. Who is merely not connected
 // now will be.
 func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why string) {
-	view := s.tenure.view()
+	view := s.term.view()
 	job := view.Job(core.JobID(m.GetJob()))
 	switch {
 	case !runs(job, m.GetAttempt()):
@@ -144,7 +144,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	case from != "" && !holdsNode(job, from):
 		return "node " + from + " is not allocated to job " + job.DisplayID()
 	}
-	if job.State != core.JobCompleting && s.tenure.launches.has(view, job) {
+	if job.State != core.JobCompleting && s.term.launches.has(view, job) {
 		return "" // it is said again until the job is launched
 	}
 	to := recipient(view, job, m)
@@ -178,7 +178,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		return "" // it is said again until the job runs on
 	}
 	if from == "" && s.nodes.firstFallback(m.GetNode()) {
-		s.tenure.logger.Warn("a client reaches the node through the relay instead of a direct link",
+		s.term.logger.Warn("a client reaches the node through the relay instead of a direct link",
 			"node", m.GetNode(), "job", job.ID)
 	}
 	if m.GetNode() == job.BatchHost() {
@@ -187,10 +187,10 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		if !holds && !s.nodes.supportsManaged(m.GetNode()) {
 			return "job " + job.DisplayID() + " runs its script on node " + m.GetNode() + ": only the script can start tasks there"
 		}
-	} else if host := s.tenure.session(m.GetNode()); host != nil {
+	} else if host := s.term.session(m.GetNode()); host != nil {
 		s.note(host, job)
 	}
-	if now := s.tenure.view().Job(job.ID); now != job { // it may have ended before the note: look again
+	if now := s.term.view().Job(job.ID); now != job { // it may have ended before the note: look again
 		if now != nil {
 			s.settle(now)
 		}
@@ -208,8 +208,8 @@ func transit(m *wire.StepMessage, uid uint32, job *wire.Job) *wire.ControllerMes
 }
 
 func (s *steps) offer(node string, message *wire.ControllerMessage) {
-	if to := s.tenure.session(node); to != nil && to.welcomed.Load() {
-		to.offer(message)
+	if to := s.term.session(node); to != nil && to.welcomed.Load() {
+		to.pushIfRoom(message)
 	}
 }
 
@@ -233,10 +233,10 @@ func (s *steps) note(host *session, job *core.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.hosts[job.ID] == nil {
-		s.hosts[job.ID] = make(map[*session]told)
+		s.hosts[job.ID] = make(map[*session]trackedAttempt)
 	}
 	if s.hosts[job.ID][host].attempt != job.Attempt {
-		s.hosts[job.ID][host] = told{attempt: job.Attempt, standing: launched}
+		s.hosts[job.ID][host] = trackedAttempt{attempt: job.Attempt, state: launched}
 	}
 }
 
@@ -260,7 +260,7 @@ func (s *steps) settle(job *core.Job) {
 		suspended := job.State == core.JobSuspended
 		switch {
 		case job.Attempt != known.attempt || !job.State.Allocated() || job.State == core.JobCompleting:
-			host.push(s.tenure.endings.withExit(terminate(attempt{job.ID, known.attempt}, why(job))))
+			host.push(s.term.endings.withExit(terminate(attempt{job.ID, known.attempt}, terminationMessage(job))))
 			delete(s.hosts[job.ID], host)
 		case suspended != known.suspended:
 			known.suspended = suspended

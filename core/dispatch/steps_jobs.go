@@ -134,7 +134,7 @@ func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 		}
 	}
 	for _, on := range job.Placements {
-		if to := s.steps.tenure.session(on.Node); to != nil && to.joined.Load() {
+		if to := s.steps.term.session(on.Node); to != nil && to.joined.Load() {
 			s.enrol(j, &member{session: to})
 		}
 	}
@@ -211,7 +211,7 @@ func (s *stepJobs) rejoin(view *state.View, j *stepJob, name string) {
 func (s *stepJobs) grant(run attempt, key []byte) (peers []*wire.StepPeer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	view := s.steps.tenure.view() // under the lock, so that the router has yet to see the job's end
+	view := s.steps.term.view() // under the lock, so that the router has yet to see the job's end
 	job := view.Job(run.job)
 	if job == nil || job.Attempt != run.number {
 		return nil

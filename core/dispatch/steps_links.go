@@ -23,7 +23,7 @@ func (d *Dispatch) OpenStepLinks(
 	if err := t.awaitLaunch(ctx, core.JobID(q.GetJob())); err != nil {
 		return nil, err
 	}
-	if err := t.routed.await(ctx, t.view().Index(), t.done); err != nil {
+	if err := t.progress.await(ctx, t.view().Index(), t.done); err != nil {
 		return nil, err
 	}
 	view := t.view()

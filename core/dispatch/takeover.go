@@ -14,7 +14,7 @@ import (
 
 // checkTakeover keeps an agent with another spool from a node with jobs while the node's own agent may still
 // reconnect: just after an election, or until the node is down if the newcomer is a known duplicate.
-func (t *tenure) checkTakeover(newcomer *wire.RegisterNode) error {
+func (t *leaderTerm) checkTakeover(newcomer *wire.RegisterNode) error {
 	node := t.view().Node(newcomer.GetName())
 	if node == nil || node.Jobs == 0 || node.BootID == "" || sameSpool(node, newcomer) {
 		return nil
@@ -22,7 +22,7 @@ func (t *tenure) checkTakeover(newcomer *wire.RegisterNode) error {
 	t.mu.Lock()
 	duplicate, seen := t.duplicates[node.Name]
 	t.mu.Unlock()
-	if seen && duplicate != newcomer.GetAgent() || !seen && time.Since(t.began) > supplantsHeartbeats*t.config.Heartbeat {
+	if seen && duplicate != newcomer.GetAgent() || !seen && time.Since(t.began) > replaceAfterHeartbeats*t.config.Heartbeat {
 		return nil
 	}
 	return core.Errorf(core.Conflict, "duplicate node name: node %s has jobs under an agent with another spool, at %s, which "+
@@ -33,7 +33,7 @@ func (t *tenure) checkTakeover(newcomer *wire.RegisterNode) error {
 // the controllers' outage. The registration would end them now, and bill them for the outage. It leaves out the jobs
 // whose result a node will report.
 func (s *session) endJobsLostInOutage(ctx context.Context, registration core.RegisterNode) error {
-	t := s.tenure
+	t := s.term
 	view := t.view()
 	node := view.Node(registration.Name)
 	if node == nil || node.BootID == "" || registration.BootID == "" || node.BootID == registration.BootID ||

@@ -26,17 +26,17 @@ func (d *Dispatch) CheckTimeLimitChange(job *core.Job) (note string, err error) 
 			return "", core.Refuse(core.Conflict, "time_limit_needs_upgrade", node)
 		}
 	}
-	if s := t.session(node); s == nil || !s.welcomed.Load() || s.over() {
+	if s := t.session(node); s == nil || !s.welcomed.Load() || s.isClosed() {
 		note = fmt.Sprintf("node %s is unreachable: job %s keeps its previous time limit until the agent reconnects",
 			node, job.DisplayID())
 	}
 	return note, nil
 }
 
-// tellTimeLimit sends a launched job's time limit unless this session's agent already has it.
-func (r *router) tellTimeLimit(s *session, view *state.View, job *core.Job) {
+// sendTimeLimit sends a launched job's time limit unless this session's agent already has it.
+func (r *router) sendTimeLimit(s *session, view *state.View, job *core.Job) {
 	over := overtime(view, job)
-	if !s.setsTimeLimits || !s.ledger.setLimit(job, over) {
+	if !s.setsTimeLimits || !s.attempts.setLimit(job, over) {
 		return
 	}
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_TimeLimit{TimeLimit: &wire.SetTimeLimit{
@@ -56,19 +56,19 @@ func overtime(view *state.View, job *core.Job) time.Duration {
 	return over
 }
 
-// tellGrace sends SIGTERM to the steps of a job whose grace time has begun, once in a session.
-func (r *router) tellGrace(s *session, job *core.Job) {
-	entry := s.ledger.entry(job.ID)
-	if !job.InGrace() || s.ledger.of(job) != launched || entry.warned {
+// sendGrace sends SIGTERM to the steps of a job whose grace time has begun, once in a session.
+func (r *router) sendGrace(s *session, job *core.Job) {
+	entry := s.attempts.entry(job.ID)
+	if !job.InGrace() || s.attempts.stateOf(job) != launched || entry.warned {
 		return
 	}
-	s.ledger.markWarned(job.ID)
+	s.attempts.markWarned(job.ID)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: &wire.SignalJob{
 		Job: uint64(job.ID), Attempt: job.Attempt, Signal: int32(syscall.SIGTERM),
 	}}})
 }
 
-func (l *ledger) markWarned(job core.JobID) {
+func (l *attemptTracker) markWarned(job core.JobID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry := l.jobs[job]
@@ -77,11 +77,11 @@ func (l *ledger) markWarned(job core.JobID) {
 }
 
 // setLimit records that the agent has the time limit of a launched job, and reports whether that is new.
-func (l *ledger) setLimit(job *core.Job, over time.Duration) bool {
+func (l *attemptTracker) setLimit(job *core.Job, over time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry, limit := l.jobs[job.ID], job.Spec.TimeLimit
-	if entry.attempt != job.Attempt || entry.standing != launched || entry.hasLimit && entry.limit == limit && entry.over == over {
+	if entry.attempt != job.Attempt || entry.state != launched || entry.hasLimit && entry.limit == limit && entry.over == over {
 		return false
 	}
 	entry.hasLimit, entry.limit, entry.over = true, limit, over

@@ -8,12 +8,12 @@ import (
 )
 
 func TestUsageReportsAreGroupedByJobInTheirOrder(t *testing.T) {
-	var batch []filed
+	var batch []queuedReport
 	for _, node := range []string{"b", "a"} {
 		for _, job := range []core.JobID{2, 1} {
 			report := core.JobReport{Job: job}
-			batch = append(batch, filed{report: report, from: &session{node: node}, about: tasksUsage},
-				filed{report: report, node: node, about: nodeCleared})
+			batch = append(batch, queuedReport{report: report, from: &session{node: node}, kind: taskUsage},
+				queuedReport{report: report, node: node, kind: nodeCleared})
 		}
 	}
 	command := commandOf(batch).(core.ReportUsage)

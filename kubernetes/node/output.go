@@ -18,7 +18,7 @@ const maxChunk = 1 << 16 // bytes of output in one message
 
 // read answers a request for output beside everything else, until it is done or stopped. The leader limits their
 // number for each user.
-func (c *conversation) read(ctx context.Context, request *wire.ReadOutput) {
+func (c *session) read(ctx context.Context, request *wire.ReadOutput) {
 	ctx, cancel := context.WithCancel(ctx)
 	number := request.GetRequest()
 	c.mu.Lock()
@@ -44,7 +44,7 @@ func (c *conversation) read(ctx context.Context, request *wire.ReadOutput) {
 }
 
 // stop ends a request if it is being served. Its number may be used again at once.
-func (c *conversation) stop(number uint64) {
+func (c *session) stop(number uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if cancel, served := c.readers[number]; served {
@@ -54,7 +54,7 @@ func (c *conversation) stop(number uint64) {
 }
 
 // release frees the number of a request that ended by itself; after a stop it is another's.
-func (c *conversation) release(ctx context.Context, number uint64) {
+func (c *session) release(ctx context.Context, number uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if ctx.Err() == nil {
@@ -62,7 +62,7 @@ func (c *conversation) release(ctx context.Context, number uint64) {
 	}
 }
 
-func (c *conversation) send(ctx context.Context, chunk *wire.OutputChunk) error {
+func (c *session) send(ctx context.Context, chunk *wire.OutputChunk) error {
 	select {
 	case c.chunks <- chunk:
 		return nil
@@ -73,7 +73,7 @@ func (c *conversation) send(ctx context.Context, chunk *wire.OutputChunk) error 
 
 // serve sends what the first pod wrote from the request's offset on, and returns where it
 // stopped. Kubernetes keeps one stream of a pod's two: all of it is standard output.
-func (c *conversation) serve(ctx context.Context, request *wire.ReadOutput) (uint64, error) {
+func (c *session) serve(ctx context.Context, request *wire.ReadOutput) (uint64, error) {
 	offset := request.GetOffset()
 	if request.GetStream() == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		return offset, nil

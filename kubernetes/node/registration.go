@@ -106,7 +106,7 @@ func (r *registrar) connect(ctx context.Context, n *node) {
 	}
 	connected, disconnect := context.WithCancel(ctx)
 	n.disconnect, r.nodes[n.name] = disconnect, n
-	link := agent.Link{Controllers: r.Controllers, Converse: n.converse, Logger: n.logger}
+	link := agent.Link{Controllers: r.Controllers, Converse: n.runSession, Logger: n.logger}
 	r.tasks.Go(func() { link.Keep(connected) })
 }
 

@@ -91,7 +91,7 @@ func Serve(words []string) error {
 			return nil // nobody calls, or finish has closed it
 		}
 		_ = s.listener.SetDeadline(time.Time{})
-		if !s.converse(conn) {
+		if !s.serveConn(conn) {
 			return nil
 		}
 	}
@@ -129,8 +129,8 @@ func (s *server) obeySignals() {
 	}
 }
 
-// converse serves one agent until it is gone, and reports whether a job is left.
-func (s *server) converse(conn *net.UnixConn) (busy bool) {
+// serveConn serves one agent until it is gone, and reports whether a job is left.
+func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 	defer conn.Close()
 	s.mu.Lock()
 	s.conn = conn

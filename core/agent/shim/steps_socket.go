@@ -34,7 +34,7 @@ func (s *steps) accept(listener *net.UnixListener) {
 		s.mu.Lock()
 		s.callers[conn] = int(peer.Pid)
 		s.mu.Unlock()
-		go s.converse(conn)
+		go s.serveConn(conn)
 	}
 }
 
@@ -46,8 +46,8 @@ func (t socketTransport) Post(m *wire.StepMessage) {
 	chans.Offer(t, m)
 }
 
-// converse passes one srun's messages to the manager. The end of the connection means that srun has exited.
-func (s *steps) converse(conn *net.UnixConn) {
+// serveConn passes one srun's messages to the manager. The end of the connection means that srun has exited.
+func (s *steps) serveConn(conn *net.UnixConn) {
 	replies, gone := make(socketTransport, 2*steplink.Window), make(chan struct{})
 	go func() {
 		for {

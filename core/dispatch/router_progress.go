@@ -5,18 +5,18 @@ import (
 	"sync"
 )
 
-// routed is how far the router has looked: of every view up to its index, sessions were
+// routerProgress is how far the router has looked: of every view up to its index, sessions were
 // told what it says.
-type routed struct {
+type routerProgress struct {
 	mu    sync.Mutex
 	index uint64        // guarded by mu
 	moved chan struct{} // guarded by mu; closed when index is replaced
 }
 
-func newRouted() *routed { return &routed{moved: make(chan struct{})} }
+func newRouterProgress() *routerProgress { return &routerProgress{moved: make(chan struct{})} }
 
-// reach notes that the view of an index was looked at.
-func (r *routed) reach(index uint64) {
+// advance notes that the view of an index was looked at.
+func (r *routerProgress) advance(index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if index == r.index {
@@ -27,9 +27,9 @@ func (r *routed) reach(index uint64) {
 	r.moved = make(chan struct{})
 }
 
-// awaitTold returns once the agent of a node, if it is connected, has been told of every job in the current view. A
+// awaitRouted returns once the agent of a node, if it is connected, has been told of every job in the current view. A
 // request about a job must not overtake its launch.
-func (t *tenure) awaitTold(ctx context.Context, node string) error {
+func (t *leaderTerm) awaitRouted(ctx context.Context, node string) error {
 	if s := t.session(node); s != nil && s.welcomed.Load() {
 		select {
 		case <-s.reconciled:
@@ -38,11 +38,11 @@ func (t *tenure) awaitTold(ctx context.Context, node string) error {
 			return ctx.Err()
 		}
 	}
-	return t.routed.await(ctx, t.view().Index(), t.done)
+	return t.progress.await(ctx, t.view().Index(), t.done)
 }
 
 // await returns once the router has looked at an index, ctx is done or the tenure over.
-func (r *routed) await(ctx context.Context, index uint64, over <-chan struct{}) error {
+func (r *routerProgress) await(ctx context.Context, index uint64, over <-chan struct{}) error {
 	for {
 		r.mu.Lock()
 		reached, moved := r.index >= index, r.moved

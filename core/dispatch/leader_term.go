@@ -12,18 +12,18 @@ import (
 // A session that was not heard for this many heartbeats is given up, or earlier if a
 // newer agent wants its place.
 const (
-	silentHeartbeats    = 3
-	supplantsHeartbeats = 2
+	silentHeartbeats       = 3
+	replaceAfterHeartbeats = 2
 )
 
-// tenure is one Run: the sessions of one time of leading. A session belongs to its
+// leaderTerm is one Run: the sessions of one time of leading. A session belongs to its
 // tenure for good, so that nothing of an old one can leak into the next.
-type tenure struct {
+type leaderTerm struct {
 	*Dispatch
-	done         <-chan struct{} // closed when Run's time is over
-	joining      chan joining    // to the router
-	reports      *reports
-	routed       *routed
+	done         <-chan struct{}  // closed when Run's time is over
+	joins        chan joinRequest // to the router
+	reports      *reportBatcher
+	progress     *routerProgress
 	steps        *steps
 	clients      *clients
 	users        users
@@ -42,8 +42,8 @@ type tenure struct {
 	timeLimits sync.Map // the *wire.TimeLimitSupport of each node's last hello, by name
 }
 
-// joining is a session that has been welcomed and what its agent says it has.
-type joining struct {
+// joinRequest is a session that has been welcomed and what its agent says it has.
+type joinRequest struct {
 	session  *session
 	running  []attempt
 	stepJobs []*wire.StepJob
@@ -55,13 +55,13 @@ type attempt struct {
 	number uint32
 }
 
-func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
-	t := &tenure{
+func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
+	t := &leaderTerm{
 		Dispatch:   d,
 		done:       done,
-		joining:    make(chan joining),
-		reports:    newReports(d.proposer, func() int { return int(d.view().Counts().Of(core.JobRunning)) }, d.logger),
-		routed:     newRouted(),
+		joins:      make(chan joinRequest),
+		reports:    newReportBatcher(d.proposer, func() int { return int(d.view().Counts().Of(core.JobRunning)) }, d.logger),
+		progress:   newRouterProgress(),
 		sessions:   make(map[string]*session),
 		began:      time.Now(),
 		evenOnly:   make(map[string]bool),
@@ -75,19 +75,19 @@ func newTenure(d *Dispatch, done <-chan struct{}) *tenure {
 	return t
 }
 
-// admit gives a session its node's place. The same agent takes over from its own older
+// addSession gives a session its node's place. The same agent takes over from its own older
 // stream at once. Another agent of the same name, as after a restart, gets in as soon as
 // the old one has been silent; while the old one lives there are two agents with one
 // name, and the newcomer is refused.
-func (t *tenure) admit(s *session) error {
+func (t *leaderTerm) addSession(s *session) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	old := t.sessions[s.node]
-	if old != nil && old.agent != s.agent && !old.over() && old.silence() <= supplantsHeartbeats*t.config.Heartbeat {
+	if old != nil && old.agent != s.agent && !old.isClosed() && old.idleTime() <= replaceAfterHeartbeats*t.config.Heartbeat {
 		t.duplicates[s.node] = s.agent
 		return core.Errorf(core.Conflict,
 			"duplicate node name: node %s already has an agent at %s, last seen %v ago: stop that one, or give this one another name",
-			s.node, old.address, old.silence().Round(time.Millisecond))
+			s.node, old.address, old.idleTime().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
 	if delete(t.evenOnly, s.node); s.evenOnly {
@@ -102,8 +102,8 @@ func (t *tenure) admit(s *session) error {
 	return nil
 }
 
-// leave gives up a session's place, if it still has it.
-func (t *tenure) leave(s *session) {
+// removeSession gives up a session's place, if it still has it.
+func (t *leaderTerm) removeSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.sessions[s.node] == s {
@@ -113,20 +113,20 @@ func (t *tenure) leave(s *session) {
 }
 
 // session returns the session of a node, or nil.
-func (t *tenure) session(node string) *session {
+func (t *leaderTerm) session(node string) *session {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.sessions[node]
 }
 
-func (t *tenure) count() int {
+func (t *leaderTerm) count() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.sessions)
 }
 
 // endAll ends every session.
-func (t *tenure) endAll(cause error) {
+func (t *leaderTerm) endAll(cause error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range t.sessions {
@@ -135,7 +135,7 @@ func (t *tenure) endAll(cause error) {
 }
 
 // logRefusal logs why an agent was refused, once a minute for each node: agents keep retrying.
-func (t *tenure) logRefusal(s *session, err error) {
+func (t *leaderTerm) logRefusal(s *session, err error) {
 	if kind := core.KindOf(err); kind != core.Denied && kind != core.Conflict && kind != core.Invalid {
 		return
 	}

@@ -39,8 +39,8 @@ type node struct {
 	presence // only the registrar
 }
 
-// conversation is one stream to the leader. One goroutine sends and one receives.
-type conversation struct {
+// session is one stream to the leader. One goroutine sends and one receives.
+type session struct {
 	node       *node
 	stream     agent.Stream
 	registered *core.RegisterNode
@@ -51,8 +51,8 @@ type conversation struct {
 	readers map[uint64]context.CancelFunc
 }
 
-// converse keeps the node registered with the controller at an address: see agent.Link.
-func (n *node) converse(ctx context.Context, address string) (welcomed bool, err error) {
+// runSession keeps the node registered with the controller at an address: see agent.Link.
+func (n *node) runSession(ctx context.Context, address string) (welcomed bool, err error) {
 	for {
 		if welcomed, err = n.register(ctx, address); !errors.Is(err, errChanged) {
 			return welcomed, err
@@ -72,7 +72,7 @@ func (n *node) register(parent context.Context, address string) (welcomed bool, 
 	if err != nil {
 		return false, fmt.Errorf("dial controller %s: %w", address, err)
 	}
-	c := &conversation{
+	c := &session{
 		node: n, stream: stream, registered: n.registration.Load(),
 		chunks: make(chan *wire.OutputChunk), readers: map[uint64]context.CancelFunc{},
 	}
@@ -91,14 +91,14 @@ func (n *node) register(parent context.Context, address string) (welcomed bool, 
 	n.logger.Info("node registered", "addr", address)
 	notify(n.drainer.changed)
 	c.tasks.Go(func() { end(c.receive(ctx)) })
-	end(c.talk(ctx, time.Duration(max(1, first.GetWelcome().GetHeartbeatSeconds()))*time.Second))
+	end(c.sendLoop(ctx, time.Duration(max(1, first.GetWelcome().GetHeartbeatSeconds()))*time.Second))
 	_ = stream.CloseRequest() // the stream has ended, and ctx has the cause
 	_ = stream.CloseResponse()
 	c.tasks.Wait()
 	return true, context.Cause(ctx)
 }
 
-func (c *conversation) hello() *wire.AgentHello {
+func (c *session) hello() *wire.AgentHello {
 	attempts := c.node.tracker.attempts(c.node.name)
 	hello := &wire.AgentHello{
 		Node: wire.FromRegisterNode(*c.registered), Cluster: c.node.binding(attempts), TimeLimits: &wire.TimeLimitSupport{},
@@ -110,8 +110,8 @@ func (c *conversation) hello() *wire.AgentHello {
 	return hello
 }
 
-// talk sends heartbeats, output and reports.
-func (c *conversation) talk(ctx context.Context, interval time.Duration) (err error) {
+// sendLoop sends heartbeats, output and reports.
+func (c *session) sendLoop(ctx context.Context, interval time.Duration) (err error) {
 	heartbeat := time.NewTicker(interval)
 	defer heartbeat.Stop()
 	var sent map[attempt]time.Time
@@ -133,7 +133,7 @@ func (c *conversation) talk(ctx context.Context, interval time.Duration) (err er
 }
 
 // report sends the reports that are new or overdue, and returns when each pending one was last sent.
-func (c *conversation) report(before map[attempt]time.Time) (sent map[attempt]time.Time, err error) {
+func (c *session) report(before map[attempt]time.Time) (sent map[attempt]time.Time, err error) {
 	sent, reports := map[attempt]time.Time{}, &wire.JobReports{}
 	for _, report := range c.node.tracker.reports(c.node.name) {
 		this := attempt{report.Job, report.Attempt}
@@ -149,7 +149,7 @@ func (c *conversation) report(before map[attempt]time.Time) (sent map[attempt]ti
 }
 
 // receive handles the leader's messages until the stream ends. It never waits for Kubernetes.
-func (c *conversation) receive(ctx context.Context) error {
+func (c *session) receive(ctx context.Context) error {
 	n := c.node
 	for {
 		message, err := c.stream.Receive()
