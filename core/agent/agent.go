@@ -26,10 +26,10 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// sweepInterval is how often old output is looked for.
+// sweepInterval is how often old output is removed.
 const sweepInterval = 5 * time.Minute
 
-// outputRetention is how long the spool keeps what a job wrote after the job's last word.
+// outputRetention is how long the spool keeps a job's output after its last write.
 const outputRetention = 7 * 24 * time.Hour
 
 // Agent runs jobs on one node. Make it with New and call Run once.
@@ -37,7 +37,7 @@ type Agent struct {
 	cfg         Config
 	capacity    core.Resources
 	killWait    time.Duration
-	incarnation string // random, told to the controller: one process, one name
+	incarnation string // random; identifies this process to the controller
 	boot        string // of the machine
 	spoolID     string
 	cluster     atomic.Pointer[wire.ClusterBinding] // nil: the node has never registered
@@ -49,8 +49,8 @@ type Agent struct {
 
 	tmpDir string
 	mounts *wire.Mounts // nil: jobs have the agent's
-	groups bool         // jobs have control groups
-	lacks  []string     // what jobs do without here, in words
+	groups bool         // jobs have cgroups
+	lacks  []string     // descriptions of the features that this node lacks
 
 	spool    *spool.Spool
 	shims    *pool
@@ -70,8 +70,8 @@ type Agent struct {
 	unreadable map[spool.Attempt]bool
 }
 
-// New checks the configuration, measures the node and makes the spool's directories. It
-// starts nothing and leaves nothing open. Its error names what to correct.
+// New validates the configuration, inspects the node and creates the spool's directories. It starts nothing and leaves
+// nothing open. Its error names what to correct.
 func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -124,7 +124,8 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	a.gpuMeter.jobs, a.gpuMeter.rapl = map[spool.Attempt]spool.GPUUsage{}, findRAPL(machine.Root)
 	a.cluster.Store(cluster)
 	a.relay = newRelay(cfg.NodeName, a.localJobs(), logger)
-	if a.tmpDir = cfg.TmpDir; a.tmpDir == "" {
+	a.tmpDir = cfg.TmpDir
+	if a.tmpDir == "" {
 		a.tmpDir = dir.TmpDir()
 	}
 	if err := a.openVitals(); err != nil {
@@ -146,7 +147,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	return a, nil
 }
 
-// tryGroups finds out whether jobs can have control groups, and what those will not limit.
+// tryGroups finds out whether jobs can have cgroups, and which limits those cannot enforce.
 func (a *Agent) tryGroups() error {
 	if a.cfg.Groups == GroupsOff {
 		a.lacks = []string{"cgroups are disabled: memory, CPU and process limits of jobs are not enforced"}
@@ -164,12 +165,11 @@ func (a *Agent) tryGroups() error {
 	return nil
 }
 
-// Run serves until ctx is done. Jobs then run on in the hands of their shims, for the next
-// agent on the same spool, unless Config.EndJobs says otherwise: then it ends them
-// (SIGTERM, the kill wait, SIGKILL). It gives what has ended a moment to reach the leader
-// and returns nil; what was not acknowledged is told by the next agent. It returns an
-// error only if it could not begin: the spool is in use by another agent or cannot be
-// read, or no shim can be started.
+// Run serves until ctx is done. Running jobs then stay with their shims, and the next agent on the same spool adopts
+// them. With Config.EndJobs it terminates them instead: SIGTERM, the kill wait, SIGKILL. It waits briefly for the
+// leader to acknowledge finished jobs, and the next agent reports the rest.
+//
+// It returns an error only if it cannot start: the spool is in use or unreadable, or no shim can be started.
 func (a *Agent) Run(ctx context.Context) error {
 	lock, err := a.spool.Lock()
 	if err != nil {
@@ -209,7 +209,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	} else {
 		defer stop()
 	}
-	// The link outlives ctx: the last ends go out over it.
+	// The link outlives ctx, because the last reports are sent over it.
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))
 	var tasks sync.WaitGroup
 	connected := &atomic.Bool{}
@@ -238,8 +238,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	return nil
 }
 
-// detachJobs leaves what runs here to the next agent, or ends it and waits until it is
-// over. It returns the attempts that it has left.
+// detachJobs leaves the running jobs to the next agent, or terminates them and waits. It returns the attempts that it
+// has left running.
 func (a *Agent) detachJobs() (left map[spool.Attempt]bool) {
 	running, left := a.registry.close(), map[spool.Attempt]bool{}
 	if len(running) > 0 {
@@ -289,7 +289,7 @@ func (a *Agent) sweepOutput(ctx context.Context) {
 	}
 }
 
-// acknowledge forgets an end that is durable with the controllers.
+// acknowledge forgets a report that the controllers have made durable.
 func (a *Agent) acknowledge(key spool.Attempt) {
 	if !a.outbox.holds(key) {
 		return

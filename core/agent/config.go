@@ -143,7 +143,7 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// Stream is one conversation with the leader. A Connect bidirectional client stream
+// Stream is one connection to the leader. A Connect bidirectional client stream
 // satisfies it. The agent calls Send from one goroutine and Receive from another; both
 // must return once the context given to the Dialer is done.
 type Stream interface {

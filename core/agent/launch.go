@@ -17,21 +17,24 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// job is one attempt that runs here, in a shim's hands. Its goroutine waits for the end
-// and reports it; others only ask it to stop.
+// job is one attempt that runs on this node.
+//
+// launch starts its goroutine, which takes a shim from the pool, alone reads from it, reports the job's end and returns
+// the shim. Other goroutines, such as the session's, only write to the shim, under mu. A request that arrives before
+// there is a shim is stored in the job, and handTo sends it after the launch.
 type job struct {
 	attempt spool.Attempt
-	done    chan struct{} // closed when it is over and its end is in the outbox
+	done    chan struct{} // closed when it has finished and its report is in the outbox
 	hooked  bool          // its prolog and epilog run even if it is told to end before it has a shim
 
-	acknowledged atomic.Bool // the leader has its end, which may be before its goroutine returns
+	acknowledged atomic.Bool // the leader has its report, which may be before its goroutine returns
 
 	mu       sync.Mutex         // guards all below
 	shim     *shim.Client       // nil: it has none yet
 	stopped  *core.JobReport    // what to report of a job that was told to end
 	exit     *wire.JobExit      // set with stopped; nil: unknown
-	detached bool               // this agent goes; the next one will ask after the job
-	paused   *wire.SuspendJob   // the last order to suspend it or let it run on; nil: none came
+	detached bool               // this agent is stopping, and the next one will adopt the job
+	paused   *wire.SuspendJob   // the last request to suspend or resume it; nil: none came
 	moved    *wire.Share        // its share after a change of CPUs; nil: unchanged
 	limit    *wire.SetTimeLimit // the last change of its time limit; nil: none came
 	steps    jobSteps
@@ -39,8 +42,8 @@ type job struct {
 
 func newJob(attempt spool.Attempt) *job { return &job{attempt: attempt, done: make(chan struct{})} }
 
-// checkLaunch tells whether a launch can be run, and what it holds on this node. The
-// attempt is good if the message has one, even when the rest is not.
+// checkLaunch validates a launch, and returns the job's resources on this node. It returns the attempt also with an
+// error.
 func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here demand, err error) {
 	attempt = spool.Attempt{Job: core.JobID(launch.GetJob().GetId()), Number: launch.GetJob().GetAttempt()}
 	info, err := wire.ToJob(launch.GetJob())
@@ -53,7 +56,7 @@ func checkLaunch(launch *wire.Launch, node string) (attempt spool.Attempt, here 
 	return attempt, demandOf(info, node), wire.ToPayload(launch.GetPayload()).Validate()
 }
 
-// launch takes a job on, unless it was taken on before, and returns at once.
+// launch starts a job's goroutine, unless the attempt was launched before. It does not block.
 func (a *Agent) launch(launch *wire.Launch) {
 	attempt, here, invalid := checkLaunch(launch, a.cfg.NodeName)
 	if attempt.Job == 0 {
@@ -108,7 +111,7 @@ func (a *Agent) refuseLaunch(attempt spool.Attempt) {
 	})
 }
 
-// shimRequest says what a shim is to do, and gives the attempt its share of the node.
+// shimRequest builds the shim's RunJob message, and assigns the attempt its CPUs and devices.
 func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here demand) *wire.RunJob {
 	here.strict = launch.GetSlurm().GetStrict()
 	return &wire.RunJob{
@@ -119,8 +122,8 @@ func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here dem
 	}
 }
 
-// runInShim has a shim carry out an order, and another if the first was dead already. It returns how
-// that ended, unless the next agent will tell, or the end had to be found out and is told.
+// runInShim runs a job in a shim, and tries another if that one had already died. It returns false if there is nothing
+// to report: the job was detached, or recoverResult has reported it.
 func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, over bool) {
 	for range spareShims + 2 { // every spare one may be dead
 		c, err := a.shims.take()
@@ -156,7 +159,7 @@ func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, ov
 	return shim.NodeFault(a.cfg.NodeName, fmt.Errorf("shims exit before they start a job: see %s/log", a.spool.ShimDir())), true
 }
 
-// adopt waits for the end of a job that another agent process gave to a shim.
+// adopt waits for the end of a job that an earlier agent process started.
 func (a *Agent) adopt(j *job) {
 	report, err := j.shim.Follow(a.stepUpdates(j))
 	switch {
@@ -169,7 +172,7 @@ func (a *Agent) adopt(j *job) {
 	}
 }
 
-// recoverResult finds out what became of a job whose shim is dead.
+// recoverResult reports a job whose shim has died, from its record in the spool.
 func (a *Agent) recoverResult(j *job) {
 	r, err := a.spool.Read(j.attempt)
 	if err == nil && r.End != nil {
@@ -186,15 +189,15 @@ func (a *Agent) recoverResult(j *job) {
 	a.finishLost(j.attempt, a.lostWith(r))
 }
 
-// handTo gives the job to a shim, unless it was told to end or left meanwhile.
+// handTo gives the job to a shim, unless it was terminated or detached meanwhile.
 func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.stopped != nil && !j.hooked || j.detached {
+	if (j.stopped != nil && !j.hooked) || j.detached {
 		return false
 	}
 	j.shim = c
-	_ = c.Run(order) // that a shim is dead, who awaits it finds out
+	_ = c.Run(order) // Follow detects a dead shim
 	if j.stopped != nil {
 		_ = c.EndAfter(*j.stopped, wire.KillCause_KILL_CAUSE_UNSPECIFIED, j.exit)
 	}
@@ -211,7 +214,7 @@ func (j *job) handTo(c *shim.Client, order *wire.RunJob) bool {
 	return true
 }
 
-// suspend stops the job's processes or lets them run on, also those that it does not have yet.
+// suspend suspends or resumes the job, also if it has not started yet.
 func (j *job) suspend(order *wire.SuspendJob) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -221,7 +224,7 @@ func (j *job) suspend(order *wire.SuspendJob) {
 	}
 }
 
-// signal sends a signal to the processes that the job has.
+// signal sends a signal to the job's processes.
 func (j *job) signal(order *wire.SignalJob) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -246,8 +249,8 @@ func (j *job) isDetached() bool {
 	return j.detached
 }
 
-// stop tells the job to end; its report will be the given one with the exit status
-// added. The first to call decides. It does not wait for the end.
+// stop terminates the job, and does not wait. Its report will be the given one with the exit status added. Only the
+// first call counts.
 func (j *job) stop(report core.JobReport) {
 	j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED, nil)
 }
@@ -266,8 +269,7 @@ func (j *job) stopFor(report core.JobReport, cause wire.KillCause, exit *wire.Jo
 	}
 }
 
-// finish tells the leader how an attempt ended. The spool knows it already, if the job
-// came as far as a record.
+// finish reports an attempt's end to the leader. If the job has a record in the spool, the end is already there.
 func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	report.Job, report.Attempt = attempt.Job, attempt.Number
 	if report.EndedAt.IsZero() {

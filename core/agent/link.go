@@ -11,18 +11,18 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// maxRedirects bounds how often one controller's word about the leader is followed
-// without a pause: during an election two of them may name each other.
+// maxRedirects is how many redirects are followed without a pause: during an election two controllers may name each
+// other.
 const maxRedirects = 2
 
-// warningInterval is how often an operator hears that no leader can be found.
+// warningInterval is how often the log says that no leader can be found.
 const warningInterval = 30 * time.Second
 
-// Link keeps somebody who speaks for a node talking to whoever leads.
+// Link keeps a node connected to the current leader.
 type Link struct {
 	Controllers []string // API addresses, asked in turn; the leader may be at another
-	// Converse talks to the controller at an address until the stream is lost, and returns
-	// why and whether the controller had welcomed the node.
+	// Converse runs one session with the controller at an address. It returns whether the controller accepted the
+	// node's registration, and why the stream ended.
 	Converse func(ctx context.Context, address string) (welcomed bool, err error)
 	Logger   hclog.Logger
 
@@ -35,7 +35,7 @@ type Discovery interface {
 	Learn(addresses []string)
 }
 
-// Keep looks for the leader and has Converse talk to it, again and again until ctx is done.
+// Keep finds the leader and runs a session with it, and repeats that until ctx is done.
 func (l *Link) Keep(ctx context.Context) { l.run(ctx, defaultTiming()) }
 
 func (l *Link) run(ctx context.Context, pace timing) {
@@ -44,7 +44,7 @@ func (l *Link) run(ctx context.Context, pace timing) {
 		leader      string                   // named by the last one asked
 		last        string                   // the last one asked
 		redirects   int                      // followed since the last pause
-		lastWarning time.Time                // when the last was logged
+		lastWarning time.Time                // when the last warning was logged
 		refusals    = map[string]time.Time{} // by address: when its refusal was last logged
 	)
 	backoff := retry.New(pace.backoffMin, pace.backoffMax, retry.FullJitter)
@@ -97,7 +97,8 @@ func (l *Link) run(ctx context.Context, pace timing) {
 		delay := backoff.Next()
 		if !welcomed && core.KindOf(err) == core.Exhausted {
 			// Frequent retries of a whole cluster would keep the controller overloaded.
-			if delay = busy.Next(); redirected {
+			delay = busy.Next()
+			if redirected {
 				leader = address
 			}
 		}

@@ -14,8 +14,8 @@ import (
 // maxReports bounds one JobReports message.
 const maxReports = 512
 
-// outbox keeps the ends of jobs until they are acknowledged. It is level-triggered: an
-// end goes out on every new stream, and again on the same one if no answer comes.
+// outbox keeps the reports of finished jobs until they are acknowledged. A report is sent on every new stream, and
+// again on the same one if no acknowledgement comes.
 type outbox struct {
 	mu      sync.Mutex // guards pending and unsent
 	pending map[spool.Attempt]*pendingReport

@@ -9,16 +9,14 @@ import (
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
-// rememberedJobs bounds how many forgotten attempts a late or repeated launch is still
-// recognised for.
+// rememberedJobs is for how many finished attempts a late or repeated launch is still recognised.
 const rememberedJobs = 1 << 16
 
-// registry knows which attempts run here and which were ever taken on, so that each is
-// taken on once.
+// registry tracks the attempts that run or have run here, so that each is launched once.
 type registry struct {
 	mu       sync.Mutex             // guards all below
-	live     map[spool.Attempt]*job // taken on and not over
-	newest   map[core.JobID]uint32  // the highest attempt ever taken on
+	live     map[spool.Attempt]*job // launched and not finished
+	newest   map[core.JobID]uint32  // the highest attempt ever launched
 	past     []spool.Attempt        // acknowledged, oldest first from pastHead on; a ring once full
 	pastHead int
 	closed   bool
@@ -30,13 +28,13 @@ func newRegistry() *registry {
 	return &registry{live: map[spool.Attempt]*job{}, newest: map[core.JobID]uint32{}}
 }
 
-// admit takes a job on, unless this or a newer attempt was taken on before or the agent
-// is stopping. It returns the older attempts that still run here.
+// admit adds a job, unless this or a newer attempt was launched before or the agent is stopping. It returns the older
+// attempts that still run here.
 func (r *registry) admit(j *job) (older []*job, admitted bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	newest, known := r.newest[j.attempt.Job]
-	if r.closed || known && newest >= j.attempt.Number {
+	if r.closed || (known && newest >= j.attempt.Number) {
 		return nil, false
 	}
 	if known {
@@ -52,8 +50,8 @@ func (r *registry) admit(j *job) (older []*job, admitted bool) {
 	return older, true
 }
 
-// admitHost takes on a host of a job whose script runs elsewhere, unless it or one of a newer
-// attempt runs. One that is over may be followed by another.
+// admitHost adds a host for the tasks of a job whose script runs elsewhere, unless it or one of a newer attempt runs. A
+// finished host may be followed by another.
 func (r *registry) admitHost(j *job) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,7 +64,7 @@ func (r *registry) admitHost(j *job) bool {
 	return true
 }
 
-// hasSeen reports whether this or a newer attempt was taken on.
+// hasSeen reports whether this or a newer attempt was launched.
 func (r *registry) hasSeen(key spool.Attempt) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,14 +80,14 @@ func (r *registry) adopt(j *job) {
 	r.running.Add(1)
 }
 
-// markSeen notes an attempt that an earlier agent process took on.
+// markSeen notes an attempt that an earlier agent process has launched.
 func (r *registry) markSeen(key spool.Attempt) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.newest[key.Job] = max(r.newest[key.Job], key.Number)
 }
 
-// remove notes that a job runs no more.
+// remove notes that a job has finished.
 func (r *registry) remove(j *job) {
 	r.mu.Lock()
 	delete(r.live, j.attempt)

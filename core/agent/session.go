@@ -18,8 +18,12 @@ import (
 // defaultHeartbeat is used when the leader names no interval.
 const defaultHeartbeat = 5 * time.Second
 
-// session is one stream, from hello to its loss. One goroutine sends and one
-// receives; readers of output hand what they read to the sender.
+// session is the agent's end of one stream, from its hello until it is lost.
+//
+// The goroutine of runSession is the only one that calls Send. The receive goroutine handles the leader's messages, and
+// passes it the welcome. Output readers and step queries run on further goroutines, and hand their messages to the
+// sender through chunks, answers and outcomes. close waits for all of them. Jobs' goroutines outlive the session: they
+// put their reports in the agent's outbox, which each new session sends again.
 type session struct {
 	agent    *Agent
 	stream   Stream
@@ -33,8 +37,8 @@ type session struct {
 	welcome  chan time.Duration // the heartbeat interval, once
 }
 
-// runSession dials a controller and talks to it until the stream is lost, and returns why
-// and whether the controller had welcomed the node.
+// runSession dials a controller and serves the stream until it is lost. It returns whether the controller accepted the
+// registration, and why the stream ended.
 func (a *Agent) runSession(parent context.Context, address string, connected *atomic.Bool) (welcomed bool, err error) {
 	ctx, end := context.WithCancelCause(parent)
 	defer end(nil)
@@ -101,7 +105,7 @@ func (c *session) close(ctx context.Context, sent error, received <-chan error) 
 	}
 	c.readers.running.Wait()
 	c.queries.Wait()
-	if sent != nil && cause == nil { // otherwise Send failed because the conversation had ended
+	if sent != nil && cause == nil { // otherwise Send failed because the session had ended
 		return sent
 	}
 	return why
@@ -126,7 +130,7 @@ func (a *Agent) hello() *wire.AgentHello {
 			Labels:   a.cfg.Labels,
 			Capacity: a.capacity,
 			Agent:    a.incarnation,
-			BootID:   a.boot + "/" + a.spoolID, // without its spool a node knows as little of its jobs
+			BootID:   a.boot + "/" + a.spoolID, // a new spool loses the jobs as a reboot does
 			Version:  a.cfg.Version,
 			OS:       osName(),
 		}),
@@ -236,7 +240,7 @@ func (c *session) sendEnds(steps []*wire.StepReport, jobs []core.JobReport) erro
 	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: message}})
 }
 
-// sendHeartbeat also makes reports due that got no answer for long.
+// sendHeartbeat also schedules the reports again that have long been unacknowledged.
 func (c *session) sendHeartbeat() error {
 	now := time.Now()
 	c.agent.outbox.resend(now.Add(-c.agent.timing.resend))
@@ -244,7 +248,7 @@ func (c *session) sendHeartbeat() error {
 	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Heartbeat{Heartbeat: c.agent.heartbeat(now)}})
 }
 
-// send gives up on a stream that takes no message for too long.
+// send ends the session if the stream blocks for too long.
 func (c *session) send(message *wire.AgentMessage) error {
 	stuck := time.AfterFunc(c.agent.timing.send, func() {
 		c.end(fmt.Errorf("timed out: the controller read no message for %v", c.agent.timing.send))
@@ -257,7 +261,7 @@ func (c *session) send(message *wire.AgentMessage) error {
 	return nil
 }
 
-// receive carries out what the leader says. It never waits for a job or a file.
+// receive handles the leader's messages. It never waits for a job or a file.
 func (c *session) receive(ctx context.Context) (err error) {
 	defer func() { c.end(err) }()
 	welcomed := false
@@ -349,7 +353,7 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 	}
 }
 
-// terminate ends a job at the controller's word; one that does not run here is ignored.
+// terminate ends a job at the leader's request. It ignores one that does not run here.
 func (a *Agent) terminate(order *wire.Terminate) {
 	j := a.running(order.GetJob(), order.GetAttempt())
 	if j != nil {

@@ -7,16 +7,17 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// launchState is how far an attempt has come between the controller and one agent.
+// launchState is what the leader and one agent have exchanged about an attempt.
 type launchState uint8
 
 const (
-	launched    launchState = iota + 1 // the agent was told to run it, or says that it does
-	terminating                        // the agent was told to end it
-	reported                           // the agent said how it ended
+	notLaunched launchState = iota // the attempt is not tracked
+	launched                       // Launch was sent, or the agent has listed it as running
+	terminating                    // Terminate was sent
+	reported                       // the agent has reported its end
 )
 
-// trackedAttempt is what was said about one attempt of a job.
+// trackedAttempt is what one session has sent and received about a job's attempt.
 type trackedAttempt struct {
 	attempt   uint32
 	state     launchState
@@ -28,27 +29,26 @@ type trackedAttempt struct {
 	warned   bool // it was told that the grace time has begun
 }
 
-// attemptTracker keeps what one agent and its controller told each other about jobs, so that
-// each thing is said once in a session. Only the router adds and removes; the session
-// marks what was reported, before it passes the report on: whoever then sees the job
-// end in the state finds it marked.
+// attemptTracker records the attempts of one session, so that each message is sent once. Only the router adds and
+// removes entries. The session's goroutine marks a report before it queues it, so the router finds the mark when it
+// sees the job's end in the state.
 //
-// An entry stays until the state shows the attempt as over. Dropping it when the report
-// is acknowledged would let a router that looks at an older view launch the job again.
+// An entry stays until the state shows the attempt as finished. If it were dropped when the report is acknowledged, a
+// router with an older view would launch the job again.
 type attemptTracker struct {
 	mu   sync.Mutex
 	jobs map[core.JobID]trackedAttempt // guarded by mu
 }
 
-// stateOf returns the standing of a job's present attempt, 0 if nothing was said about it.
+// stateOf returns the state of a job's current attempt.
 func (l *attemptTracker) stateOf(job *core.Job) launchState {
 	if entry := l.entry(job.ID); entry.attempt == job.Attempt {
 		return entry.state
 	}
-	return 0
+	return notLaunched
 }
 
-// entry returns what was said about a job, zeros if nothing was.
+// entry returns a job's entry, or the zero value.
 func (l *attemptTracker) entry(job core.JobID) trackedAttempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -67,7 +67,7 @@ func (l *attemptTracker) remove(job core.JobID) {
 	delete(l.jobs, job)
 }
 
-// markReported notes that the agent said how an attempt ended.
+// markReported records that the agent has reported an attempt's end.
 func (l *attemptTracker) markReported(a attempt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -23,37 +23,37 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// DefaultHeartbeat is how often an agent says that it lives.
+// DefaultHeartbeat is the interval between an agent's heartbeats.
 const DefaultHeartbeat = 5 * time.Second
 
-// Stream is the controller's end of one agent's stream. One goroutine sends and another
-// receives; *connect.BidiStream is one. If Send can block on a peer that does not read,
-// the stream should be an Aborter too: Serve waits for a Send under way.
+// Stream is the controller's end of one agent's stream. One goroutine sends and another receives; *connect.BidiStream
+// is one. If Send can block on a peer that does not read, the stream should also be an Aborter, because Serve waits for
+// a Send in progress.
 type Stream interface {
 	// Receive returns the next message, io.EOF after the last.
 	Receive() (*wire.AgentMessage, error)
 	Send(*wire.ControllerMessage) error
 }
 
-// Aborter is a Stream that can be cut from the outside.
+// Aborter is a Stream that another goroutine can abort.
 type Aborter interface {
-	// Abort makes every Send and Receive, those under way too, return an error soon.
+	// Abort makes every Send and Receive fail soon, also those in progress.
 	Abort()
 }
 
-// Proposer is the door into the replicated state.
+// Proposer is the write path to the replicated state.
 type Proposer interface {
-	// Propose replicates a command and returns what applying it gave, once every earlier
-	// entry of the log is in the view too. A command that the state refused is an error.
+	// Propose replicates a command and returns the result of applying it. By then the view has every earlier entry too.
+	// A command that the state refuses is an error.
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// Heart is told that agents live. It must not block.
+// Heart receives the agents' heartbeats. It must not block.
 type Heart interface {
 	Heard(node, agent string, vitals core.Vitals)
 }
 
-// Config is what a Dispatch goes by.
+// Config configures a Dispatch.
 type Config struct {
 	Leader    string        // the name of this controller, told to agents
 	Heartbeat time.Duration // whole seconds; 0: DefaultHeartbeat
@@ -72,7 +72,7 @@ type Records interface {
 
 // Terms knows the history of leadership.
 type Terms interface {
-	// PreviousTermEnd returns when the previous leader was last at work; zero if that is unknown.
+	// PreviousTermEnd returns when the previous leader was last active; zero if that is unknown.
 	PreviousTermEnd() time.Time
 }
 
@@ -89,8 +89,7 @@ type Dispatch struct {
 	term atomic.Pointer[leaderTerm] // nil unless Run is running
 }
 
-// New returns a Dispatch that serves nobody until Run is called. view returns the newest
-// state and must not block.
+// New returns a Dispatch that refuses agents until Run is called. view returns the newest state and must not block.
 func New(config Config, view func() *state.View, proposer Proposer, heart Heart, logger hclog.Logger) *Dispatch {
 	if config.Heartbeat == 0 {
 		config.Heartbeat = DefaultHeartbeat
@@ -114,11 +113,9 @@ func (d *Dispatch) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// Serve holds one agent's session, from its hello to its end, and returns why it ended:
-// nil when the agent closed the stream, a NotLeader error when this controller does not
-// lead (any more), else an error whose text is a sentence for the agent's log. The
-// stream is used by a goroutine of Serve's until its Receive returns, so the caller must
-// close or abort the stream once Serve has returned.
+// Serve runs one agent's session, and returns why it ended: nil if the agent closed the stream, a NotLeader error if
+// this controller does not lead, or else an error for the agent's log. One of its goroutines uses the stream until
+// Receive returns, so the caller must close or abort the stream after Serve.
 func (d *Dispatch) Serve(ctx context.Context, remoteAddr string, stream Stream) error {
 	t := d.current()
 	if t == nil {

@@ -27,7 +27,7 @@ type heldReport struct {
 	cleared map[string]bool // nodes that have answered
 }
 
-// takeExits files the results of jobs whose epilog is running.
+// takeExits queues the results of jobs whose epilog is running.
 func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit) {
 	view := s.term.view()
 	for _, exit := range statuses {
@@ -44,7 +44,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 	}
 }
 
-// queueExit makes a job COMPLETING. The final report does as much, so this one may be lost.
+// queueExit makes a job COMPLETING. The final report also does, so this one may be lost.
 func (s *session) queueExit(view *state.View, report core.JobReport) {
 	job := view.Job(report.Job)
 	current := view.Has(feature.Completing) && !s.isLate(job, report) && job.State != core.JobCompleting
@@ -74,7 +74,8 @@ func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) boo
 			other.askToConfirm(job)
 		}
 	}
-	if delete(e.held, job.ID); len(held.awaited) == 0 {
+	delete(e.held, job.ID)
+	if len(held.awaited) == 0 {
 		return false
 	}
 	lazymap.Set(&e.held, job.ID, held)
@@ -93,7 +94,7 @@ func (s *session) askToConfirm(job *core.Job) {
 // delaysEnd reports whether the end of a job waits for the session's node, which is not its first. However the job
 // ends, tasks may still run there, and their last output reaches srun only while it holds its nodes.
 func (s *session) delaysEnd(view *state.View) bool {
-	return s.hasEpilog || s.confirmsEnds && whyLost(view, s.node) == ""
+	return s.hasEpilog || (s.confirmsEnds && whyLost(view, s.node) == "")
 }
 
 // withExit adds the job's exit to a Terminate message, if its first node has told it.
@@ -106,7 +107,7 @@ func (e *endings) withExit(m *wire.ControllerMessage) *wire.ControllerMessage {
 	return m
 }
 
-// takeCleared notes that nothing of these attempts is left on the session's node, and files the reports that waited
+// takeCleared notes that nothing of these attempts is left on the session's node, and queues the reports that waited
 // only for that.
 func (s *session) takeCleared(attempts []*wire.RunningJob) {
 	e := &s.term.endings
@@ -119,7 +120,8 @@ func (s *session) takeCleared(attempts []*wire.RunningJob) {
 			continue
 		}
 		held.cleared[s.node] = true
-		if delete(held.awaited, s.node); len(held.awaited) == 0 {
+		delete(held.awaited, s.node)
+		if len(held.awaited) == 0 {
 			delete(e.held, held.report.Job)
 			s.term.reports.add(held.queuedReport)
 		}

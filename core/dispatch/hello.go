@@ -12,7 +12,7 @@ import (
 // registerTimeout bounds the wait for a registration to be replicated.
 const registerTimeout = 10 * time.Second
 
-// awaitHello returns the agent's first message, checked.
+// awaitHello returns the agent's first message, validated.
 func (s *session) awaitHello(ctx context.Context, incoming <-chan received, tick <-chan time.Time) (*wire.AgentHello, error) {
 	message, err := s.next(ctx, incoming, tick)
 	if err != nil {
@@ -31,19 +31,15 @@ func (s *session) awaitHello(ctx context.Context, incoming <-chan received, tick
 	return hello, nil
 }
 
-// register takes the node's place, registers it, queues Welcome and hands the session to
-// the router. If it fails the place is free again.
+// register adds the session, replicates the node's registration, queues Welcome and hands the session to the router.
+// After an error the session is removed again.
 func (s *session) register(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) (err error) {
 	registration := wire.ToRegisterNode(hello.GetNode())
 	if registration.Address == "" {
 		registration.Address = host(s.address)
 	}
 	s.node, s.agent = registration.Name, registration.Agent
-	s.calls.defined, s.readsForOthers = hello.GetCommands(), hello.GetReadsForOthers()
-	s.discovers = hello.GetDiscovers()
-	s.queries.supported, s.evenOnly = hello.GetStepQueries(), !hello.GetUnequalShares()
-	s.hooksAtAllocation, s.takesSlurmSettings = hello.GetHooksAtAllocation(), hello.GetSlurmSettings()
-	s.hasEpilog, s.confirmsEnds, s.settings = hello.GetEpilog(), hello.GetConfirmsEnds(), hello.GetSettings()
+	s.readCapabilities(hello)
 	if err := s.term.checkCluster(hello); err != nil {
 		s.term.refusedNodes.note(s.node)
 		return err
@@ -79,8 +75,8 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 			return core.Errorf(core.KindOf(err), "drain node %s: %w", s.node, err)
 		}
 	}
-	// Its success proves that this controller leads and that the view has all that was
-	// committed before: a job whose end another leader acknowledged is over in it.
+	// Its success proves that this controller leads, and that the view has everything committed before. So a job whose
+	// end another leader has acknowledged is finished in the view.
 	if _, err := s.term.proposer.Propose(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
@@ -91,7 +87,7 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	s.term.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.term.timeLimits.Store(s.node, hello.GetTimeLimits())
-	s.lastReceived.Store(int64(time.Since(s.began))) // nobody listened meanwhile
+	s.lastReceived.Store(int64(time.Since(s.began))) // no message was read during the registration
 	s.spool.awaitReports()
 	s.checks = checksFor(s.term.view(), s.node)
 	s.outbox.begin(welcome(s.term.config, s.term.binding(), s.checks), &s.welcomed)
@@ -102,8 +98,22 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	return s.joinRouter(ctx, join)
 }
 
-// joinRouter hands the session to the router and returns once that has noted what the agent runs: a report taken
-// before would be forgotten, and the agent told to end what has ended.
+// readCapabilities notes which messages the agent understands, and how it is configured.
+func (s *session) readCapabilities(hello *wire.AgentHello) {
+	s.calls.defined = hello.GetCommands()
+	s.queries.supported = hello.GetStepQueries()
+	s.readsForOthers = hello.GetReadsForOthers()
+	s.discovers = hello.GetDiscovers()
+	s.evenOnly = !hello.GetUnequalShares()
+	s.hooksAtAllocation = hello.GetHooksAtAllocation()
+	s.takesSlurmSettings = hello.GetSlurmSettings()
+	s.hasEpilog = hello.GetEpilog()
+	s.confirmsEnds = hello.GetConfirmsEnds()
+	s.settings = hello.GetSettings()
+}
+
+// joinRouter hands the session to the router, and returns once that has recorded the agent's running jobs. A report
+// that was handled earlier would be forgotten, and the agent told to terminate a finished job.
 func (s *session) joinRouter(ctx context.Context, join joinRequest) error {
 	joins := s.term.joins
 	for {

@@ -9,18 +9,17 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A session that was not heard for this many heartbeats is given up, or earlier if a
-// newer agent wants its place.
+// A session ends after this many missed heartbeats, or after fewer if another agent registers its node.
 const (
 	silentHeartbeats       = 3
 	replaceAfterHeartbeats = 2
 )
 
-// leaderTerm is one Run: the sessions of one time of leading. A session belongs to its
-// tenure for good, so that nothing of an old one can leak into the next.
+// leaderTerm is the state of one Run, which lasts while this controller leads. A session belongs to one term, so
+// nothing from an old term can affect the next.
 type leaderTerm struct {
 	*Dispatch
-	done         <-chan struct{}  // closed when Run's time is over
+	done         <-chan struct{}  // closed when the term ends
 	joins        chan joinRequest // to the router
 	reports      *reportBatcher
 	progress     *routerProgress
@@ -32,7 +31,7 @@ type leaderTerm struct {
 	refusals     loglimit.Refusals
 	refusedNodes refusedNodes
 	began        time.Time
-	outage       time.Time // when the previous leader was last at work; zero: unknown
+	outage       time.Time // when the previous leader was last active; zero: unknown
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node
@@ -42,7 +41,7 @@ type leaderTerm struct {
 	timeLimits sync.Map // the *wire.TimeLimitSupport of each node's last hello, by name
 }
 
-// joinRequest is a session that has been welcomed and what its agent says it has.
+// joinRequest hands a registered session to the router, with the jobs that its agent has listed.
 type joinRequest struct {
 	session  *session
 	running  []attempt
@@ -75,10 +74,9 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 	return t
 }
 
-// addSession gives a session its node's place. The same agent takes over from its own older
-// stream at once. Another agent of the same name, as after a restart, gets in as soon as
-// the old one has been silent; while the old one lives there are two agents with one
-// name, and the newcomer is refused.
+// addSession makes a session that of its node. A new stream of the same agent replaces the old one at once. Another
+// agent with the same node name, as after a restart, replaces it once it has been silent. Until then the name is a
+// duplicate, and the new agent is refused.
 func (t *leaderTerm) addSession(s *session) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -90,7 +88,8 @@ func (t *leaderTerm) addSession(s *session) error {
 			s.node, old.address, old.idleTime().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
-	if delete(t.evenOnly, s.node); s.evenOnly {
+	delete(t.evenOnly, s.node)
+	if s.evenOnly {
 		t.evenOnly[s.node] = true
 	}
 	if _, seen := t.duplicates[s.node]; !seen {
@@ -102,7 +101,7 @@ func (t *leaderTerm) addSession(s *session) error {
 	return nil
 }
 
-// removeSession gives up a session's place, if it still has it.
+// removeSession removes a session, unless a newer one has replaced it.
 func (t *leaderTerm) removeSession(s *session) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -18,9 +18,9 @@ const (
 	maxOfferedBytes = 16 << 20
 )
 
-// outbox is what waits to be sent to one agent, in order. Whoever fills it never waits.
+// outbox queues the messages to one agent, in order. Adding never blocks.
 type outbox struct {
-	ready chan struct{} // holds a token while something may wait
+	ready chan struct{} // holds a token while messages may be waiting
 
 	mu      sync.Mutex
 	waiting []*wire.ControllerMessage // guarded by mu
@@ -61,7 +61,7 @@ func (o *outbox) reserve(size int) bool {
 	return true
 }
 
-// take returns all that waits.
+// take removes and returns all waiting messages.
 func (o *outbox) take() []*wire.ControllerMessage {
 	o.mu.Lock()
 	defer o.mu.Unlock()

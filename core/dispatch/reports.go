@@ -23,47 +23,50 @@ const (
 	firstRetry        = 100 * time.Millisecond
 	lastRetry         = 5 * time.Second
 
-	// batchInterval is how long at least a command is after the one before, while other jobs run. Each costs a look at the
-	// queue, a plan and two entries of the log, whether one job has ended or many: that would limit how many can be.
+	// batchInterval is the shortest time between two commands while other jobs run. Each command causes a scheduling
+	// cycle and two log entries, however many jobs it ends.
 	batchInterval = 10 * time.Millisecond
 )
 
-// reportBatcher gathers what all agents report into commands. One command is under way at any
-// time; what comes meanwhile makes the next, so an idle cluster waits for nothing and a
-// busy one writes few entries.
+// reportBatcher combines the reports of all agents into commands. One command is in progress at a time, and the reports
+// that arrive meanwhile form the next. So an idle cluster has no delay, and a busy one writes few entries.
+//
+// The sessions' goroutines and the router add reports under mu. The goroutine of run takes a batch, and owns it until
+// it has pushed the acknowledgements to the sessions' outboxes. An agent keeps each report until then, so a batch that
+// is lost with the leadership is reported again.
 type reportBatcher struct {
 	proposer Proposer
-	running  func() int // how many jobs do
+	running  func() int // the number of running jobs
 	logger   hclog.Logger
 	steps    *stepReports
-	ready    chan struct{} // holds a token while something may wait
+	ready    chan struct{} // holds a token while reports may be waiting
 
 	mu      sync.Mutex
 	waiting []queuedReport // guarded by mu
 }
 
-// queuedReport is a report and the session to tell when it is durable; nil: nobody.
+// queuedReport is a report, and the session that gets its acknowledgement, or nil.
 type queuedReport struct {
 	report core.JobReport
 	from   *session
 	kind   reportKind
 	node   string // with nodeCleared
-	more   bool   // of the same report follows: it is not to be acknowledged yet
+	more   bool   // another part of the same report follows, and is acknowledged instead
 }
 
-// reportKind is what a report is about.
+// reportKind says which command a report becomes.
 type reportKind uint8
 
 const (
-	jobEnd         reportKind = iota // a job is over
-	taskUsage                        // what its tasks used on a node where its script did not run
-	nodeDrain                        // no job, only that the session's node must take no more of them
-	otherNodeFault                   // the session's node has failed a job whose script runs elsewhere; filed as jobEnd
+	jobEnd         reportKind = iota // a job has finished
+	taskUsage                        // the usage of a job's tasks on a node that did not run its script
+	nodeDrain                        // the session's node must be drained
+	otherNodeFault                   // the session's node has failed a job whose script runs elsewhere; queued as jobEnd
 	lateResult                       // a job that was presumed lost has a result
 	nodeCleared                      // nothing is left of a job on one of its nodes
 )
 
-// batch returns the subject with whose reports this one's share a command. The nodes of a wide job alternate between two.
+// batch returns the kind with which this one shares a command. The nodes of a wide job alternate between two.
 func (s reportKind) batch() reportKind {
 	if s == nodeCleared {
 		return taskUsage
@@ -75,7 +78,7 @@ func newReportBatcher(proposer Proposer, running func() int, logger hclog.Logger
 	return &reportBatcher{proposer: proposer, running: running, logger: logger, steps: newStepReports(), ready: make(chan struct{}, 1)}
 }
 
-// add files a report and returns whether there was room. It does not block.
+// add queues a report, and returns false if the queue is full. It does not block.
 func (r *reportBatcher) add(report queuedReport) bool {
 	r.mu.Lock()
 	full := len(r.waiting) >= maxWaitingReports
@@ -111,8 +114,8 @@ func (r *reportBatcher) take() []queuedReport {
 	return batch
 }
 
-// run proposes what is filed until ctx is done. What is not durable by then is not
-// acknowledged either: agents report it again to the next leader.
+// run proposes the queued reports until ctx is done. Those that are not durable by then are not acknowledged, and
+// agents send them again to the next leader.
 func (r *reportBatcher) run(ctx context.Context) {
 	var last time.Time
 	for {
@@ -135,14 +138,14 @@ func (r *reportBatcher) run(ctx context.Context) {
 	}
 }
 
-// othersRunning reports whether more jobs run than those that have ended by what is filed.
+// othersRunning reports whether more jobs run than the queued reports will end.
 func (r *reportBatcher) othersRunning() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.running() > len(r.waiting)
 }
 
-// commitBatch proposes a batch until it is in, and acknowledges it.
+// commitBatch proposes a batch until it is applied, and acknowledges it.
 func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 	command := commandOf(batch)
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
@@ -202,8 +205,8 @@ func (r *reportBatcher) propose(ctx context.Context, command core.Command) error
 	return err
 }
 
-// splitBatch finds the report for which a batch was refused, so that it holds up no other.
-// Its agent is told by the end of its session.
+// splitBatch bisects a refused batch, so that the invalid report does not delay the others. That report's session is
+// ended with the error.
 func (r *reportBatcher) splitBatch(ctx context.Context, batch []queuedReport, cause error) {
 	if half := len(batch) / 2; half > 0 {
 		r.commitBatch(ctx, batch[:half])
@@ -233,9 +236,9 @@ func ack(jobs []*wire.RunningJob) *wire.ControllerMessage {
 	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Ack{Ack: &wire.ReportsAck{Jobs: jobs}}}
 }
 
-// takeReports files what an agent reports. What is about an attempt that the state knows
-// to be over, or whose script runs elsewhere, is acknowledged at once and has no effect, but for what
-// its tasks used here, a result that replaces a presumed loss, and unless the node must take no more jobs after it.
+// takeReports queues an agent's reports. A report about an attempt that has finished, or whose script runs elsewhere,
+// is acknowledged at once. Only these parts of it are kept: its tasks' usage, a result that replaces a presumed loss,
+// and a fault of the node.
 func (s *session) takeReports(messages []*wire.JobReport) error {
 	view := s.term.view()
 	var ignored []*wire.RunningJob
@@ -254,7 +257,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 			continue
 		}
 		for i, about := range kinds {
-			if about == otherNodeFault { // comes last; the rest of the report is filed already
+			if about == otherNodeFault { // it comes last, so the rest of the report is already queued
 				end := core.JobNodeFail
 				if s.prologFailed(report) {
 					end = core.JobBootFail
@@ -278,7 +281,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 	return nil
 }
 
-// interpret puts a report in the leader's terms: its clock, and whose fault a failed launch is.
+// interpret converts a report's times to the leader's clock, and decides whether a failed launch is the node's fault.
 func (s *session) interpret(view *state.View, report core.JobReport) core.JobReport {
 	report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
 	report = s.blameReboot(report)
@@ -303,27 +306,28 @@ func (s *session) toTaskFailure(reported core.TaskFailure) core.TaskFailure {
 	if reported.Node == "" {
 		return core.TaskFailure{}
 	}
-	reported.Node, reported.At = cut(reported.Node, core.MaxNameBytes), between(s.clock.convert(reported.At), time.Unix(0, 0), time.Now()).UTC()
+	reported.Node = cut(reported.Node, core.MaxNameBytes)
+	reported.At = between(s.clock.convert(reported.At), time.Unix(0, 0), time.Now()).UTC()
 	return reported
 }
 
 // failsJob reports whether a report from a node that only runs a job's tasks ends the attempt.
 func (s *session) failsJob(job *core.Job, report core.JobReport) bool {
-	return (report.FaultyNode != "" || report.State == core.JobNodeFail || s.prologFailed(report)) &&
-		job.Attempt == report.Attempt && holdsNode(job, s.node) && !job.Spec.On().NoKill &&
-		(job.State == core.JobRunning || job.State == core.JobSuspended)
+	nodeFailed := report.FaultyNode != "" || report.State == core.JobNodeFail || s.prologFailed(report)
+	active := job.State == core.JobRunning || job.State == core.JobSuspended
+	runsHere := active && job.Attempt == report.Attempt && holdsNode(job, s.node)
+	return nodeFailed && runsHere && !job.Spec.On().NoKill
 }
 
-// isLate reports whether a report has no effect on its job: the state is done with what it is about, or
-// that runs elsewhere. The view has everything that was committed before the session began, and
-// what has begun since was launched by what it says. So it has heard of whatever an honest agent
-// reports; an agent that is ahead of it means to end a job as soon as that starts somewhere.
+// isLate reports whether a report cannot end its job, because the attempt has finished or its script runs elsewhere.
+// The view has everything committed before the session began, and every later launch came from it. So it knows every
+// attempt that a correct agent reports, and a report that is ahead of it would end a job as soon as it starts.
 func (s *session) isLate(job *core.Job, report core.JobReport) bool {
 	return job == nil || job.Attempt != report.Attempt || !job.State.Allocated() ||
 		job.BatchHost() != s.node // it is about a host of the job's tasks there
 }
 
-// kindsOf says what a report has to be filed for; none: it has no effect.
+// kindsOf returns the kinds under which a report is queued. Without any it has no effect.
 func (s *session) kindsOf(view *state.View, report core.JobReport) (kinds []reportKind) {
 	job, node := view.Job(report.Job), view.Node(s.node)
 	if s.hasLateResult(view, report) {
@@ -335,14 +339,15 @@ func (s *session) kindsOf(view *state.View, report core.JobReport) (kinds []repo
 		s.attempts.markReported(attempt{report.Job, report.Attempt})
 		return []reportKind{jobEnd}
 	}
-	told := len(kinds) > 0 || job == nil || job.Attempt == report.Attempt && job.BatchHost() == s.node // how the script ended, or nobody can be told
-	if !told && report.Usage != (core.Usage{}) {
+	ranScript := job != nil && job.Attempt == report.Attempt && job.BatchHost() == s.node
+	aboutTasks := job != nil && !ranScript && len(kinds) == 0
+	if aboutTasks && report.Usage != (core.Usage{}) {
 		kinds = append(kinds, taskUsage)
 	}
 	if report.Drain != "" && node != nil && !node.Drain { // a reason that is there stays
 		kinds = append(kinds, nodeDrain)
 	}
-	if !told && s.failsJob(job, report) {
+	if aboutTasks && s.failsJob(job, report) {
 		kinds = append(kinds, otherNodeFault)
 	}
 	return kinds

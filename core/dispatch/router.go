@@ -13,16 +13,15 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// router tells sessions what the state wants of their agents. It is one goroutine: it
-// sees views in order, and only it adds to the sessions' ledgers, so a decision made
-// from an older view can never follow one made from a newer. It touches only the
-// sessions of jobs that changed, and waits for none.
+// router sends each agent the launches and terminations that the state requires. It is one goroutine, which sees the
+// views in order and alone adds to the sessions' attempt trackers. So a decision from an older view never follows one
+// from a newer. It visits only the sessions of changed jobs, and never waits for one.
 type router struct {
 	term      *leaderTerm
-	index     uint64                  // of the last view looked at
+	index     uint64                  // of the last view that was processed
 	restored  uint64                  // when the state in it was restored from a backup
-	joined    map[string]*session     // by node; possibly over
-	sessionOf map[core.JobID]*session // whose ledger has the job; possibly over
+	joined    map[string]*session     // by node; some may be closed
+	sessionOf map[core.JobID]*session // the session that tracks the job; some may be closed
 	waiting   map[core.JobID]bool     // jobs whose launch is held
 	rules     *cluster.Rules          // of the last view
 	topology  *core.Topology          // the default, as the joined agents know it
@@ -41,7 +40,7 @@ func newRouter(t *leaderTerm) *router {
 
 // run follows the state until ctx is done.
 func (r *router) run(ctx context.Context) {
-	view := r.term.view() // nobody has joined: there is nothing to say yet
+	view := r.term.view() // no session has joined yet, so there is nothing to send
 	r.index, r.restored = view.Index(), view.Restored()
 	for {
 		view := r.term.view()
@@ -57,16 +56,17 @@ func (r *router) run(ctx context.Context) {
 	}
 }
 
-// syncView looks at what changed since the last view.
+// syncView processes the changes since the last view.
 func (r *router) syncView(view *state.View) {
-	if view.Index() < r.index || view.Restored() != r.restored { // what agents know may be untrue
+	if view.Index() < r.index || view.Restored() != r.restored { // the agents' jobs may no longer be those of the state
 		r.term.endAll(core.Errorf(core.Unavailable, "the cluster's state was restored from a backup: reconnect"))
 		clear(r.joined)
 		clear(r.sessionOf)
 		r.term.steps.jobs.clear()
 	} else {
 		network := topology.Of(view).Default()
-		if r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm || !reflect.DeepEqual(r.topology, network.Topology) {
+		slurmChanged := r.rules == nil || r.rules.Spec().Slurm != view.Rules().Spec().Slurm
+		if slurmChanged || !reflect.DeepEqual(r.topology, network.Topology) {
 			r.topology = network.Topology
 			for _, s := range r.joined {
 				s.sendSlurmSettings(view)
@@ -92,14 +92,14 @@ func (r *router) syncView(view *state.View) {
 	r.term.progress.advance(r.index)
 }
 
-// reconcileSession brings together what a newly connected agent has and what the state wants
-// of it. What the state does not hold as running there, agents must end: it was given
-// up for lost, or is unknown. Its report is acknowledged when it comes, without effect.
+// reconcileSession compares the jobs of a newly connected agent with the state. The agent must terminate any job that
+// the state does not show as running there, because it was presumed lost or is unknown. The report of such a job is
+// acknowledged without effect.
 func (r *router) reconcileSession(join joinRequest) {
 	s := join.session
 	defer close(s.reconciled)
 	if r.term.session(s.node) != s {
-		return // a newer connection of the node has its place
+		return // a newer connection of the node has replaced it
 	}
 	view := r.term.view()
 	r.joined[s.node] = s
@@ -118,7 +118,7 @@ func (r *router) reconcileSession(join joinRequest) {
 		}
 		r.track(s, job, launched)
 		if job.Paused().Suspended() {
-			r.suspend(s, job) // what it was told last, nobody remembers
+			r.suspend(s, job) // the new session does not know what the last one sent
 		}
 	}
 	for job := range view.JobsOn(s.node) {
@@ -129,7 +129,7 @@ func (r *router) reconcileSession(join joinRequest) {
 	}
 }
 
-// syncJob compares one job with what agents were told about it, and tells them the rest.
+// syncJob compares one job with what its agent was sent, and sends what is missing.
 func (r *router) syncJob(view *state.View, job *core.Job) {
 	r.term.steps.jobs.observe(view, job)
 	r.forgetEnded(job)
@@ -143,34 +143,38 @@ func (r *router) syncJob(view *state.View, job *core.Job) {
 	current := s.attempts.stateOf(job)
 	r.sendTimeLimit(s, view, job)
 	r.sendGrace(s, job)
+	completing := job.State == core.JobCompleting
+	suspended := job.State == core.JobSuspended
 	switch {
-	case job.State != core.JobCompleting && current == 0 && wasRestored(view, job):
+	case current == notLaunched && completing:
+		// The agent lists every attempt that it has received, so it never got this one, and will never report its end.
+		r.reportNotLaunched(s, job, core.JobReport{
+			State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt,
+		})
+	case current == notLaunched && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
 		r.reportNotLaunched(s, job, core.JobReport{
 			State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "running in the restored snapshot, but unknown to its node",
 			EndedAt: view.SavedAt(),
 		})
-	case job.State != core.JobCompleting && current == 0 && r.holdLaunch(view, job):
-	case job.State != core.JobCompleting && current == 0:
+	case current == notLaunched:
+		if r.holdLaunch(view, job) {
+			return
+		}
 		r.launch(s, view, job)
-		if job.State == core.JobSuspended {
+		if suspended {
 			r.suspend(s, job)
 		}
-	case current == launched && (job.State == core.JobSuspended) != s.attempts.entry(job.ID).suspended && job.State != core.JobCompleting:
-		r.suspend(s, job)
-	case job.State == core.JobCompleting && current == launched:
+	case current == launched && completing:
 		s.push(withCause(job, terminate(attempt{job.ID, job.Attempt}, terminationMessage(job))))
 		r.track(s, job, terminating)
-	case job.State == core.JobCompleting && current == 0:
-		// The agent lists all it ever received, so it never heard of this one and never
-		// will: nobody else can say that it is over.
-		r.reportNotLaunched(s, job, core.JobReport{State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt})
+	case current == launched && suspended != s.attempts.entry(job.ID).suspended:
+		r.suspend(s, job)
 	}
 }
 
-// forgetEnded closes the account of an attempt that the state no longer holds as running: it
-// is over, or the job was queued again. If the agent did not say so itself it still runs
-// it, as after NODE_FAIL, and must end it.
+// forgetEnded stops tracking an attempt that has finished or was requeued. If its agent did not report that end, as
+// after NODE_FAIL, it still runs the attempt and must terminate it.
 func (r *router) forgetEnded(job *core.Job) {
 	holder := r.sessionOf[job.ID]
 	if holder == nil {
@@ -187,7 +191,7 @@ func (r *router) forgetEnded(job *core.Job) {
 	delete(r.sessionOf, job.ID)
 }
 
-// track writes down what an agent now knows of a job.
+// track records what an agent knows of a job.
 func (r *router) track(s *session, job *core.Job, current launchState) {
 	s.attempts.set(job.ID, trackedAttempt{attempt: job.Attempt, state: current})
 	r.sessionOf[job.ID] = s
@@ -210,8 +214,7 @@ func suspension(job *core.Job) *wire.ControllerMessage {
 	}}}
 }
 
-// launch tells an agent to run a job. One that has run this attempt before, and whose
-// memory of it is longer than ours, answers with its report instead.
+// launch tells an agent to run a job. An agent that has already run this attempt answers with its report instead.
 func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	payload := view.Payload(job.ID)
 	if payload == nil {
@@ -244,22 +247,22 @@ func addresses(view *state.View, job *core.Job) (all []string) {
 	return all
 }
 
-// reportNotLaunched reports the end of an attempt in the place of an agent that never had it.
+// reportNotLaunched reports the end of an attempt on behalf of an agent that never received it.
 func (r *router) reportNotLaunched(s *session, job *core.Job, report core.JobReport) {
 	report.Job, report.Attempt = job.ID, job.Attempt
 	r.track(s, job, reported)
 	if !r.term.reports.add(queuedReport{report: report}) {
-		s.end(errTooManyReports()) // the next session comes to the same point
+		s.end(errTooManyReports()) // the next session repeats this
 	}
 }
 
-// wasRestored reports whether a job that holds nodes was running when the state was saved
-// that was restored or recovered last: any later start has a higher index.
+// wasRestored reports whether an allocated job was already running in the last restored or recovered state: any later
+// start has a higher index.
 func wasRestored(view *state.View, job *core.Job) bool {
 	return view.Restored() > 0 && job.ModifyIndex <= view.Restored()
 }
 
-// terminationMessage says in words why a job must end.
+// terminationMessage says why a job must end.
 func terminationMessage(job *core.Job) string {
 	if job.CancelledBy != "" {
 		return "cancelled by " + job.CancelledBy
@@ -279,7 +282,7 @@ func terminationMessage(job *core.Job) string {
 // killCause returns why the processes of a job, which may be nil, must end.
 func killCause(job *core.Job) wire.KillCause {
 	switch {
-	case job == nil || job.CancelledBy != "" || job.Spec.On().HetOffset > 0 && job.Result != 0:
+	case job == nil || job.CancelledBy != "" || (job.Spec.On().HetOffset > 0 && job.Result != 0):
 		return wire.KillCause_KILL_CAUSE_UNSPECIFIED
 	case job.State != core.JobCompleting: // the attempt ended without a report from its first node
 		return wire.KillCause_KILL_CAUSE_NODE_FAILURE

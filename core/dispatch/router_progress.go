@@ -5,8 +5,7 @@ import (
 	"sync"
 )
 
-// routerProgress is how far the router has looked: of every view up to its index, sessions were
-// told what it says.
+// routerProgress is the index up to which the router has queued the messages of every view.
 type routerProgress struct {
 	mu    sync.Mutex
 	index uint64        // guarded by mu
@@ -15,7 +14,7 @@ type routerProgress struct {
 
 func newRouterProgress() *routerProgress { return &routerProgress{moved: make(chan struct{})} }
 
-// advance notes that the view of an index was looked at.
+// advance records that the view of an index was processed.
 func (r *routerProgress) advance(index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -27,8 +26,8 @@ func (r *routerProgress) advance(index uint64) {
 	r.moved = make(chan struct{})
 }
 
-// awaitRouted returns once the agent of a node, if it is connected, has been told of every job in the current view. A
-// request about a job must not overtake its launch.
+// awaitRouted returns once the launch of every job in the current view is queued for a node's agent, if that is
+// connected. A request about a job must not overtake its launch.
 func (t *leaderTerm) awaitRouted(ctx context.Context, node string) error {
 	if s := t.session(node); s != nil && s.welcomed.Load() {
 		select {
@@ -41,7 +40,7 @@ func (t *leaderTerm) awaitRouted(ctx context.Context, node string) error {
 	return t.progress.await(ctx, t.view().Index(), t.done)
 }
 
-// await returns once the router has looked at an index, ctx is done or the tenure over.
+// await returns once the router has processed an index, ctx is done, or the term has ended.
 func (r *routerProgress) await(ctx context.Context, index uint64, over <-chan struct{}) error {
 	for {
 		r.mu.Lock()

@@ -18,14 +18,19 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// session is one agent's stream. Three goroutines serve it: serve's own, which does
-// everything that is about the session; one that sends; one that receives. None of them
-// waits for another session, and nobody else waits for any of them.
+// session is the leader's end of one agent's stream. It has three goroutines, and none of them waits for another
+// session.
+//
+// The receive goroutine passes each message to the goroutine of serve over an unbuffered channel, and does not use it
+// afterwards. That goroutine registers the agent and handles its messages. It sets the session's plain fields before
+// joinRouter; from then on the router owns checks and slurm, and the others are constant or marked with their owner.
+// Any goroutine may push a message to the outbox, which never blocks. The send goroutine takes the messages from there,
+// and is the only one that calls Send. end stops all three, and serve waits for the sender.
 type session struct {
 	term    *leaderTerm
 	stream  Stream
 	began   time.Time
-	node    string // node, agent and address are set before others see the session
+	node    string // node, agent and address are set before addSession
 	agent   string
 	address string
 
@@ -36,12 +41,12 @@ type session struct {
 	outputs  *outputs
 	queries  stepQueries
 	calls    commandCalls
-	checks   *wire.Checks // that the agent was told of last; once it has joined the router's alone
+	checks   *wire.Checks // last sent to the agent; only the router after joinRouter
 
 	welcomed     atomic.Bool  // the outbox begins with Welcome
 	joined       atomic.Bool  // the jobs that its hello lists for direct links are reconciled
-	lastReceived atomic.Int64 // of began: when the last message came, as a time.Duration
-	sendingSince atomic.Int64 // of began: when the Send under way began; 0: none is
+	lastReceived atomic.Int64 // when the last message arrived, as a time.Duration since began
+	sendingSince atomic.Int64 // when the Send in progress began, likewise; 0: there is none
 
 	reconciled chan struct{} // closed once the router has compared the hello with the state
 
@@ -53,12 +58,12 @@ type session struct {
 
 	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
 
-	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers bool // set before admit
+	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers bool // set before addSession
 
-	slurm *wire.SlurmSettings // that the agent was told of last; only the router
+	slurm *wire.SlurmSettings // last sent to the agent; only the router
 
-	settings       *wire.AgentSettings // likewise; nil: an older agent
-	evenOnly       bool                // the agent is too old for unequal shares; set before admit
+	settings       *wire.AgentSettings // from the hello; nil: an older agent
+	evenOnly       bool                // the agent is too old for unequal shares; set before addSession
 	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
 
@@ -90,33 +95,33 @@ func (s *session) isClosed() bool {
 	return chans.Closed(s.done)
 }
 
-// idleTime returns how long the agent has said nothing.
+// idleTime returns the time since the agent's last message.
 func (s *session) idleTime() time.Duration {
 	return time.Since(s.began) - time.Duration(s.lastReceived.Load())
 }
 
-// push queues a message unless the session is over, or ends the session if its agent does not keep up: it will
-// come back and be told what is still true.
+// push queues a message, or ends the session if its agent does not keep up. The agent then reconnects, and gets what
+// the state still requires.
 func (s *session) push(message *wire.ControllerMessage) {
 	if !s.isClosed() && !s.outbox.push(message) {
 		s.end(core.Errorf(core.Exhausted, "the agent of node %s reads too slowly: %d messages are queued", s.node, maxOutbox))
 	}
 }
 
-// pushIfRoom queues a message that may be lost, and loses it if much waits already.
+// pushIfRoom queues a message that its sender repeats, and drops it if the outbox is nearly full.
 func (s *session) pushIfRoom(message *wire.ControllerMessage) {
 	if s.outbox.reserve(proto.Size(message)) {
 		s.push(message)
 	}
 }
 
-// received is what one Receive gave.
+// received is the result of one Receive.
 type received struct {
 	message *wire.AgentMessage
 	err     error
 }
 
-// serve holds the session to its end.
+// serve runs the session until it ends.
 func (s *session) serve(ctx context.Context) error {
 	incoming := make(chan received)
 	go s.receive(incoming)
@@ -127,7 +132,7 @@ func (s *session) serve(ctx context.Context) error {
 	}()
 	s.end(s.run(ctx, incoming))
 	s.outputs.end(core.Errorf(core.Unavailable, "the connection to node %s was lost", s.node))
-	// Before the welcome no Send can be under way, and an abort would keep the refusal from the agent.
+	// Before the welcome no Send is in progress, and an abort would keep the refusal from the agent.
 	if aborter, ok := s.stream.(Aborter); ok && s.welcomed.Load() {
 		aborter.Abort()
 	}
@@ -135,7 +140,7 @@ func (s *session) serve(ctx context.Context) error {
 	return s.cause
 }
 
-// run greets the agent and handles what it says until the session ends.
+// run registers the agent and handles its messages until the session ends.
 func (s *session) run(ctx context.Context, incoming <-chan received) error {
 	tick := time.NewTicker(s.term.config.Heartbeat)
 	defer tick.Stop()
@@ -163,7 +168,7 @@ func (s *session) run(ctx context.Context, incoming <-chan received) error {
 	return err
 }
 
-// disconnectReason is the word for an end that is no error.
+// disconnectReason describes the end of a session for the log.
 func disconnectReason(err error) string {
 	if errors.Is(err, io.EOF) {
 		return "closed by the agent"
@@ -196,7 +201,7 @@ func (s *session) next(ctx context.Context, incoming <-chan received, tick <-cha
 	}
 }
 
-// checkTimeouts returns an error if the agent neither speaks nor reads.
+// checkTimeouts returns an error if the agent has stopped sending or reading.
 func (s *session) checkTimeouts() error {
 	limit := silentHeartbeats * s.term.config.Heartbeat
 	if silence := s.idleTime(); silence >= limit {
@@ -274,7 +279,7 @@ func leaderTime(beat *wire.Heartbeat) *wire.ControllerMessage {
 	}}}
 }
 
-// receive hands on what comes, until the stream or the session ends.
+// receive passes messages to incoming until the stream or the session ends.
 func (s *session) receive(incoming chan<- received) {
 	for {
 		message, err := s.stream.Receive()
