@@ -45,21 +45,21 @@ func setOf(names []string) map[string]struct{} {
 	return set
 }
 
-// standing is what a specification says of one node.
-type standing struct {
+// nodeSettings is what a specification says of one node.
+type nodeSettings struct {
 	features []string
 	weight   uint32
 	cloud    bool
 }
 
-func standings(list []core.NodeSpec) map[string]*standing {
-	nodes := map[string]*standing{}
+func standings(list []core.NodeSpec) map[string]*nodeSettings {
+	nodes := map[string]*nodeSettings{}
 	for i := range list {
 		hosts, _ := core.ExpandHosts(list[i].Nodes)
 		for _, host := range hosts {
 			s := nodes[host]
 			if s == nil {
-				s = &standing{}
+				s = &nodeSettings{}
 				nodes[host] = s
 			}
 			s.features = append(s.features, list[i].Features...)

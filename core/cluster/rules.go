@@ -21,8 +21,8 @@ type Rules struct {
 	groups     []string
 	accounts   map[string]*account
 	licenses   []Limit
-	nodes      map[string]*standing // what the specification says of nodes
-	trust      map[string]NodeTrust // of login and admin nodes
+	nodes      map[string]*nodeSettings // what the specification says of nodes
+	trust      map[string]NodeTrust     // of login and admin nodes
 
 	jobs           core.JobRules // of the cluster
 	proratesShards bool

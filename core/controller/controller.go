@@ -144,7 +144,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("plugins", c.registry.Run)
 	parts.AddTask("standby", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
-	parts.AddTask("mending", c.mendHistory)
+	parts.AddTask("mending", c.repairHistory)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
 	parts.AddTask("retention", func(ctx context.Context) error { return c.history.Prune(ctx, c.retention()) })
 	parts.AddTask("api", func(ctx context.Context) error {

@@ -42,7 +42,9 @@ type loadFailure struct {
 	built bool // the module exists, but did not load
 }
 
-func (d *defaultPolicy) policy() followed { return followed{policy{d.current.Load()}, d.observers} }
+func (d *defaultPolicy) policy() observedPolicy {
+	return observedPolicy{policy{d.current.Load()}, d.observers}
+}
 
 // Name implements scheduler.Policy.
 func (d *defaultPolicy) Name() string { return d.policy().Name() }

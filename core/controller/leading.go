@@ -12,7 +12,7 @@ import (
 
 // runLeaderTasks runs what only a leader does, while this replica leads.
 func (c *Controller) runLeaderTasks(ctx context.Context) error {
-	forget := &forgetter{
+	forget := &purger{
 		retention: c.config.Jobs.Retention,
 		view:      c.store.View,
 		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex()) },
@@ -42,7 +42,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		tasks.Add("certificates", c.logCertificateWarnings)
 	}
 	if c.archive != nil {
-		tasks.Add("postgres", c.keepInDatabase)
+		tasks.Add("postgres", c.exportToArchive)
 	}
 	return tasks.Run(ctx, c.leads(ctx))
 }

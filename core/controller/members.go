@@ -22,11 +22,11 @@ type members struct{ *Controller }
 var _ api.Members = members{}
 
 // Members returns who is a member, the leader first, then by name.
-func (m members) Members() []*wire.MemberStatus { return m.portray(m.member.Status().Servers) }
+func (m members) Members() []*wire.MemberStatus { return m.memberStatuses(m.member.Status().Servers) }
 
-// portray describes servers. What a server has not told this replica itself is taken from
+// memberStatuses describes servers. What a server has not told this replica itself is taken from
 // what it told everybody when it last led.
-func (c *Controller) portray(servers []consensus.Server) []*wire.MemberStatus {
+func (c *Controller) memberStatuses(servers []consensus.Server) []*wire.MemberStatus {
 	var list []*wire.MemberStatus
 	for _, s := range servers {
 		status := &wire.MemberStatus{
@@ -50,7 +50,7 @@ func (m members) Add(ctx context.Context, raftAddress string) (*wire.MemberStatu
 	if err != nil {
 		return nil, err
 	}
-	return m.portray([]consensus.Server{server})[0], nil
+	return m.memberStatuses([]consensus.Server{server})[0], nil
 }
 
 // Promote gives a member a vote.

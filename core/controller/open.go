@@ -122,7 +122,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 	}
 	if c.credentials != nil {
 		c.peers = newPeers(c.credentials, c.log.Named("raft"))
-		settings.Listener = peerListener{c.listeners.Raft, c.peers, c.credentials.Peers(c.peers.turnedAway)}
+		settings.Listener = peerListener{c.listeners.Raft, c.peers, c.credentials.Peers(c.peers.logRefusal)}
 		settings.Dial, settings.PeerName = c.peers.dial, c.peers.name
 	}
 	if c.member, err = consensus.Open(settings, machine{c.store}); err != nil {
@@ -200,7 +200,7 @@ func (c *Controller) openComponents(context.Context) error {
 		Runs:           func() []core.Run { return c.automations.executor.Runs() },
 
 		CheckPowerOrders: func() error { return c.registry.CheckPowerOrders() },
-		History:          past{c.history},
+		History:          localHistory{c.history},
 		Archive:          c.archived(),
 		Ended:            c.history.Ended,
 		Steps:            c.stepConfig(),

@@ -55,13 +55,13 @@ func (p *peers) keep(conn *tls.Conn) *peerConn {
 	return kept
 }
 
-// judgeEvery is how soon after the files were read a connection ends whose other end is not to be trusted any more.
-const judgeEvery = time.Second
+// recheckPeersEvery is how soon after the files were read a connection ends whose other end is not to be trusted any more.
+const recheckPeersEvery = time.Second
 
 // run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
 // is done. It ignores expiry: all certificates may expire on one day, and the cluster would stop.
 func (p *peers) run(ctx context.Context) error {
-	for retry.Tick(ctx, judgeEvery) {
+	for retry.Tick(ctx, recheckPeersEvery) {
 		p.closeUntrusted(p.credentials.Trust())
 	}
 	return nil
@@ -93,8 +93,8 @@ func (p *peers) closeUntrusted(trust *pki.Trust) {
 	}
 }
 
-// turnedAway logs who is refused, once a minute for each host and reason.
-func (p *peers) turnedAway(address string, err error) {
+// logRefusal logs who is refused, once a minute for each host and reason.
+func (p *peers) logRefusal(address string, err error) {
 	host, _, _ := net.SplitHostPort(address)
 	if p.refusals.First(host + err.Error()) {
 		p.log.Warn("refusing connection", "addr", address, "error", err)

@@ -24,12 +24,12 @@ type policy struct{ *plugin.Plugin }
 // The scheduler finds the optional methods by type assertions.
 var (
 	_ scheduler.Policy      = policy{}
-	_ scheduler.InputReader = followed{}
+	_ scheduler.InputReader = observedPolicy{}
 	_ scheduler.InputReader = policy{}
-	_ scheduler.Waiter      = followed{}
-	_ scheduler.Prober      = followed{}
-	_ scheduler.Observed    = followed{}
-	_ scheduler.Waiter      = stalled{}
+	_ scheduler.Waiter      = observedPolicy{}
+	_ scheduler.Prober      = observedPolicy{}
+	_ scheduler.Observed    = observedPolicy{}
+	_ scheduler.Waiter      = unloadedPolicy{}
 	_ scheduler.FaultError  = (*plugin.Fault)(nil)
 	_ scheduler.ShareAgents = (*dispatch.Dispatch)(nil)
 	_ scheduler.NodeValues  = (*health.Monitor)(nil)
@@ -47,20 +47,20 @@ func (p policy) Strike(kind string, cause error) { p.Plugin.Strike(plugin.FaultK
 // WaitsOnFailure reports whether the site has refused the fallback.
 func (p policy) WaitsOnFailure() bool { return p.OnFailure() == core.OnFailureWait }
 
-// stalled stands for a policy that failed to load and whose on_failure is wait.
-type stalled struct{ ref core.PluginRef }
+// unloadedPolicy stands for a policy that failed to load and whose on_failure is wait.
+type unloadedPolicy struct{ ref core.PluginRef }
 
-func (s stalled) Name() string       { return s.ref.String() }
-func (stalled) Open() bool           { return true }
-func (stalled) WaitsOnFailure() bool { return true }
-func (stalled) Strike(string, error) {}
+func (s unloadedPolicy) Name() string       { return s.ref.String() }
+func (unloadedPolicy) Open() bool           { return true }
+func (unloadedPolicy) WaitsOnFailure() bool { return true }
+func (unloadedPolicy) Strike(string, error) {}
 
-func (s stalled) Cycle(context.Context, *abi.Picture) (*abi.Plan, error) {
+func (s unloadedPolicy) Cycle(context.Context, *abi.Picture) (*abi.Plan, error) {
 	return nil, core.Errorf(core.Unavailable, "policy %s is not loaded", s.ref)
 }
 
-// strikes returns how many faults have been counted.
-func (p policy) strikes() (total uint64) {
+// failures returns how many faults have been counted.
+func (p policy) failures() (total uint64) {
 	for _, n := range p.Stats().Strikes {
 		total += n
 	}
@@ -73,15 +73,15 @@ type cycleObservers struct {
 	shadow   *shadow.Shadow
 }
 
-// followed is a policy whose calls can be followed.
-type followed struct {
+// observedPolicy is a policy whose calls can be followed.
+type observedPolicy struct {
 	policy
-	by *cycleObservers
+	observers *cycleObservers
 }
 
 // Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
-func (f followed) Inputs() []string {
-	shadow := slices.Clone(f.by.shadow.Inputs())
+func (f observedPolicy) Inputs() []string {
+	shadow := slices.Clone(f.observers.shadow.Inputs())
 	// These inputs change which jobs are eligible, which a shadow must not.
 	shadow = slices.DeleteFunc(shadow, func(input string) bool {
 		return input == abi.InputShares || input == abi.InputComponents || input == abi.InputAlternatives
@@ -90,25 +90,25 @@ func (f followed) Inputs() []string {
 }
 
 // Open implements scheduler.Policy. The scheduler asks before each call, so that is when a retry is due.
-func (f followed) Open() bool {
+func (f observedPolicy) Open() bool {
 	f.Retry()
 	return f.policy.Open()
 }
 
 // Probe implements scheduler.Prober.
-func (f followed) Probe(ctx context.Context, picture *abi.Picture) error {
+func (f observedPolicy) Probe(ctx context.Context, picture *abi.Picture) error {
 	return f.ProbePolicy(ctx, picture)
 }
 
 // Unobserved implements scheduler.Observed.
-func (f followed) Unobserved() scheduler.Policy { return f.policy }
+func (f observedPolicy) Unobserved() scheduler.Policy { return f.policy }
 
 // Cycle implements scheduler.Policy.
-func (f followed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
-	plan, err := f.by.recorder.Cycle(ctx, f.Plugin, picture)
-	if err == nil && f.by.shadow.Works() {
+func (f observedPolicy) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
+	plan, err := f.observers.recorder.Cycle(ctx, f.Plugin, picture)
+	if err == nil && f.observers.shadow.Works() {
 		stats := f.Stats()
-		f.by.shadow.Show(picture, plan, stats.LastDuration, stats.LastFuel)
+		f.observers.shadow.Show(picture, plan, stats.LastDuration, stats.LastFuel)
 	}
 	return plan, err
 }
@@ -125,9 +125,9 @@ var _ scheduler.Policies = policies{}
 func (p policies) Take(partition string) (scheduler.Policy, func()) {
 	decides, done := p.registry.Take(partition)
 	if ref, is := p.registry.Stalled(partition); is {
-		return stalled{ref}, done
+		return unloadedPolicy{ref}, done
 	}
-	return followed{policy{decides}, p.observers}, done
+	return observedPolicy{policy{decides}, p.observers}, done
 }
 
 // Changed implements scheduler.Policies.
@@ -153,13 +153,13 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	if err := c.openDefaultPolicy(); err != nil {
 		return err
 	}
-	standby := []*plugin.Plugin{c.fallback.current.Load()}
+	local := []*plugin.Plugin{c.fallback.current.Load()}
 	trusted, err := c.config.Plugins.Keys()
 	if err != nil {
 		return core.Errorf(core.Invalid, "plugins.trusted_keys: %w", err)
 	}
 	c.registry = activation.New(activation.Config{
-		Host: c.pluginHost, Limits: c.limits(), View: c.store.View, Standby: standby, Trusted: trusted,
+		Host: c.pluginHost, Limits: c.limits(), View: c.store.View, Standby: local, Trusted: trusted,
 		Rehearse: func(ctx context.Context, p *plugin.Plugin) error { return c.scheduler.Rehearse(ctx, policy{p}) },
 		TryRule: func(ctx context.Context, rule activation.Gate, spec *core.ClusterSpec) ([]string, error) {
 			return c.scheduler.TryRule(ctx, schedulerGate(rule), spec)

@@ -48,7 +48,7 @@ func (c *Controller) status() *wire.StatusResponse {
 		MaxQueuedJobs:        uint64(c.config.Jobs.MaxQueued),
 		JobRetentionSeconds:  uint64(c.config.Jobs.Retention.Seconds()),
 		NodeDownAfterSeconds: uint64(c.config.Health.DownAfter.Seconds()),
-		Members:              c.portray(raft.Servers),
+		Members:              c.memberStatuses(raft.Servers),
 		Warnings:             append(raft.Warnings, c.network.verdict().Warnings...),
 	}
 	if raft.WaitsFor != "" {
@@ -149,7 +149,7 @@ func (c *Controller) policyStatus() *wire.PolicyStatus {
 		Sha256:           decides.SHA256(),
 		Cycles:           stats.Cycles,
 		Fallbacks:        stats.Fallbacks,
-		Strikes:          uint32(decides.strikes()),
+		Strikes:          uint32(decides.failures()),
 		CircuitOpen:      decides.Open(),
 		LastCycleSeconds: stats.Last.Durations.Sum().Seconds(),
 	}

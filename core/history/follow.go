@@ -38,7 +38,7 @@ const (
 // the state forgets no job that is not in it: Run logs, waits and tries again. It
 // returns nil when ctx is done and no other time.
 func (h *History) Run(ctx context.Context, view func() *state.View) error {
-	f := follower{history: h, whole: h.whole}
+	f := writer{history: h, complete: h.complete}
 	for {
 		now := view()
 		if err := f.catchUp(ctx, now); err != nil {
@@ -53,19 +53,19 @@ func (h *History) Run(ctx context.Context, view func() *state.View) error {
 	}
 }
 
-// follower is the state of one Run, used by its goroutine only.
-type follower struct {
+// writer is the state of one Run, used by its goroutine only.
+type writer struct {
 	history   *History
 	seen      uint64    // everything that ended up to this index is on disk; 0: look at all
 	committed time.Time // when the last commit was done
-	whole     followed  // the newest view of all that is on disk
+	complete  position  // the newest view of all that is on disk
 
 	previous *state.View // the view that was written last, or nil
 }
 
 // catchUp writes what ended between the index seen and the view's. It fails only when
 // ctx is done.
-func (f *follower) catchUp(ctx context.Context, view *state.View) error {
+func (f *writer) catchUp(ctx context.Context, view *state.View) error {
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
 		err := f.write(view, maxCommit)
@@ -84,11 +84,11 @@ func (f *follower) catchUp(ctx context.Context, view *state.View) error {
 
 // write commits the jobs that ended since the index seen, if any did, at most so many
 // in one transaction.
-func (f *follower) write(view *state.View, atOnce int) error {
+func (f *writer) write(view *state.View, atOnce int) error {
 	if view.Index() < f.seen {
 		f.seen = 0 // another past than the one we followed
 	}
-	if err := f.findHole(view); err != nil {
+	if err := f.findGap(view); err != nil {
 		return err
 	}
 	jobs, steps := f.ended(view), slices.Collect(view.StepsSince(f.seen)) // the state bounds the steps
@@ -98,8 +98,8 @@ func (f *follower) write(view *state.View, atOnce int) error {
 		}
 		jobs, steps = jobs[atOnce:], nil
 	}
-	if view.Index() > f.whole.index {
-		f.whole = followed{view.Index(), view.Time()}
+	if view.Index() > f.complete.index {
+		f.complete = position{view.Index(), view.Time()}
 	}
 	if len(jobs)+len(steps) > 0 {
 		if err := f.commit(view, jobs, steps, view.Index()); err != nil {
@@ -112,7 +112,7 @@ func (f *follower) write(view *state.View, atOnce int) error {
 }
 
 // ended collects the jobs of view that ended since the index seen.
-func (f *follower) ended(view *state.View) []*core.Job {
+func (f *writer) ended(view *state.View) []*core.Job {
 	candidates := view.Terminal()
 	if f.seen > 0 {
 		candidates = view.JobsModifiedSince(f.seen)
@@ -127,7 +127,7 @@ func (f *follower) ended(view *state.View) []*core.Job {
 }
 
 // commit writes records and, in the same transaction, the index that they complete.
-func (f *follower) commit(view *state.View, jobs []*core.Job, steps []core.StepBatch, index uint64) error {
+func (f *writer) commit(view *state.View, jobs []*core.Job, steps []core.StepBatch, index uint64) error {
 	var added []core.JobState
 	var missed uint64
 	err := f.history.db.Update(func(tx *bolt.Tx) (err error) {
@@ -144,8 +144,8 @@ func (f *follower) commit(view *state.View, jobs []*core.Job, steps []core.StepB
 			}
 		}
 		meta := tx.Bucket(bucketMeta)
-		whole := binary.BigEndian.AppendUint64(nil, min(index, f.whole.index))
-		if err := meta.Put(keyWhole, binary.BigEndian.AppendUint64(whole, uint64(f.whole.at.UnixNano()))); err != nil {
+		whole := binary.BigEndian.AppendUint64(nil, min(index, f.complete.index))
+		if err := meta.Put(keyWhole, binary.BigEndian.AppendUint64(whole, uint64(f.complete.at.UnixNano()))); err != nil {
 			return err
 		}
 		return meta.Put(keyIndex, binary.BigEndian.AppendUint64(nil, index))
@@ -156,7 +156,7 @@ func (f *follower) commit(view *state.View, jobs []*core.Job, steps []core.StepB
 	f.committed = time.Now()
 	f.history.ended.add(added)
 	if missed > 0 { // another controller may have seen the scripts in time
-		return f.history.tear(missed - 1)
+		return f.history.markGap(missed - 1)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func TestFullDiskDelaysHistoryAndLosesNothing(t *testing.T) {
 	}
 	defer h.Close()
 	view := cancelledJobs(t, 500).View()
-	f := follower{history: h}
+	f := writer{history: h}
 
 	h.db.MaxSize = 64 << 10
 	if err := f.write(view, maxCommit); err == nil {
@@ -74,7 +74,7 @@ func TestWriteErrLastsUntilAWriteSucceeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer h.Close()
-	view, f := cancelledJobs(t, 500).View(), follower{history: h}
+	view, f := cancelledJobs(t, 500).View(), writer{history: h}
 	once, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, size := range []int{64 << 10, 0} {
@@ -92,7 +92,7 @@ func TestManyRecordsAreCommittedInParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer h.Close()
-	f := follower{history: h}
+	f := writer{history: h}
 	view := cancelledJobs(t, 25).View()
 	if err := f.write(view, 10); err != nil {
 		t.Fatal(err)

@@ -55,12 +55,12 @@ type History struct {
 	logger hclog.Logger
 	index  atomic.Uint64         // written by Run's goroutine
 	failed atomic.Pointer[error] // see WriteErr
-	hole   hole
+	hole   gap
 	ended  *endCounts // a pointer keeps History comparable
 	epoch  string     // random; tells the cursors of Batches from those of another file
 
-	patience time.Duration // a longer time between two views may have hidden a job's end
-	whole    followed      // as it was when the file was opened
+	retention time.Duration // a longer time between two views may have hidden a job's end
+	complete  position      // as it was when the file was opened
 }
 
 // keptAtLeast is how long the state is taken to keep a job that is over, unless Keeps says
@@ -68,7 +68,7 @@ type History struct {
 const keptAtLeast = 30 * time.Minute
 
 // Keeps says for how long the state keeps jobs that are over. Call it before Run.
-func (h *History) Keeps(retention time.Duration) { h.patience = retention / 2 }
+func (h *History) Keeps(retention time.Duration) { h.retention = retention / 2 }
 
 // Open opens the history file, or makes it. It waits up to a second for another process
 // that has it open and then returns a Conflict error. Close must be called.
@@ -79,7 +79,7 @@ func Open(path string, logger hclog.Logger) (*History, error) {
 		return nil, err
 	}
 	h := &History{
-		db: db, logger: logger, patience: keptAtLeast, hole: hole{found: make(chan struct{}, 1)}, ended: &endCounts{},
+		db: db, logger: logger, retention: keptAtLeast, hole: gap{found: make(chan struct{}, 1)}, ended: &endCounts{},
 		epoch: rand.Text(),
 	}
 	if err := db.Update(h.prepare); err != nil {
@@ -142,7 +142,7 @@ func (h *History) prepare(tx *bolt.Tx) error {
 	}
 	h.index.Store(number(meta.Get(keyIndex)))
 	if whole := meta.Get(keyWhole); len(whole) == 16 {
-		h.whole = followed{number(whole[:8]), time.Unix(0, int64(number(whole[8:])))}
+		h.complete = position{number(whole[:8]), time.Unix(0, int64(number(whole[8:])))}
 	}
 	if from := meta.Get(keyHole); from != nil {
 		h.hole.open, h.hole.after = true, number(from)

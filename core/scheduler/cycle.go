@@ -97,7 +97,7 @@ type assignment struct {
 	splits       bool     // the policy can give jobs unequal shares
 	components   bool     // it can schedule heterogeneous jobs
 	alternatives bool     // it takes a row for each partition of a job
-	rivals       bool     // there are other assignments
+	hasOthers    bool     // there are other assignments
 
 	substitute  bool                // it has only the substituted jobs
 	substituted map[core.JobID]bool // the leaders of the heterogeneous jobs that no active policy can schedule
@@ -136,7 +136,7 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 	}
 	assignments = s.withSubstitute(view, assignments)
 	for i := range assignments {
-		assignments[i].rivals = len(assignments) > 1
+		assignments[i].hasOthers = len(assignments) > 1
 	}
 	return assignments, func() {
 		for _, done := range releases {

@@ -104,7 +104,7 @@ func (s *Scheduler) afterDeferrals(view *state.View, scope eligible.Scope) (late
 	var p pipeline
 	scope.Source = shortQueue{view, deferred}
 	p.queue.Update(scope)
-	s.askRules(&p, view, len(deferred))
+	s.applyRulesToForecast(&p, view, len(deferred))
 	for _, d := range p.gates.Deferred {
 		if !d.Until.IsZero() {
 			later = append(later, core.ExpectedStart{Job: d.Job, At: d.Until})
@@ -161,7 +161,7 @@ func (s *Scheduler) forecast(view *state.View, scope eligible.Scope, jobs []*cor
 	p.loadReservations(fixed)
 	p.queue.Backfill.Firm = true
 	p.queue.Update(scope)
-	s.askRules(&p, view, len(jobs))
+	s.applyRulesToForecast(&p, view, len(jobs))
 	p.window.DropPartialJobs()
 	cut := p.limitElements(!future)
 	p.input.Build(&p.window, view.Index())

@@ -40,7 +40,7 @@ func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {
 	f := view.Priorities(scope.Now).With(s.Site()).Factors(job)
 	e.Priority, e.Site, e.Score = f.Priority(), f.Site, f.Score
 	if scores := s.order.Load().scores; forecast && scores != nil {
-		cycle, done := s.takeGates(view)
+		cycle, done := s.acquireRules(view)
 		cycle.Forecast = true
 		e.Priority, e.Score = scores.Foresee(context.Background(), cycle, scope, job)
 		done()
@@ -57,7 +57,7 @@ func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {
 
 // explainBehindRules is eligible.Explain with the verdicts of the site's rules.
 func (s *Scheduler) explainBehindRules(view *state.View, scope eligible.Scope, job *core.Job, forecast bool) core.Explanation {
-	p := s.judgeAlone(view, scope, job)
+	p := s.applyRulesToJob(view, scope, job)
 	if !p.gates.Restricts {
 		return eligible.Explain(scope, job, eligible.Restriction{}, forecast)
 	}
@@ -75,7 +75,7 @@ func (s *Scheduler) explainBehindRules(view *state.View, scope eligible.Scope, j
 	}
 	for round := 0; forecast && round < maxEstimateRounds && len(p.gates.Deferred) > 0 && !p.gates.Deferred[0].Until.IsZero(); round++ {
 		scope.Now = p.gates.Deferred[0].Until
-		p = s.judgeAlone(view, scope, job)
+		p = s.applyRulesToJob(view, scope, job)
 	}
 	if forecast && len(p.window.Jobs) > 0 {
 		e.Expected = p.queue.Forecast(p.window.Jobs[0])
@@ -83,15 +83,15 @@ func (s *Scheduler) explainBehindRules(view *state.View, scope eligible.Scope, j
 	return e
 }
 
-// judgeAlone returns a pipeline whose window has a job if that passes the rules. Without rules it is empty.
-func (s *Scheduler) judgeAlone(view *state.View, scope eligible.Scope, job *core.Job) *pipeline {
+// applyRulesToJob returns a pipeline whose window has a job if that passes the rules. Without rules it is empty.
+func (s *Scheduler) applyRulesToJob(view *state.View, scope eligible.Scope, job *core.Job) *pipeline {
 	p := &pipeline{}
-	cycle, done := s.takeGates(view)
+	cycle, done := s.acquireRules(view)
 	done()
-	if len(judging(cycle.Gates, nil, false)) > 0 {
+	if len(decidingRules(cycle.Gates, nil, false)) > 0 {
 		scope.Source = shortQueue{view, []*core.Job{job}}
 		p.queue.Update(scope)
-		s.askRules(p, view, 1)
+		s.applyRulesToForecast(p, view, 1)
 	}
 	return p
 }

@@ -78,8 +78,8 @@ func (s *Scheduler) newCycle(view *state.View) gate.Cycle {
 	return c
 }
 
-// takeGates returns the active rules with their input, and what to call after using them.
-func (s *Scheduler) takeGates(view *state.View) (c gate.Cycle, done func()) {
+// acquireRules returns the active rules with their input, and what to call after using them.
+func (s *Scheduler) acquireRules(view *state.View) (c gate.Cycle, done func()) {
 	c = s.newCycle(view)
 	if s.config.Gates == nil {
 		return c, func() {}
@@ -93,7 +93,7 @@ func (s *Scheduler) takeGates(view *state.View) (c gate.Cycle, done func()) {
 
 // score brings the counts and the scores up to date with a view, and returns the scores.
 func (s *Scheduler) score(ctx context.Context, view *state.View) (cluster.Site, error) {
-	take := func() (gate.Cycle, func()) { return s.takeGates(view) }
+	take := func() (gate.Cycle, func()) { return s.acquireRules(view) }
 	scope := s.scopeOf(assignment{}, view, s.clock())
 	cycle, done := take()
 	s.ruleFailures.Prune(cycle, scope.Now)
@@ -116,7 +116,7 @@ func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, p
 	for _, preempt := range plan.Preempts {
 		starts = append(starts, preempt.Start)
 	}
-	cycle, done := s.takeGates(view)
+	cycle, done := s.acquireRules(view)
 	defer done()
 	allowed := p.gates.Review(ctx, cycle, &p.queue, starts)
 	plan.Preempts = plan.Preempts[:max(allowed-len(plan.Starts), 0)]
@@ -124,17 +124,17 @@ func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, p
 	keepWholeJobs(view, plan)
 }
 
-// askRules fills the window of a forecast, whose queue is updated, with the jobs that pass the rules.
-func (s *Scheduler) askRules(p *pipeline, view *state.View, jobs int) {
-	cycle, done := s.takeGates(view)
+// applyRulesToForecast fills the window of a forecast, whose queue is updated, with the jobs that pass the rules.
+func (s *Scheduler) applyRulesToForecast(p *pipeline, view *state.View, jobs int) {
+	cycle, done := s.acquireRules(view)
 	defer done()
-	cycle.Gates, cycle.Forecast = judging(cycle.Gates, s.order.Load().scores, false), true
+	cycle.Gates, cycle.Forecast = decidingRules(cycle.Gates, s.order.Load().scores, false), true
 	_, _ = p.gates.Select(context.Background(), cycle, &p.queue, &p.window, p.windowOptions(jobs+1)) // only a context ends it
 }
 
-// judging returns the rules that give verdicts, the shadow rule only if wanted. A rule that has failed as a whole
+// decidingRules returns the rules that give verdicts, the shadow rule only if wanted. A rule that has failed as a whole
 // to score, and whose jobs must then wait, fails here too.
-func judging(gates []gate.Gate, scores *gate.Scores, withShadow bool) (judges []gate.Gate) {
+func decidingRules(gates []gate.Gate, scores *gate.Scores, withShadow bool) (deciding []gate.Gate) {
 	for _, g := range gates {
 		switch {
 		case g.Shadow == nil && g.Deny && scores != nil && scores.Failed(g.Name):
@@ -145,25 +145,25 @@ func judging(gates []gate.Gate, scores *gate.Scores, withShadow bool) (judges []
 		case g.Has(abi.InputOnlyScoring), g.Shadow != nil && !withShadow:
 			continue
 		}
-		judges = append(judges, g)
+		deciding = append(deciding, g)
 	}
-	return judges
+	return deciding
 }
 
-// prepare begins a pass: it takes the next cycle number, and builds the input behind the active rules. It commits their
+// buildInput begins a pass: it takes the next cycle number, and builds the input behind the active rules. It commits their
 // state changes. See pipeline.build for reuse.
-func (s *Scheduler) prepare(ctx context.Context, p *pipeline, r pass, reuse bool) (err error) {
+func (s *Scheduler) buildInput(ctx context.Context, p *pipeline, r pass, reuse bool) (err error) {
 	s.number = max(s.number+1, r.view.Index()) // so it also exceeds the numbers of earlier leaders
 	declareInputs(&p.input.Optional, r.policy, s.config.Loads, r.view)
 	r.scope.Site, err = s.score(ctx, r.view)
 	if err != nil {
 		return err
 	}
-	cycle, done := s.takeGates(r.view)
+	cycle, done := s.acquireRules(r.view)
 	defer done()
 	// The first pass has reported to the shadow on the jobs that share CPUs.
-	cycle.Gates = judging(cycle.Gates, s.scorer.Scores, r.scope.Sharing.JobsPerCPU == 0)
-	cycle.Gates = append(cycle.Gates, p.culprits.asGate(r.policy.Name(), r.view, r.scope.Now)...)
+	cycle.Gates = decidingRules(cycle.Gates, s.scorer.Scores, r.scope.Sharing.JobsPerCPU == 0)
+	cycle.Gates = append(cycle.Gates, p.faultyJobs.asGate(r.policy.Name(), r.view, r.scope.Now)...)
 	_, substitutes := r.policy.(substitute)
 	if len(cycle.Gates) == 0 && !substitutes {
 		p.gates = gate.Stage{}

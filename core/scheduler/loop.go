@@ -27,7 +27,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		clear(s.absent.since)
 	}()
 	failures := retries{backoff: retry.New(s.config.RetryInterval, s.config.RetryMost, retry.QuarterJitter)}
-	var pace pace
+	var pace cycleLimiter
 	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
 		view, replaced := s.view(), s.policies.Changed()
@@ -39,7 +39,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil:
-			s.report(err, &failures)
+			s.logFailure(err, &failures)
 			if !retry.Sleep(ctx, failures.backoff.Next()) {
 				return nil
 			}
@@ -51,7 +51,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			decided = time.Now()
 		}
 		took := out.Durations.Picture + out.Durations.Policy
-		if least, most := pace.rest(s.clock(), took, out.Started); most > 0 && !s.rest(ctx, view, least, most) {
+		if least, most := pace.pause(s.clock(), took, out.Started); most > 0 && !s.pauseAfterCycle(ctx, view, least, most) {
 			return nil
 		}
 		if force, err = s.idle(ctx, view.Changed(), replaced, s.idleTimeout(out.Jobs > 0, decided)); err != nil {
@@ -60,8 +60,8 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	}
 }
 
-// rest waits after a cycle that looked at view, or returns false when ctx is done first.
-func (s *Scheduler) rest(ctx context.Context, view *state.View, least, most time.Duration) bool {
+// pauseAfterCycle waits after a cycle that looked at view, or returns false when ctx is done first.
+func (s *Scheduler) pauseAfterCycle(ctx context.Context, view *state.View, least, most time.Duration) bool {
 	if !retry.Sleep(ctx, least) {
 		return false
 	}
@@ -159,8 +159,8 @@ func (s *Scheduler) idle(ctx context.Context, changed, replaced <-chan struct{},
 	}
 }
 
-// report logs a failed cycle once, until it fails in another way or succeeds.
-func (s *Scheduler) report(err error, failures *retries) {
+// logFailure logs a failed cycle once, until it fails in another way or succeeds.
+func (s *Scheduler) logFailure(err error, failures *retries) {
 	if text := err.Error(); text != failures.reported {
 		failures.reported = text
 		switch core.KindOf(err) {

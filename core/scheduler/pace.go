@@ -26,17 +26,17 @@ const (
 	longestCycle = time.Second
 )
 
-// pace spaces cycles so that looking for what could start leaves the processor to what
+// cycleLimiter spaces cycles so that looking for what could start leaves the processor to what
 // submits and runs jobs. An idle cluster does not notice: there is time saved up.
-type pace struct {
+type cycleLimiter struct {
 	credit time.Duration // what idle cycles may still take; below 0 after a long one
 	at     time.Time     // when credit was right
 	usual  time.Duration // of a cycle; it falls at once and rises slowly, since a busy machine stretches single cycles
 }
 
-// rest returns how long to wait after a cycle that took so long and ended now: at least, and unless jobs end meanwhile,
+// pause returns how long to wait after a cycle that took so long and ended now: at least, and unless jobs end meanwhile,
 // for what they leave behind is not to lie idle.
-func (p *pace) rest(now time.Time, took time.Duration, started int) (least, most time.Duration) {
+func (p *cycleLimiter) pause(now time.Time, took time.Duration, started int) (least, most time.Duration) {
 	p.credit = min(p.credit+now.Sub(p.at)/idleShare, idleBurst)
 	p.at, took = now, min(took, longestCycle)
 	p.usual = min(took, p.usual+(took-p.usual)/8)

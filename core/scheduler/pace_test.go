@@ -8,13 +8,13 @@ import (
 // busy runs cycles back to back, each as long as took, for a minute of waiting and
 // working, and returns the share of it that they took. Jobs may end all the time.
 func busy(took time.Duration, started int, ending bool) float64 {
-	var p pace
+	var p cycleLimiter
 	began := time.Unix(0, 0)
 	now, worked := began, time.Duration(0)
 	for now.Sub(began) < time.Minute {
 		now = now.Add(took)
 		worked += took
-		least, most := p.rest(now, took, started)
+		least, most := p.pause(now, took, started)
 		if ending {
 			most = least
 		}
@@ -48,12 +48,12 @@ func TestPaceLeavesTimeToOthers(t *testing.T) {
 }
 
 func TestPaceKeepsAnIdleClusterPrompt(t *testing.T) {
-	var p pace
+	var p cycleLimiter
 	now := time.Unix(0, 0)
 	for range 1000 { // a job a second, with a look before it and one after it
 		now = now.Add(time.Second)
 		for range 2 {
-			if _, most := p.rest(now, time.Millisecond, 0); most > 0 {
+			if _, most := p.pause(now, time.Millisecond, 0); most > 0 {
 				t.Fatalf("rests for %v", most)
 			}
 		}
@@ -61,18 +61,18 @@ func TestPaceKeepsAnIdleClusterPrompt(t *testing.T) {
 }
 
 func TestPaceTakesSingleLongCyclesForNoLargeCluster(t *testing.T) {
-	var p pace
+	var p cycleLimiter
 	for i := range 100 {
 		took := []time.Duration{time.Millisecond, 30 * time.Millisecond, 30 * time.Millisecond}[i%3]
-		if _, most := p.rest(time.Unix(int64(i), 0), took, 1); most > took {
+		if _, most := p.pause(time.Unix(int64(i), 0), took, 1); most > took {
 			t.Fatalf("rests for %v after a cycle of %v", most, took)
 		}
 	}
 }
 
 func TestPaceRestsAtMostASecond(t *testing.T) {
-	var p pace
-	if _, most := p.rest(time.Unix(0, 0), time.Minute, 1); most > time.Second {
+	var p cycleLimiter
+	if _, most := p.pause(time.Unix(0, 0), time.Minute, 1); most > time.Second {
 		t.Errorf("rests for %v", most)
 	}
 }

@@ -76,7 +76,7 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 		s.reserved.byPolicy[a.policy] = p.reservations()
 	}
 	p.claims = nil
-	if a.rivals {
+	if a.hasOthers {
 		p.claims = p.claimsOf(s.reserved.of(a.policy))
 	}
 	out.Started += preemptors
@@ -87,7 +87,7 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 // runPass runs all stages. The outcome is zero if the input could not be built.
 func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, error) {
 	began := s.clock()
-	if err := s.prepare(ctx, p, r, !r.force && p.isAnswered()); err != nil {
+	if err := s.buildInput(ctx, p, r, !r.force && p.isAnswered()); err != nil {
 		return Outcome{}, err
 	}
 	out := p.outcome()
@@ -95,12 +95,12 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	var plan core.Plan
 	var err error
 	if !out.Unchanged && p.hasWork() {
-		plan, err = s.decide(ctx, p, r, &out)
+		plan, err = s.callPolicy(ctx, p, r, &out)
 		if err == nil && p.validator.RevertReservations() {
-			if err := s.prepare(ctx, p, r, false); err != nil {
+			if err := s.buildInput(ctx, p, r, false); err != nil {
 				return Outcome{}, err
 			}
-			plan, err = s.decide(ctx, p, r, &out)
+			plan, err = s.callPolicy(ctx, p, r, &out)
 		}
 	}
 	err = errors.Join(err, s.apply(ctx, p, r, plan, &out))
@@ -113,8 +113,8 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	return out, err
 }
 
-// decide runs the call and the validation.
-func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcome) (core.Plan, error) {
+// callPolicy runs the call and the validation.
+func (s *Scheduler) callPolicy(ctx context.Context, p *pipeline, r pass, out *Outcome) (core.Plan, error) {
 	began := s.clock()
 	defer func() { out.Durations.Policy = s.clock().Sub(began) }()
 	result, err := p.call(ctx, s.caller, r.policy)
@@ -122,7 +122,7 @@ func (s *Scheduler) decide(ctx context.Context, p *pipeline, r pass, out *Outcom
 	if result.Fault != nil {
 		out.Fault = (*Fault)(result.Fault)
 		if !slices.Contains(StrikeKinds(), result.Fault.Kind) {
-			s.findCulprits(ctx, p, r)
+			s.findFaultyJobs(ctx, p, r)
 		}
 	}
 	if err != nil {

@@ -22,19 +22,19 @@ const backlogInterval = 50 * time.Millisecond
 
 // pipeline is the stages of one policy, with the caches that make its next cycle cheap.
 type pipeline struct {
-	queue     eligible.Queue
-	window    window.Window
-	gates     gate.Stage
-	culprits  culprits
-	input     input.Builder
-	validator validate.Validator
-	stranded  strandedJobs
-	idle      idleWaits
-	gatedIdle idleWaits
-	claims    []eligible.Claim     // its reservations, as other policies must respect them
-	blocked   map[core.JobID]bool  // of the substitute: see prober.placeComponents
-	shared    map[string]*pipeline // by partition: for the jobs that share CPUs
-	postponed []core.JobID         // would have preempted in its last pass, but try to share CPUs first
+	queue      eligible.Queue
+	window     window.Window
+	gates      gate.Stage
+	faultyJobs faultyJobs
+	input      input.Builder
+	validator  validate.Validator
+	stranded   strandedJobs
+	idle       idleWaits
+	gatedIdle  idleWaits
+	claims     []eligible.Claim     // its reservations, as other policies must respect them
+	blocked    map[core.JobID]bool  // of the substitute: see prober.placeComponents
+	shared     map[string]*pipeline // by partition: for the jobs that share CPUs
+	postponed  []core.JobID         // would have preempted in its last pass, but try to share CPUs first
 
 	turn     int // of the window's rotating share
 	turned   time.Time

@@ -186,7 +186,7 @@ func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a ass
 		return 0, nil
 	}
 	p, now := s.pipelineOf(a.policy), s.clock()
-	if err := s.prepare(ctx, p, pass{policy: a.policy, scope: s.cycleScope(a, view, now), view: view}, false); err != nil {
+	if err := s.buildInput(ctx, p, pass{policy: a.policy, scope: s.cycleScope(a, view, now), view: view}, false); err != nil {
 		return 0, err
 	}
 	plan := core.Plan{Policy: a.policy.Name(), Cycle: s.number}

@@ -21,5 +21,5 @@ func sharedOptions() []Option {
 }
 
 func buildOptions() []Option {
-	return slices.Concat(resourceOptions(), bindingOptions(), nodeOptions(), hintOptions(), timeOptions(), queueOptions(), ownerOptions(), runOptions(), containerOptions(), newsOptions(), stepOptions(), broadcastOptions(), allocOptions(), foreignOptions())
+	return slices.Concat(resourceOptions(), bindingOptions(), nodeOptions(), hintOptions(), timeOptions(), queueOptions(), ownerOptions(), runOptions(), containerOptions(), notificationOptions(), stepOptions(), broadcastOptions(), allocOptions(), foreignOptions())
 }

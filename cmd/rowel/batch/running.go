@@ -153,8 +153,8 @@ func (r *Request) passLimits(to map[string]string, limits []string) {
 	}
 }
 
-// newsOptions say who is told what, and when.
-func newsOptions() []Option {
+// notificationOptions say who is told what, and when.
+func notificationOptions() []Option {
 	return []Option{
 		{
 			Name: "signal", Value: "[B:]SIGNAL[@SECONDS]", Variable: "SBATCH_SIGNAL",

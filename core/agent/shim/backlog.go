@@ -114,12 +114,12 @@ func (b *backlog) takeNews(newAgent bool) *wire.ShimNews {
 	return &wire.ShimNews{Kind: &wire.ShimNews_SpoolFailure{SpoolFailure: failure}}
 }
 
-// tendBacklog passes on and retries the backlog of the shim's job whenever it has one.
-func (s *server) tendBacklog() {
+// retryBacklog passes on and retries the backlog of the shim's job whenever it has one.
+func (s *server) retryBacklog() {
 	for range s.unwritten {
 		s.mu.Lock()
 		j := s.job
-		s.tellBacklog(false)
+		s.sendBacklog(false)
 		s.mu.Unlock()
 		time.Sleep(backlogRetry)
 		s.mu.Lock() // once the job is over, the agent appends to its file
@@ -135,12 +135,12 @@ func (s *server) agentListens() bool {
 	return s.conn != nil && writeMessage(s.conn, &wire.ShimNews{Kind: &wire.ShimNews_SpoolFailure{SpoolFailure: &wire.SpoolFailure{}}}) == nil
 }
 
-// tellBacklog requires mu.
-func (s *server) tellBacklog(newAgent bool) {
+// sendBacklog requires mu.
+func (s *server) sendBacklog(newAgent bool) {
 	if s.job == nil || s.conn == nil {
 		return
 	}
 	if news := s.job.backlog.takeNews(newAgent); news != nil {
-		s.tell(news)
+		s.send(news)
 	}
 }

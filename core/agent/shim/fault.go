@@ -20,7 +20,7 @@ func (e nodeError) Unwrap() error { return e.error }
 // NodeFault returns the report of an attempt that a node could not launch. The node is drained and
 // the job requeued.
 func NodeFault(node string, err error) core.JobReport {
-	report := unfitNode(err)
+	report := prologFailure(err)
 	report.FaultyNode = node
 	return report
 }
@@ -46,7 +46,7 @@ func (j *job) blameStart(c command, err error) error {
 	}
 	// This start gets as far as exec, and fails there, if the node can fork into the cgroup.
 	c.path, c.argv, c.environment, c.directory, c.credential = os.DevNull+"/probe", []string{"probe"}, nil, "/", nil
-	if _, _, probed := j.family.start(c); probed != nil && !errors.Is(probed, unix.ENOTDIR) {
+	if _, _, probed := j.processes.start(c); probed != nil && !errors.Is(probed, unix.ENOTDIR) {
 		return nodeError{fmt.Errorf("cannot start processes: %w", bareError(probed))}
 	}
 	return err

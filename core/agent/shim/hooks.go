@@ -51,7 +51,7 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	c.stdout = os.NewFile(uintptr(fd), "output")
 	defer c.stdout.Close()
 	c.stderr = c.stdout
-	_, ended, err := j.family.start(c)
+	_, ended, err := j.processes.start(c)
 	if err != nil {
 		return "", bareError(err)
 	}
@@ -59,7 +59,7 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	select {
 	case status = <-ended:
 	case <-time.After(limit):
-		j.family.kill(killPatience)
+		j.processes.kill(killTimeout)
 		return "", fmt.Errorf("timed out after %v", limit)
 	}
 	text, err := io.ReadAll(io.NewSectionReader(c.stdout, 0, most))
@@ -124,9 +124,9 @@ func lockHooks(spool string) (*os.File, error) {
 	return file, nil
 }
 
-// unfitNode is the end of an attempt that never began: its node is no good, until
+// prologFailure is the end of an attempt that never began: its node is no good, until
 // somebody has looked, and the job can run elsewhere.
-func unfitNode(err error) core.JobReport {
+func prologFailure(err error) core.JobReport {
 	return core.JobReport{
 		State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: err.Error(),
 		Unstarted: true, Drain: err.Error(),

@@ -29,26 +29,26 @@ const spoolCheck = 5 * time.Second
 
 // job is one attempt, from its record in the spool to its end there.
 type job struct {
-	attempt  spool.Attempt
-	info     *core.Job
-	payload  *core.Payload
-	node     string
-	killWait time.Duration
-	order    *wire.RunJob
-	spool    *spool.Spool
-	record   *spool.Writing
-	syncer   *recordSyncer
-	began    time.Time
-	backlog  *backlog
-	spoolers []*spooler // only run's goroutine uses it
-	family   *family
-	group    func(cgroup.Limits) (*cgroup.Group, error)
-	logger   hclog.Logger
-	clock    *limitClock
-	steps    *steps // nil: the job has no step manager here
-	agent    newsTransport
-	mounts   *mountns.Namespace // set before the first process starts; nil: the node's
-	outputs  *net.UnixListener  // see serveOutput
+	attempt   spool.Attempt
+	info      *core.Job
+	payload   *core.Payload
+	node      string
+	killWait  time.Duration
+	order     *wire.RunJob
+	spool     *spool.Spool
+	record    *spool.Writing
+	syncer    *recordSyncer
+	began     time.Time
+	backlog   *backlog
+	spoolers  []*spooler // only run's goroutine uses it
+	processes *processTree
+	group     func(cgroup.Limits) (*cgroup.Group, error)
+	logger    hclog.Logger
+	clock     *limitClock
+	steps     *steps // nil: the job has no step manager here
+	agent     newsTransport
+	mounts    *mountns.Namespace // set before the first process starts; nil: the node's
+	outputs   *net.UnixListener  // see serveOutput
 
 	exited  func(core.JobReport, *wire.JobExit) // tells the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
@@ -91,14 +91,14 @@ func (j *job) run() core.JobReport {
 	j.spool.Reserve(spool.SmallOutput) // the job may fit even if the reserve does not
 	record, err := j.spool.Begin(j.attempt)
 	if errors.Is(err, fs.ErrExist) { // it may have run, so it must not be requeued
-		return j.name(j.launchFailure(err))
+		return j.identify(j.launchFailure(err))
 	}
 	if err != nil {
-		return j.name(NodeFault(j.node, err)) // nothing ran, and there is nowhere to note it
+		return j.identify(NodeFault(j.node, err)) // nothing ran, and there is nowhere to note it
 	}
 	defer record.Close()
 	j.record = record
-	report := j.live()
+	report := j.runWithHooks()
 	j.steps.close()
 	report = j.stamp(report)
 	if err := record.Ended(report); err != nil {
@@ -107,7 +107,7 @@ func (j *job) run() core.JobReport {
 	return report
 }
 
-func (j *job) name(report core.JobReport) core.JobReport {
+func (j *job) identify(report core.JobReport) core.JobReport {
 	report.Job, report.Attempt = j.attempt.Job, j.attempt.Number
 	return report
 }
@@ -115,28 +115,28 @@ func (j *job) name(report core.JobReport) core.JobReport {
 // stamp completes the report of an attempt that ends now.
 func (j *job) stamp(report core.JobReport) core.JobReport {
 	report.EndedAt, report.Ran = time.Now(), time.Since(j.began)
-	return j.name(report)
+	return j.identify(report)
 }
 
-// live runs the job between the operator's prolog and epilog.
-func (j *job) live() core.JobReport {
+// runWithHooks runs the job between the operator's prolog and epilog.
+func (j *job) runWithHooks() core.JobReport {
 	acc, err := awaitAccount(j.info.Spec)
 	if err != nil {
 		return j.launchFailure(err)
 	}
-	defer j.family.kill(killPatience) // what hooks left running
+	defer j.processes.kill(killTimeout) // what hooks left running
 	var report core.JobReport
 	if err := j.runProlog(); err != nil {
-		report = unfitNode(err)
+		report = prologFailure(err)
 	} else {
-		report = j.work(acc)
+		report = j.runScript(acc)
 	}
 	j.runEpilog(&report)
 	return report
 }
 
-// work runs the job in a place of its own, which it clears afterwards.
-func (j *job) work(acc account) core.JobReport {
+// runScript runs the job in a place of its own, which it clears afterwards.
+func (j *job) runScript(acc account) core.JobReport {
 	var tmp string
 	create := func() (err error) {
 		tmp, err = makeTmpDir(j.order.GetTmpDir(), j.tmpDirName(), acc.credential)
@@ -151,9 +151,9 @@ func (j *job) work(acc account) core.JobReport {
 	}
 	note := tmpDirNote(j.spool, j.attempt)
 	_ = os.Symlink(tmp, note) // without it, the directory is left only if this process is killed
-	defer j.clear("temporary directory", func() error { return removeTmpDir(tmp, note) })
+	defer j.cleanUp("temporary directory", func() error { return removeTmpDir(tmp, note) })
 	if j.order.GetMounts() != nil {
-		defer j.clear("private directories", j.removeMounts)
+		defer j.cleanUp("private directories", j.removeMounts)
 		if err := j.makeMounts(tmp, acc); err != nil {
 			return NodeFault(j.node, err)
 		}
@@ -163,7 +163,7 @@ func (j *job) work(acc account) core.JobReport {
 		if group, err = j.makeGroup(); err != nil {
 			return NodeFault(j.node, err)
 		}
-		defer j.clear("cgroup", j.removeGroup)
+		defer j.cleanUp("cgroup", j.removeGroup)
 	}
 	defer j.closeSpoolers() // of a job that did not start
 	c, err := j.prepare(acc, tmp, group)
@@ -181,7 +181,7 @@ func (j *job) work(acc account) core.JobReport {
 	}
 	held := make(chan uint64, 1)
 	over := make(chan struct{})
-	go func() { held <- mostMemory(group, j.order.GetHost() && j.node != j.info.BatchHost(), over) }()
+	go func() { held <- peakMemory(group, j.order.GetHost() && j.node != j.info.BatchHost(), over) }()
 	status, stuck := j.await(p)
 	j.mu.Lock()
 	j.process = nil // from here on, the shim's children are hooks, which no signal for the job may reach
@@ -193,7 +193,7 @@ func (j *job) work(acc account) core.JobReport {
 	outOfMemory := group != nil && group.OutOfMemory()
 	j.noteEnd(outOfMemory)
 	lostOutput := j.closeSpoolers() // first: it may find that the job has exceeded max_output
-	report := j.ending(status, outOfMemory)
+	report := j.reportOf(status, outOfMemory)
 	if lostOutput != nil && report.Message == "" {
 		report.Message = fmt.Sprintf("output is incomplete on %s: %v", j.node, lostOutput)
 	}
@@ -201,7 +201,7 @@ func (j *job) work(acc account) core.JobReport {
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}
 	report.Failure = j.failure.final(report.State)
-	used := j.family.takeUsage()
+	used := j.processes.takeUsage()
 	report.Usage = core.Usage{CPUTime: (used.User + used.System).Round(time.Millisecond), MaxRSS: max(used.RSS, <-held)}
 	report.SystemTime = used.System.Round(time.Millisecond)
 	report.Counters = core.Counters{ReadBytes: used.Read, WrittenBytes: used.Written}
@@ -226,9 +226,9 @@ func (j *job) work(acc account) core.JobReport {
 // memoryCheck is how often it is looked how much memory a job holds.
 const memoryCheck = time.Second
 
-// mostMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
+// peakMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
 // Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
-func mostMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most uint64) {
+func peakMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most uint64) {
 	interval := 10 * time.Millisecond // short jobs get a sample too
 	if otherNode && group == nil {
 		interval = memoryCheck // the first node's suffices, and reading /proc would slow down a wide launch
@@ -250,8 +250,8 @@ func mostMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most
 	}
 }
 
-// clear removes what a job had, and says so if it cannot: the job is over all the same.
-func (j *job) clear(what string, remove func() error) {
+// cleanUp removes what a job had, and says so if it cannot: the job is over all the same.
+func (j *job) cleanUp(what string, remove func() error) {
 	if err := remove(); err != nil {
 		j.logger.Error(what+" not removed", "job", j.attempt, "error", err)
 	}
@@ -314,8 +314,8 @@ func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	}
 }
 
-// ending tells what an attempt that ran came to.
-func (j *job) ending(status unix.WaitStatus, outOfMemory bool) core.JobReport {
+// reportOf tells what an attempt that ran came to.
+func (j *job) reportOf(status unix.WaitStatus, outOfMemory bool) core.JobReport {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var report core.JobReport

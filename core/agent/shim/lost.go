@@ -21,7 +21,7 @@ import (
 func ClearLost(s *spool.Spool, tmpDir string, lost map[spool.Attempt]spool.Record) error {
 	stuck := 0
 	for attempt := range lost {
-		stuck += adopt.Load(s, attempt, BootID()).Kill(killPatience)
+		stuck += adopt.Load(s, attempt, BootID()).Kill(killTimeout)
 	}
 	if stuck = max(stuck, killLost(s, lost)); stuck > 0 { // what they had is in use
 		return fmt.Errorf("%d processes survived SIGKILL", stuck)
@@ -51,7 +51,7 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 			leaders[r.Process.PID] = *r.Process
 		}
 	}
-	late := time.Now().Add(killPatience)
+	late := time.Now().Add(killTimeout)
 	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
 	for {
 		left := leftOf(leaders, marks)

@@ -15,15 +15,15 @@ import (
 // defaultUnkillableTimeout is how long a job's processes may survive SIGKILL before the node is drained.
 const defaultUnkillableTimeout = time.Minute
 
-// killPatience is how long a cleanup waits for killed processes where that drains no node.
-const killPatience = 2 * time.Second
+// killTimeout is how long a cleanup waits for killed processes where that drains no node.
+const killTimeout = 2 * time.Second
 
 // process is the first process of a job with all that descends from it.
 type process struct {
-	family *family
-	pid    int
-	start  uint64 // see procfs.Stat
-	ended  <-chan unix.WaitStatus
+	processes *processTree
+	pid       int
+	start     uint64 // see procfs.Stat
+	ended     <-chan unix.WaitStatus
 
 	reaped atomic.Bool // await has taken its status
 
@@ -32,12 +32,12 @@ type process struct {
 	graceOver chan struct{} // closed when it has had its time for that
 }
 
-func startProcess(f *family, c command) (*process, error) {
+func startProcess(f *processTree, c command) (*process, error) {
 	pid, ended, err := f.start(c)
 	if err != nil {
 		return nil, err
 	}
-	p := &process{family: f, pid: pid, ended: ended, told: make(chan struct{}), graceOver: make(chan struct{})}
+	p := &process{processes: f, pid: pid, ended: ended, told: make(chan struct{}), graceOver: make(chan struct{})}
 	if stat, err := procfs.Read(pid); err == nil {
 		p.start = stat.Start
 	}
@@ -54,8 +54,8 @@ func (p *process) terminate(grace time.Duration, spare spared) {
 		close(p.told)
 		time.AfterFunc(grace, func() { close(p.graceOver) })
 		if len(spare) == 0 {
-			p.family.signal(p.pid, unix.SIGTERM)
-			p.family.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
+			p.processes.signal(p.pid, unix.SIGTERM)
+			p.processes.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
 			return
 		}
 		// One list serves both signals: while a host exits, the next would take a scan of all of /proc.
@@ -75,13 +75,13 @@ func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck
 		p.reaped.Store(true)
 		if chans.Closed(p.told) {
 			select {
-			case <-p.family.gone():
+			case <-p.processes.gone():
 			case <-p.graceOver:
 			}
 		}
-		return status, p.family.kill(unkillable)
+		return status, p.processes.kill(unkillable)
 	case <-p.graceOver:
-		if stuck = p.family.kill(unkillable); stuck > 0 && len(p.ended) == 0 {
+		if stuck = p.processes.kill(unkillable); stuck > 0 && len(p.ended) == 0 {
 			return unix.WaitStatus(unix.SIGKILL), stuck // the first process is among them
 		}
 		return <-p.ended, stuck

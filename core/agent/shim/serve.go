@@ -25,21 +25,21 @@ import (
 // listenerFD is where a shim finds the socket that its agent made for it.
 const listenerFD = 3
 
-// firstCall is how long a new shim waits for the agent that started it.
-const firstCall = 30 * time.Second
+// connectTimeout is how long a new shim waits for the agent that started it.
+const connectTimeout = 30 * time.Second
 
 // server is a shim at work.
 type server struct {
-	name      string
-	spool     *spool.Spool
-	family    *family
-	syncer    *recordSyncer
-	groups    *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
-	listener  *net.UnixListener
-	logger    hclog.Logger
-	news      chan *wire.ShimNews // of steps, for the agent
-	busy      chan struct{}       // for trimMemory
-	unwritten chan struct{}       // for tendBacklog
+	name         string
+	spool        *spool.Spool
+	processes    *processTree
+	syncer       *recordSyncer
+	groups       *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
+	listener     *net.UnixListener
+	logger       hclog.Logger
+	stepMessages chan *wire.ShimNews // of steps, for the agent
+	busy         chan struct{}       // for trimMemory
+	unwritten    chan struct{}       // for retryBacklog
 
 	mu   sync.Mutex // guards all below, and sending
 	conn *net.UnixConn
@@ -57,7 +57,7 @@ func Serve(words []string) error {
 	s := &server{name: words[1], spool: spool.At(words[0]), logger: hclog.New(&hclog.LoggerOptions{Name: "shim", Output: os.Stderr})}
 	s.syncer = newRecordSyncer(s.syncRecord)
 	defer s.syncer.close()
-	defer s.leave()
+	defer s.cleanUp()
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0) // for top; nothing depends on it
 	inherited := os.NewFile(listenerFD, "listener")
 	listener, err := net.FileListener(inherited)
@@ -69,22 +69,22 @@ func Serve(words []string) error {
 	if s.listener, isUnix = listener.(*net.UnixListener); !isUnix {
 		return fmt.Errorf("the socket from the agent is %s", listener.Addr().Network())
 	}
-	if s.family, err = newFamily(); err != nil {
+	if s.processes, err = newProcessTree(); err != nil {
 		return err
 	}
-	s.news = make(chan *wire.ShimNews, bufferedNews)
+	s.stepMessages = make(chan *wire.ShimNews, bufferedNews)
 	s.busy = make(chan struct{}, 1)
 	go trimMemory(s.busy)
 	s.unwritten = make(chan struct{}, 1)
-	go s.tendBacklog()
-	go s.passNews()
-	go s.obeySignals()
+	go s.retryBacklog()
+	go s.forwardStepMessages()
+	go s.handleSignals()
 	if stop, err := adopt.Serve(s.spool, s.name, s.answerSSH); err != nil {
 		s.logger.Error("ssh sessions cannot join this shim's jobs", "error", err)
 	} else {
 		defer stop()
 	}
-	_ = s.listener.SetDeadline(time.Now().Add(firstCall))
+	_ = s.listener.SetDeadline(time.Now().Add(connectTimeout))
 	for {
 		conn, err := s.listener.AcceptUnix()
 		if err != nil {
@@ -103,8 +103,8 @@ func (s *server) syncRecord(attempt spool.Attempt) {
 	}
 }
 
-// leave removes what the shim has in the file system.
-func (s *server) leave() {
+// cleanUp removes what the shim has in the file system.
+func (s *server) cleanUp() {
 	if s.groups != nil {
 		if err := s.groups.Close(); err != nil {
 			s.logger.Error("cgroup not removed", "error", err)
@@ -115,8 +115,8 @@ func (s *server) leave() {
 	}
 }
 
-// obeySignals ends the job when the machine is shut down.
-func (s *server) obeySignals() {
+// handleSignals ends the job when the machine is shut down.
+func (s *server) handleSignals() {
 	told := make(chan os.Signal, 1)
 	signal.Notify(told, unix.SIGTERM, unix.SIGINT, unix.SIGHUP)
 	for range told {
@@ -139,9 +139,9 @@ func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 		hello.Running, hello.Share = s.job.attempt.Message(), s.job.share()
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
-	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
-	if s.tellBacklog(true); s.exit != nil {
-		s.tell(s.exit)
+	s.send(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
+	if s.sendBacklog(true); s.exit != nil {
+		s.send(s.exit)
 	}
 	s.mu.Unlock()
 
@@ -151,7 +151,7 @@ func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 		if err := (protodelim.UnmarshalOptions{MaxSize: -1}).UnmarshalFrom(in, request); err != nil {
 			break
 		}
-		if err := s.obey(request); err != nil {
+		if err := s.handleRequest(request); err != nil {
 			s.logger.Error("request refused", "error", err)
 			break
 		}
@@ -162,9 +162,9 @@ func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 	return s.job != nil
 }
 
-// tell sends to the agent if there is one; the caller holds mu. Who is gone finds all
+// send sends to the agent if there is one; the caller holds mu. Who is gone finds all
 // that matters in the spool.
-func (s *server) tell(news *wire.ShimNews) {
+func (s *server) send(news *wire.ShimNews) {
 	if s.conn == nil {
 		return
 	}
@@ -174,16 +174,16 @@ func (s *server) tell(news *wire.ShimNews) {
 	}
 }
 
-// passNews sends the step manager's messages to the agent.
-func (s *server) passNews() {
-	for news := range s.news {
+// forwardStepMessages sends the step manager's messages to the agent.
+func (s *server) forwardStepMessages() {
+	for news := range s.stepMessages {
 		s.mu.Lock()
-		s.tell(news)
+		s.send(news)
 		s.mu.Unlock()
 	}
 }
 
-func (s *server) obey(request *wire.ShimRequest) error {
+func (s *server) handleRequest(request *wire.ShimRequest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch kind := request.GetKind().(type) {
@@ -195,11 +195,11 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		if err != nil {
 			return err
 		}
-		j.spool, j.family, j.logger, j.group = s.spool, s.family, s.logger, s.group
+		j.spool, j.processes, j.logger, j.group = s.spool, s.processes, s.logger, s.createCgroup
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
-		j.exited, j.syncer = s.tellExit, s.syncer
+		j.exited, j.syncer = s.sendExit, s.syncer
 		s.noteBusy()
-		j.agent = s.news
+		j.agent = s.stepMessages
 		j.steps, s.job = newSteps(j), j
 		go func() { s.finish(j.run()) }()
 	case *wire.ShimRequest_End:
@@ -237,7 +237,7 @@ func (s *server) obey(request *wire.ShimRequest) error {
 		if j := s.job; j != nil && j.steps != nil && j.is(kind.StepQuery.GetJob(), kind.StepQuery.GetAttempt()) {
 			answer = j.query(kind.StepQuery)
 		}
-		s.tell(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
+		s.send(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
 	case *wire.ShimRequest_LostNodes:
 		if j := s.job; j != nil && j.steps != nil && j.is(kind.LostNodes.GetJob(), kind.LostNodes.GetAttempt()) {
 			j.steps.SetLostNodes(kind.LostNodes.GetLost())
@@ -250,8 +250,8 @@ func (s *server) obey(request *wire.ShimRequest) error {
 	return nil
 }
 
-// group makes a control group for the job at hand.
-func (s *server) group(limits cgroup.Limits) (group *cgroup.Group, err error) {
+// createCgroup makes a control group for the job at hand.
+func (s *server) createCgroup(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	if s.groups == nil {
 		if s.groups, err = cgroup.Open(s.spool.Dir()); err != nil {
 			return nil, err
@@ -260,11 +260,11 @@ func (s *server) group(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	return s.groups.Create(s.name, limits)
 }
 
-func (s *server) tellExit(result core.JobReport, status *wire.JobExit) {
+func (s *server) sendExit(result core.JobReport, status *wire.JobExit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.exit = &wire.ShimNews{Kind: &wire.ShimNews_Exited{Exited: wire.FromReport(result)}, Status: status}
-	s.tell(s.exit)
+	s.send(s.exit)
 }
 
 // finish makes the end of the job known and the shim free for another. While the spool is full, records that
@@ -277,7 +277,7 @@ func (s *server) finish(report core.JobReport) {
 		time.Sleep(backlogRetry)
 		s.mu.Lock()
 	}
-	s.tellBacklog(false)
+	s.sendBacklog(false)
 	s.syncer.schedule(s.job.attempt)
 	s.job, s.exit = nil, nil
 	s.noteBusy()
@@ -285,5 +285,5 @@ func (s *server) finish(report core.JobReport) {
 		_ = s.listener.Close()
 		return
 	}
-	s.tell(&wire.ShimNews{Kind: &wire.ShimNews_Ended{Ended: wire.FromReport(report)}})
+	s.send(&wire.ShimNews{Kind: &wire.ShimNews_Ended{Ended: wire.FromReport(report)}})
 }

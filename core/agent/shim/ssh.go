@@ -69,6 +69,6 @@ func (j *job) endSessions(p *process) (stuck int) {
 	if chans.Closed(p.told) {
 		j.sessions.Wait(p.graceOver)
 	}
-	defer j.clear("record of ssh sessions", func() error { return adopt.Drop(j.spool, j.attempt) })
+	defer j.cleanUp("record of ssh sessions", func() error { return adopt.Drop(j.spool, j.attempt) })
 	return j.sessions.Kill(j.unkillableTimeout())
 }

@@ -107,8 +107,8 @@ func (j *job) start(c command) (*process, error) {
 	if j.order.GetHost() {
 		c = asHost(c)
 	}
-	j.family.takeUsage() // that of hooks is not the job's
-	p, err := startProcess(j.family, wrapped(c, j.payload.Script))
+	j.processes.takeUsage() // that of hooks is not the job's
+	p, err := startProcess(j.processes, wrapped(c, j.payload.Script))
 	if err != nil {
 		return nil, explainExec(err, c.path, j.payload.Script)
 	}

@@ -37,7 +37,7 @@ func (j *job) startHost() {
 func (j *job) launchHost() {
 	argv := j.order.GetHostCommand()
 	if !j.host.wanted || j.host.runs() || j.steps == nil || j.order.GetHost() || len(argv) == 0 ||
-		j.process == nil || j.stopped != nil || j.suspended || chans.Closed(j.family.gone()) {
+		j.process == nil || j.stopped != nil || j.suspended || chans.Closed(j.processes.gone()) {
 		return
 	}
 	j.steps.mu.Lock()
@@ -47,7 +47,7 @@ func (j *job) launchHost() {
 	if err == nil {
 		defer null.Close()
 		c.path, c.argv, c.stdin, c.stdout, c.stderr = argv[0], argv, null, null, null
-		j.host.pid, j.host.ended, err = j.family.start(asHost(c))
+		j.host.pid, j.host.ended, err = j.processes.start(asHost(c))
 	}
 	if err != nil {
 		j.logger.Error("step host not started", "job", j.attempt, "error", err)

@@ -40,13 +40,13 @@ func (j *job) suspend(suspended bool) {
 // to end is let run to its end.
 func (j *job) halt() {
 	if !j.suspended || j.stopped != nil {
-		j.process.family.signal(j.process.pid, unix.SIGCONT)
+		j.process.processes.signal(j.process.pid, unix.SIGCONT)
 		j.sessions.Signal(unix.SIGCONT)
 		return
 	}
 	known := 0
 	for range stopPasses {
-		j.process.family.signal(j.process.pid, unix.SIGSTOP)
+		j.process.processes.signal(j.process.pid, unix.SIGSTOP)
 		members := len(procfs.Descendants(os.Getpid())) + j.sessions.Signal(unix.SIGSTOP)
 		if members == known {
 			return

@@ -164,8 +164,8 @@ func (m *Manager) updateAddress(ctx context.Context, a transport.Reply) error {
 // setAddress keeps the server's suffrage and standby mark.
 func (m *Manager) setAddress(r *raft.Raft, conf raftstate.Configuration, s raft.Server, address string) raft.IndexFuture {
 	to := raft.ServerAddress(address)
-	if raftstate.IsOnStandby(s) {
-		to = raftstate.OnStandby(to)
+	if raftstate.IsDemoted(s) {
+		to = raftstate.WithDemotedMark(to)
 	}
 	if s.Suffrage == raft.Voter {
 		return r.AddVoter(s.ID, to, conf.Index, m.EnqueueTimeout)

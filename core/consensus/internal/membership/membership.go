@@ -80,16 +80,16 @@ func (m *Manager) Demote(ctx context.Context, ref string) error {
 	// The standby mark comes first. If the leader fails in between, a marked voter is harmless, but an unmarked
 	// non-voter would be promoted again.
 	mark := func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
-		if s.Suffrage != raft.Voter && raftstate.IsOnStandby(s) {
+		if s.Suffrage != raft.Voter && raftstate.IsDemoted(s) {
 			return nil, core.Errorf(core.Conflict, "%s is already a non-voter", identity.NameOf(string(s.ID)))
 		}
 		if s.Suffrage != raft.Voter {
-			return r.AddNonvoter(s.ID, raftstate.OnStandby(s.Address), conf.Index, m.EnqueueTimeout), nil
+			return r.AddNonvoter(s.ID, raftstate.WithDemotedMark(s.Address), conf.Index, m.EnqueueTimeout), nil
 		}
 		if err := m.checkQuorumWithout(ctx, conf, string(s.ID)); err != nil {
 			return nil, err
 		}
-		return r.AddVoter(s.ID, raftstate.OnStandby(s.Address), conf.Index, m.EnqueueTimeout), nil
+		return r.AddVoter(s.ID, raftstate.WithDemotedMark(s.Address), conf.Index, m.EnqueueTimeout), nil
 	}
 	if err := m.reconfigure(ctx, string(s.ID), mark); err != nil || s.Suffrage != raft.Voter {
 		return err

@@ -73,20 +73,22 @@ func (c Configuration) names() string {
 	return strings.Join(names, ", ")
 }
 
-// standbyMark ends the address of a demoted server, so that no leader promotes it again. A Raft configuration has no
+// demotedMark ends the address of a demoted server, so that no leader promotes it again. A Raft configuration has no
 // other field for it.
-const standbyMark = ";standby"
+const demotedMark = ";standby"
 
 // Plain returns an address without the standby mark.
 func Plain(address raft.ServerAddress) raft.ServerAddress {
-	return raft.ServerAddress(strings.TrimSuffix(string(address), standbyMark))
+	return raft.ServerAddress(strings.TrimSuffix(string(address), demotedMark))
 }
 
-// OnStandby returns an address with the standby mark.
-func OnStandby(address raft.ServerAddress) raft.ServerAddress { return Plain(address) + standbyMark }
+// WithDemotedMark returns an address with the standby mark.
+func WithDemotedMark(address raft.ServerAddress) raft.ServerAddress {
+	return Plain(address) + demotedMark
+}
 
-// IsOnStandby reports whether a server's address has the standby mark.
-func IsOnStandby(s raft.Server) bool { return strings.HasSuffix(string(s.Address), standbyMark) }
+// IsDemoted reports whether a server's address has the standby mark.
+func IsDemoted(s raft.Server) bool { return strings.HasSuffix(string(s.Address), demotedMark) }
 
 // AddressOf returns a server's address without the standby mark.
 func AddressOf(s raft.Server) string { return string(Plain(s.Address)) }
@@ -148,7 +150,7 @@ type Server struct {
 func Describe(s raft.Server) Server {
 	return Server{
 		ID: string(s.ID), Name: identity.NameOf(string(s.ID)), Address: AddressOf(s),
-		Voter: s.Suffrage == raft.Voter, Standby: IsOnStandby(s) && s.Suffrage != raft.Voter,
+		Voter: s.Suffrage == raft.Voter, Standby: IsDemoted(s) && s.Suffrage != raft.Voter,
 	}
 }
 

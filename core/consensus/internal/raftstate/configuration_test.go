@@ -11,7 +11,7 @@ import (
 func TestServersAreResolvedByIDNameOrAddress(t *testing.T) {
 	var c Committed
 	c.Record(7, raft.Configuration{Servers: []raft.Server{
-		{ID: "a#1", Address: OnStandby("a:1")}, {ID: "b#1", Address: "b:1"}, {ID: "b#2", Address: "b:2"},
+		{ID: "a#1", Address: WithDemotedMark("a:1")}, {ID: "b#1", Address: "b:1"}, {ID: "b#2", Address: "b:2"},
 	}})
 	c.Record(6, raft.Configuration{}) // an older one is ignored
 	for ref, want := range map[string]raft.ServerID{"a": "a#1", "a:1": "a#1", "b#2": "b#2"} {

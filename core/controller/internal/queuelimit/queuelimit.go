@@ -31,14 +31,14 @@ type Limiter struct {
 	view   func() *state.View
 	memory func() string
 
-	turns    *semaphore.Weighted // one unit for each call with submissions under way
+	inFlight *semaphore.Weighted // one unit for each call with submissions under way
 	mu       sync.Mutex
 	reserved amount // guarded by mu; by those calls
 
 	memoryFull *amount // guarded by mu; the queue when memory ran short; nil: it is not
 }
 
-const allTurns = math.MaxInt32
+const maxInFlight = math.MaxInt32
 
 // amount is a share of the queue, as state.View.Queued counts it.
 type amount struct{ jobs, bytes uint64 }
@@ -47,7 +47,7 @@ func (a amount) plus(b amount) amount { return amount{a.jobs + b.jobs, a.bytes +
 
 // New returns a limiter. memory returns why the controller has no memory for more jobs, or "".
 func New(replica Replica, limits config.Jobs, view func() *state.View, memory func() string) *Limiter {
-	return &Limiter{Replica: replica, limits: limits, view: view, memory: memory, turns: semaphore.NewWeighted(allTurns)}
+	return &Limiter{Replica: replica, limits: limits, view: view, memory: memory, inFlight: semaphore.NewWeighted(maxInFlight)}
 }
 
 // Propose is ProposeEach for one command.
@@ -74,7 +74,7 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 	}
 	results := make([]core.Result, len(commands))
 	var admitted []core.Command
-	var places []int
+	var indexes []int
 	for i, command := range commands {
 		switch {
 		case err != nil:
@@ -82,11 +82,11 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 		case refusals[i] != nil:
 			results[i] = refusals[i]
 		default:
-			admitted, places = append(admitted, command), append(places, i)
+			admitted, indexes = append(admitted, command), append(indexes, i)
 		}
 	}
 	for n, result := range l.Replica.ProposeEach(ctx, admitted) {
-		results[places[n]] = result
+		results[indexes[n]] = result
 	}
 	return results
 }
@@ -104,7 +104,7 @@ func (l *Limiter) Check(view *state.View, job *core.Submission) error {
 
 // request is a submission among the commands of one call.
 type request struct {
-	place int
+	index int
 	key   string
 	user  string
 	amount
@@ -119,7 +119,7 @@ func requestsOf(commands []core.Command) (requests []request) {
 		if !ok {
 			continue
 		}
-		r := request{place: i, key: submit.RequestKey}
+		r := request{index: i, key: submit.RequestKey}
 		for j := range submit.Jobs {
 			r.user = submit.Jobs[j].Spec.User
 			elements := uint32(1)
@@ -136,23 +136,23 @@ func requestsOf(commands []core.Command) (requests []request) {
 // reserve takes a turn and room for the requests that fit. A submission counts twice between its commit and its
 // release, and one under way may be the original of a retry. So a refusal stands only once no other is under way.
 func (l *Limiter) reserve(ctx context.Context, requests []request) (amount, map[int]error, error) {
-	if err := l.turns.Acquire(ctx, 1); err != nil {
+	if err := l.inFlight.Acquire(ctx, 1); err != nil {
 		return amount{}, nil, err
 	}
-	if taken, refusals, certain := l.judge(requests); certain {
+	if taken, refusals, certain := l.tryReserve(requests); certain {
 		return taken, refusals, nil
 	}
-	l.turns.Release(1)
-	if err := l.turns.Acquire(ctx, allTurns); err != nil {
+	l.inFlight.Release(1)
+	if err := l.inFlight.Acquire(ctx, maxInFlight); err != nil {
 		return amount{}, nil, err
 	}
-	defer l.turns.Release(allTurns - 1)
-	taken, refusals, _ := l.judge(requests)
+	defer l.inFlight.Release(maxInFlight - 1)
+	taken, refusals, _ := l.tryReserve(requests)
 	return taken, refusals, nil
 }
 
-// judge reserves room for the requests that fit, unless the verdict is uncertain.
-func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]error, certain bool) {
+// tryReserve reserves room for the requests that fit, unless the verdict is uncertain.
+func (l *Limiter) tryReserve(requests []request) (taken amount, refusals map[int]error, certain bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	view, queued := l.view(), amount{}
@@ -179,7 +179,7 @@ func (l *Limiter) judge(requests []request) (taken amount, refusals map[int]erro
 			}
 			taken, beyond[r.user] = taken.plus(r.amount), beyond[r.user].plus(r.amount)
 		default:
-			lazymap.Set(&refusals, r.place, core.Refuse(core.Exhausted, core.CodeQueueFull, problem))
+			lazymap.Set(&refusals, r.index, core.Refuse(core.Exhausted, core.CodeQueueFull, problem))
 		}
 	}
 	l.reserved = l.reserved.plus(taken)
@@ -190,7 +190,7 @@ func (l *Limiter) release(taken amount) {
 	l.mu.Lock()
 	l.reserved = amount{l.reserved.jobs - taken.jobs, l.reserved.bytes - taken.bytes}
 	l.mu.Unlock()
-	l.turns.Release(1)
+	l.inFlight.Release(1)
 }
 
 // problem says which limit more jobs would exceed, or returns "".

@@ -95,7 +95,7 @@ func (s *Stage) Select(
 	choices := newPartitionChoices(q, jobs)
 	attempt := 0
 	for more := true; more; attempt++ {
-		if err := s.judge(ctx, x, jobs, attempt); err != nil {
+		if err := s.applyRules(ctx, x, jobs, attempt); err != nil {
 			s.Forget()
 			return nil, err
 		}
@@ -112,8 +112,8 @@ func (s *Stage) Select(
 	return changes, nil
 }
 
-// judge passes the jobs through all rules once, and sets x.deferred.
-func (s *Stage) judge(ctx context.Context, x *selection, jobs []*eligible.Candidate, attempt int) error {
+// applyRules passes the jobs through all rules once, and sets x.deferred.
+func (s *Stage) applyRules(ctx context.Context, x *selection, jobs []*eligible.Candidate, attempt int) error {
 	x.deferred = map[*eligible.Candidate]Deferral{}
 	clear(x.restrictions.excluded)
 	for i := 0; i < len(jobs) && len(s.refusals) > 0; i++ {

@@ -7,7 +7,7 @@ import (
 
 func TestLateReportedJobIsNotForgottenAtOnce(t *testing.T) {
 	var minute uint64
-	f := &forgetter{
+	f := &purger{
 		retention: time.Hour,
 		history:   func() uint64 { return minute },
 		clock:     func() time.Time { return time.Unix(int64(60*minute), 0) },

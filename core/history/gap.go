@@ -35,8 +35,8 @@ const (
 	mendBatch = 1000 // records
 )
 
-// hole is what this history may lack.
-type hole struct {
+// gap is what this history may lack.
+type gap struct {
 	found chan struct{} // has something once there is one; room for one
 
 	mu    sync.Mutex // guards all below
@@ -45,14 +45,14 @@ type hole struct {
 	torn  uint64 // how often something was found missing
 }
 
-func (h *hole) get() (after uint64, open bool, torn uint64) {
+func (h *gap) get() (after uint64, open bool, torn uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.after, h.open, h.torn
 }
 
-// tear notes that records may be missing behind an index.
-func (h *History) tear(after uint64) error {
+// markGap notes that records may be missing behind an index.
+func (h *History) markGap(after uint64) error {
 	h.hole.mu.Lock()
 	defer h.hole.mu.Unlock()
 	if h.hole.open {
@@ -70,8 +70,8 @@ func (h *History) tear(after uint64) error {
 	return nil
 }
 
-// closeHole undoes tear unless something more was found missing since.
-func (h *History) closeHole(torn uint64) error {
+// closeGap undoes tear unless something more was found missing since.
+func (h *History) closeGap(torn uint64) error {
 	h.hole.mu.Lock()
 	defer h.hole.mu.Unlock()
 	if h.hole.torn != torn {
@@ -84,20 +84,20 @@ func (h *History) closeHole(torn uint64) error {
 	return err
 }
 
-// followed is up to where the state was followed, and when that was by the leader's clock.
-type followed struct {
+// position is up to where the state was followed, and when that was by the leader's clock.
+type position struct {
 	index uint64
 	at    time.Time
 }
 
-// findHole compares a view with the one that was followed last. patience is how long the state
+// findGap compares a view with the one that was followed last. patience is how long the state
 // keeps a job at least.
-func (f *follower) findHole(view *state.View) error {
-	recent := view.Time().Sub(f.whole.at) < f.history.patience
-	if view.Index() <= f.whole.index || recent && !view.DroppedStepsSince(f.whole.index) {
+func (f *writer) findGap(view *state.View) error {
+	recent := view.Time().Sub(f.complete.at) < f.history.retention
+	if view.Index() <= f.complete.index || recent && !view.DroppedStepsSince(f.complete.index) {
 		return nil
 	}
-	return f.history.tear(f.whole.index)
+	return f.history.markGap(f.complete.index)
 }
 
 // Mend fills holes from the histories of others until ctx is done. others returns all that there are; one of them must
@@ -107,7 +107,7 @@ func (h *History) Mend(ctx context.Context, others func() []Other) error {
 	unanswered := map[string]uint64{}
 	for {
 		if _, open, _ := h.hole.get(); open || len(unanswered) > 0 {
-			if err := h.mendOnce(ctx, others(), unanswered); err != nil && ctx.Err() == nil {
+			if err := h.repairOnce(ctx, others(), unanswered); err != nil && ctx.Err() == nil {
 				h.logger.Warn("job history may lack jobs that finished while this controller was down, retrying", "error", err)
 			}
 		}
@@ -120,8 +120,8 @@ func (h *History) Mend(ctx context.Context, others func() []Other) error {
 	}
 }
 
-// mendOnce asks all others if there is a hole, and else those in unanswered, which has the index to ask them from.
-func (h *History) mendOnce(ctx context.Context, others []Other, unanswered map[string]uint64) error {
+// repairOnce asks all others if there is a hole, and else those in unanswered, which has the index to ask them from.
+func (h *History) repairOnce(ctx context.Context, others []Other, unanswered map[string]uint64) error {
 	after, open, torn := h.hole.get()
 	answered, filled, before := len(others) == 0 && ctx.Err() == nil, 0, maps.Clone(unanswered)
 	clear(unanswered)
@@ -151,7 +151,7 @@ func (h *History) mendOnce(ctx context.Context, others []Other, unanswered map[s
 	case !answered:
 		return trouble
 	}
-	return h.closeHole(torn)
+	return h.closeGap(torn)
 }
 
 func nameOf(other Other) string {

@@ -36,14 +36,14 @@ type Prober interface {
 	Reset()
 }
 
-// culprits are the jobs for which one policy fails.
-type culprits struct {
-	jobs     map[core.JobID]culprit
+// faultyJobs are the jobs for which one policy fails.
+type faultyJobs struct {
+	jobs     map[core.JobID]faultyJob
 	edition  uint64    // changes with the jobs that wait
 	searched time.Time // when a search last found none
 }
 
-type culprit struct {
+type faultyJob struct {
 	spec    *core.JobSpec
 	reason  string
 	backoff time.Duration
@@ -51,7 +51,7 @@ type culprit struct {
 }
 
 // asGate returns the rule that defers the culprits, if there are any.
-func (c *culprits) asGate(policy string, view *state.View, now time.Time) []gate.Gate {
+func (c *faultyJobs) asGate(policy string, view *state.View, now time.Time) []gate.Gate {
 	for id, known := range c.jobs {
 		switch job := view.Job(id); {
 		case job == nil || job.State != core.JobPending || job.Spec != known.spec:
@@ -75,11 +75,11 @@ func (c *culprits) asGate(policy string, view *state.View, now time.Time) []gate
 	return []gate.Gate{{Name: policy, Edition: [2]uint64{0, c.edition}, Call: call}}
 }
 
-// findCulprits follows a fault of a pass's policy.
-func (s *Scheduler) findCulprits(ctx context.Context, p *pipeline, r pass) {
+// findFaultyJobs follows a fault of a pass's policy.
+func (s *Scheduler) findFaultyJobs(ctx context.Context, p *pipeline, r pass) {
 	prober, canProbe := r.policy.(Prober)
 	now := r.scope.Now
-	if !canProbe || now.Sub(p.culprits.searched).Abs() < firstCulpritRetry {
+	if !canProbe || now.Sub(p.faultyJobs.searched).Abs() < firstCulpritRetry {
 		return
 	}
 	var b input.Builder
@@ -96,16 +96,16 @@ func (s *Scheduler) findCulprits(ctx context.Context, p *pipeline, r pass) {
 	jobs := slices.Collect(maps.Keys(found))
 	ofOthers := func(c *eligible.Candidate) bool { return c.Job.Spec.User != jobs[0].Job.Spec.User }
 	if ctx.Err() != nil || len(jobs) == 0 || slices.ContainsFunc(jobs, ofOthers) {
-		p.culprits.searched = now
+		p.faultyJobs.searched = now
 		return
 	}
 	for c, cause := range found {
-		backoff := min(max(2*p.culprits.jobs[c.ID].backoff, firstCulpritRetry), lastCulpritRetry)
+		backoff := min(max(2*p.faultyJobs.jobs[c.ID].backoff, firstCulpritRetry), lastCulpritRetry)
 		reason := "the policy fails for this job: " + cause.Error()
-		lazymap.Set(&p.culprits.jobs, c.ID, culprit{spec: c.Job.Spec, reason: reason, backoff: backoff, retry: now.Add(backoff)})
+		lazymap.Set(&p.faultyJobs.jobs, c.ID, faultyJob{spec: c.Job.Spec, reason: reason, backoff: backoff, retry: now.Add(backoff)})
 		s.log.Warn("policy fails for one job, which waits", "plugin", r.policy.Name(), "job", c.Job.DisplayID(), "error", cause)
 	}
-	p.culprits.edition++
+	p.faultyJobs.edition++
 	p.queue.PollAt(now.Add(backlogInterval))
 	prober.Reset()
 }

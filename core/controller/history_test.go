@@ -38,7 +38,7 @@ func TestGapInTheHistoryStaysUntilTheMembersAreKnown(t *testing.T) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if err := joining.mendHistory(ctx); err != nil {
+	if err := joining.repairHistory(ctx); err != nil {
 		t.Fatal(err)
 	}
 	stop()

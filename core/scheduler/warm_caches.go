@@ -9,14 +9,14 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-const standbyInterval = time.Minute
+const warmInterval = time.Minute
 
 // Standby keeps the caches of a long queue current while Run is not running, until ctx is done. Building them would
 // delay a new leader's first cycle by seconds, at a time when all agents reconnect. It calls no policy and proposes
 // nothing. It also releases the cache of Explain and Estimates once they are no longer called.
 // It may run concurrently with Run, but not with Cycle.
 func (s *Scheduler) Standby(ctx context.Context) error {
-	for retry.Sleep(ctx, standbyInterval) {
+	for retry.Sleep(ctx, warmInterval) {
 		s.ranking.Expire()
 		if s.active.TryLock() {
 			s.warm(s.view())

@@ -10,19 +10,19 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// past is the embedded history as the API asks it: it reads a local file, which nobody can
+// localHistory is the embedded history as the API asks it: it reads a local file, which nobody can
 // break off.
-type past struct{ history *history.History }
+type localHistory struct{ history *history.History }
 
-var _ api.Past = past{}
+var _ api.Past = localHistory{}
 
 // Query implements api.Past.
-func (p past) Query(_ context.Context, filter history.Filter) ([]*core.Job, bool, error) {
+func (p localHistory) Query(_ context.Context, filter history.Filter) ([]*core.Job, bool, error) {
 	return p.history.Query(filter)
 }
 
 // Each implements api.Past.
-func (p past) Each(ctx context.Context, filter history.Filter, each func(*core.Job)) error {
+func (p localHistory) Each(ctx context.Context, filter history.Filter, each func(*core.Job)) error {
 	return p.history.Each(filter, each)
 }
 
@@ -52,7 +52,7 @@ func (c *Controller) importConfig() *api.ImportConfig {
 }
 
 func (c *Controller) otherAddresses(onlyVoters bool) (addresses []string) {
-	for _, m := range c.portray(c.member.Status().Servers) {
+	for _, m := range c.memberStatuses(c.member.Status().Servers) {
 		if (m.GetVoter() || !onlyVoters) && m.GetServerId() != c.member.ServerID() {
 			addresses = append(addresses, m.GetApiAddress())
 		}
@@ -65,7 +65,7 @@ func (c *Controller) importSources() []history.Other {
 	if c.space.low() {
 		return nil
 	}
-	return c.otherHistories()
+	return c.peerHistories()
 }
 
 // retention is what the configuration bounds the embedded history by. What the database is
@@ -87,13 +87,13 @@ func (c *Controller) retention() history.Retention {
 	return keep
 }
 
-// keepInDatabase copies the history to the database while this controller leads.
-func (c *Controller) keepInDatabase(ctx context.Context) error {
+// exportToArchive copies the history to the database while this controller leads.
+func (c *Controller) exportToArchive(ctx context.Context) error {
 	return c.archive.Run(ctx, c.member.Status().ClusterID, c.history)
 }
 
-// otherHistory is that of another controller, asked at its API.
-type otherHistory struct {
+// peerHistory is that of another controller, asked at its API.
+type peerHistory struct {
 	history.Peer
 
 	server  string
@@ -102,11 +102,11 @@ type otherHistory struct {
 }
 
 // String returns the controller's server ID.
-func (o otherHistory) String() string { return o.server }
+func (o peerHistory) String() string { return o.server }
 
 // Ended implements history.Other.
-func (o otherHistory) Ended(ctx context.Context, after history.Mark, limit int) ([]*core.Job, history.Mark, error) {
-	client, err := api.NewClient([]string{o.address}, otherPatience, o.options...)
+func (o peerHistory) Ended(ctx context.Context, after history.Mark, limit int) ([]*core.Job, history.Mark, error) {
+	client, err := api.NewClient([]string{o.address}, peerHistoryTimeout, o.options...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -115,8 +115,8 @@ func (o otherHistory) Ended(ctx context.Context, after history.Mark, limit int) 
 }
 
 // EndedSteps implements history.OtherSteps.
-func (o otherHistory) EndedSteps(ctx context.Context, after history.Mark, limit int) ([]core.StepBatch, history.Mark, error) {
-	client, err := api.NewClient([]string{o.address}, otherPatience, o.options...)
+func (o peerHistory) EndedSteps(ctx context.Context, after history.Mark, limit int) ([]core.StepBatch, history.Mark, error) {
+	client, err := api.NewClient([]string{o.address}, peerHistoryTimeout, o.options...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -124,29 +124,29 @@ func (o otherHistory) EndedSteps(ctx context.Context, after history.Mark, limit 
 	return client.EndedSteps(ctx, after, limit)
 }
 
-const otherPatience = 5 * time.Second
+const peerHistoryTimeout = 5 * time.Second
 
-// mendHistory fills the gaps in the history from the other members. A controller that starts or joins has its state
+// repairHistory fills the gaps in the history from the other members. A controller that starts or joins has its state
 // before its Raft configuration, and must not conclude in between that it is alone.
-func (c *Controller) mendHistory(ctx context.Context) error {
+func (c *Controller) repairHistory(ctx context.Context) error {
 	return c.history.Mend(ctx, func() []history.Other {
 		for len(c.member.Status().Servers) == 0 {
 			if !retry.Sleep(ctx, 100*time.Millisecond) {
 				return nil
 			}
 		}
-		return c.otherHistories()
+		return c.peerHistories()
 	})
 }
 
-// otherHistories returns those of all other members that have said where they are.
-func (c *Controller) otherHistories() []history.Other {
+// peerHistories returns those of all other members that have said where they are.
+func (c *Controller) peerHistories() []history.Other {
 	var others []history.Other
-	for _, m := range c.portray(c.member.Status().Servers) {
+	for _, m := range c.memberStatuses(c.member.Status().Servers) {
 		if m.GetServerId() == c.member.ServerID() {
 			continue
 		}
-		other := otherHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), server: m.GetServerId(), address: m.GetApiAddress()}
+		other := peerHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), server: m.GetServerId(), address: m.GetApiAddress()}
 		if c.credentials != nil {
 			other.options = append(other.options, api.WithTLS(c.credentials.Client()))
 		}

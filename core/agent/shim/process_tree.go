@@ -18,9 +18,9 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// family is every process that descends from this one. Who loses its parent comes to
+// processTree is every process that descends from this one. Who loses its parent comes to
 // this process, so that a daemon is found like any child.
-type family struct {
+type processTree struct {
 	mu      sync.Mutex                   // guards all below
 	awaited map[int]chan unix.WaitStatus // children whose end somebody wants to know, by pid
 	empty   chan struct{}                // closed while there are no children
@@ -41,13 +41,13 @@ type command struct {
 	slack          uintptr            // of its timers, in nanoseconds; 0: the usual one
 }
 
-// newFamily makes this process the parent of orphans. It takes over the reaping of every
+// newProcessTree makes this process the parent of orphans. It takes over the reaping of every
 // child, so nobody else may wait for one: there is one family in a process.
-func newFamily() (*family, error) {
+func newProcessTree() (*processTree, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, fmt.Errorf("become child subreaper: %w", err)
 	}
-	f := &family{awaited: map[int]chan unix.WaitStatus{}, empty: make(chan struct{})}
+	f := &processTree{awaited: map[int]chan unix.WaitStatus{}, empty: make(chan struct{})}
 	close(f.empty)
 	deaths := make(chan os.Signal, 1)
 	signal.Notify(deaths, unix.SIGCHLD)
@@ -61,7 +61,7 @@ func newFamily() (*family, error) {
 
 // start runs a command as leader of a new session and process group. ended gives how it
 // died, once.
-func (f *family) start(c command) (pid int, ended <-chan unix.WaitStatus, err error) {
+func (f *processTree) start(c command) (pid int, ended <-chan unix.WaitStatus, err error) {
 	f.mu.Lock() // before it is awaited nobody may reap it
 	defer f.mu.Unlock()
 	attributes := &os.ProcAttr{
@@ -99,7 +99,7 @@ func (f *family) start(c command) (pid int, ended <-chan unix.WaitStatus, err er
 }
 
 // reap takes all dead children from the kernel.
-func (f *family) reap() {
+func (f *processTree) reap() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for {
@@ -126,7 +126,7 @@ func (f *family) reap() {
 
 // takeUsage returns what the dead used since the last call. It includes those for whom their
 // own parents waited, and misses those that the kernel reaped because nobody would.
-func (f *family) takeUsage() (used procfs.Usage) {
+func (f *processTree) takeUsage() (used procfs.Usage) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	used, f.usage = f.usage, procfs.Usage{}
@@ -134,7 +134,7 @@ func (f *family) takeUsage() (used procfs.Usage) {
 }
 
 // gone returns a channel that is closed once the family has no members, if it has any now.
-func (f *family) gone() <-chan struct{} {
+func (f *processTree) gone() <-chan struct{} {
 	f.reap()
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -142,7 +142,7 @@ func (f *family) gone() <-chan struct{} {
 }
 
 // signal reaches the group of a child at one stroke, then every other descendant.
-func (f *family) signal(leader int, sig unix.Signal) {
+func (f *processTree) signal(leader int, sig unix.Signal) {
 	f.mu.Lock()
 	if f.awaited[leader] != nil { // not reaped: its number is its own, and so is the group's
 		_ = unix.Kill(-leader, sig)
@@ -157,7 +157,7 @@ func (f *family) signal(leader int, sig unix.Signal) {
 
 // kill ends every descendant, and those they start while it does, and returns how many
 // are left: processes stuck in the kernel, after it waited for them.
-func (f *family) kill(patience time.Duration) int {
+func (f *processTree) kill(patience time.Duration) int {
 	late := time.After(patience)
 	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
 	for {

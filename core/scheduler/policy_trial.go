@@ -16,20 +16,20 @@ import (
 // illegal proposal. It blocks as long as the policy takes; any goroutine may call it.
 func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 	view := s.view()
-	if err := s.rehearse(ctx, policy, view, view); err != nil {
+	if err := s.testPolicy(ctx, policy, view, view); err != nil {
 		return err
 	}
 	for range view.Pending() {
 		return nil
 	}
 	sample := synthetic.New(s.clock())
-	if err := s.rehearse(ctx, policy, sample, view); err != nil {
+	if err := s.testPolicy(ctx, policy, sample, view); err != nil {
 		return fmt.Errorf("test call with a synthetic cluster of %d nodes: %w", len(sample.NodeList), err)
 	}
 	return nil
 }
 
-func (s *Scheduler) rehearse(ctx context.Context, policy Policy, source eligible.Source, view *state.View) error {
+func (s *Scheduler) testPolicy(ctx context.Context, policy Policy, source eligible.Source, view *state.View) error {
 	var p pipeline
 	scope := s.scopeOf(assignmentOf(policy), view, s.clock())
 	scope.Source = source

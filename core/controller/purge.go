@@ -18,9 +18,9 @@ type proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// forgetter lets the state drop jobs that ended long ago and are in the history. It is
+// purger lets the state drop jobs that ended long ago and are in the history. It is
 // a leader-only task.
-type forgetter struct {
+type purger struct {
 	retention time.Duration
 	view      func() *state.View
 	history   func() uint64 // the index that the history has on disk
@@ -43,7 +43,7 @@ type indexSample struct {
 func minimumStay(retention time.Duration) time.Duration { return min(retention, 10*time.Minute) }
 
 // settledIndex returns an index that the history had reached at least minimumStay ago, 0 if none is known.
-func (f *forgetter) settledIndex() uint64 {
+func (f *purger) settledIndex() uint64 {
 	now := f.clock()
 	f.recorded = append(f.recorded, indexSample{now, f.history()})
 	for i, sample := range slices.Backward(f.recorded) {
@@ -55,11 +55,11 @@ func (f *forgetter) settledIndex() uint64 {
 	return 0
 }
 
-// forgetEvery is how often it looks: often enough that the state stays near its bound.
-const forgetEvery = time.Minute
+// purgeInterval is how often it looks: often enough that the state stays near its bound.
+const purgeInterval = time.Minute
 
-func (f *forgetter) run(ctx context.Context) error {
-	ticks := time.Tick(min(forgetEvery, max(f.retention/4, time.Second)))
+func (f *purger) run(ctx context.Context) error {
+	ticks := time.Tick(min(purgeInterval, max(f.retention/4, time.Second)))
 	for chans.Await(ctx, ticks) {
 		if err := f.once(ctx); err != nil && ctx.Err() == nil {
 			f.log.Warn("purging finished jobs failed, retrying", "error", err)
@@ -68,7 +68,7 @@ func (f *forgetter) run(ctx context.Context) error {
 	return nil
 }
 
-func (f *forgetter) once(ctx context.Context) error {
+func (f *purger) once(ctx context.Context) error {
 	before, settled := f.clock().Add(-f.retention), f.settledIndex()
 	if !f.due(before) || f.paused != nil && f.paused() {
 		return nil
@@ -90,7 +90,7 @@ func (f *forgetter) once(ctx context.Context) error {
 }
 
 // due keeps the log still while there is nothing to forget.
-func (f *forgetter) due(before time.Time) bool {
+func (f *purger) due(before time.Time) bool {
 	for attempt := range f.view().AttemptsEndedSince(0) {
 		if attempt.EndedAt.Before(before) {
 			return true
