@@ -21,7 +21,7 @@ import (
 // DefaultKillWait is how long a job that was told to end has before it is killed.
 const DefaultKillWait = 30 * time.Second
 
-// Config says what a node is and who leads it.
+// Config describes a node and its controllers.
 type Config struct {
 	NodeName    string            // as core.ValidateNodeName wants it
 	Controllers []string          // API addresses, "host:port" or "unix:/path"; any order
@@ -173,7 +173,7 @@ func (e *NotLeaderError) Error() string {
 	return fmt.Sprintf("the controller is not the leader: the leader is %s", e.Leader)
 }
 
-// timing is every duration that is nobody's business but this package's and its tests'.
+// timing holds the timeouts and intervals that only this package's tests change.
 type timing struct {
 	backoffMin  time.Duration // between attempts to find a leader
 	backoffMax  time.Duration
@@ -181,7 +181,7 @@ type timing struct {
 	busyMax     time.Duration
 	welcome     time.Duration // from dialling to the leader's first word
 	send        time.Duration // one message, before the stream counts as stuck
-	steady      time.Duration // a stream this old proves the link, backoff starts anew
+	steady      time.Duration // after a stream this old, the backoff starts again
 	resend      time.Duration // a report without an answer is told again
 	lastReports time.Duration // for the ends of jobs when the agent stops
 	outputPoll  time.Duration // between looks at a growing file

@@ -9,8 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
-// spareShims is how many shims without a job are kept for the next ones. Each takes a
-// few MiB; starting one takes some 10 ms of a processor.
+// spareShims is how many idle shims are kept for the next jobs. Each takes a few MiB; starting one takes some 10 ms of
+// CPU time.
 const spareShims = 16
 
 // pool keeps shims that own no job.
@@ -46,7 +46,7 @@ func (p *pool) warm() error {
 	return nil
 }
 
-// put takes a shim back whose job is over.
+// put takes back a shim whose job has finished.
 func (p *pool) put(c *shim.Client) {
 	p.mu.Lock()
 	full := p.closed || len(p.spare) >= spareShims

@@ -129,7 +129,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput, age *int6
 		return offset, err
 	}
 	for first := offset; ; {
-		// Asked before the read: what a job that is over wrote is all there.
+		// Checked before the read: a finished job's output is complete.
 		last := r.agent.registry.find(key) == nil || !request.GetFollow()
 		info, err := file.Stat()
 		if err != nil {
@@ -190,7 +190,7 @@ func readChunk(file *os.File, offset uint64) ([]byte, error) {
 	return bytes.Clone(buffer[:n]), err
 }
 
-// open finds the file; whoever follows a job may be here before the job has made it.
+// open finds the file. A reader that follows a job may arrive before the job has created it.
 func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, output shim.Output, follow bool) (*os.File, error) {
 	for {
 		last := r.agent.registry.find(key) == nil || !follow

@@ -9,10 +9,9 @@ import (
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
-// recover takes over what an earlier agent process left behind. Jobs run on in the hands
-// of their shims; ends that nobody acknowledged are told again. What has neither a shim
-// nor an end lost its shim: what is left of it is killed, because nobody can learn any
-// more how it ends, and it is reported as lost with its node.
+// recover takes over from an earlier agent process. It adopts the jobs whose shims still run, and reports the
+// unacknowledged results again. A job with neither a shim nor a result is lost: its remaining processes are killed,
+// because its result can no longer be known, and it is reported as a node failure.
 func (a *Agent) recover() error {
 	// The shims first: one that ends its job meanwhile has written so by the time the
 	// records are read, and one that still has an order to read reads that before it answers.

@@ -34,7 +34,7 @@ type vitals struct {
 	usageNews   chan struct{}                     // holds a token when that has changed
 	usage       atomic.Pointer[core.Measurements] // the last sample; nil: none is wanted
 
-	measuring sync.Mutex // held by who measures
+	measuring sync.Mutex // held during a measurement
 	gauge     *facts.Gauge
 	last      abi.Facts // guarded by measuring
 	lastAt    time.Time // guarded by measuring

@@ -21,8 +21,7 @@ func (r *Rules) forbids(key Key) Verdict {
 	return r.keptOut(p, key)
 }
 
-// invalidAccount judges by the tree of accounts. Without one, any name goes and means
-// nothing.
+// invalidAccount checks the tree of accounts. Without one, any name is accepted and has no effect.
 func (r *Rules) invalidAccount(key Key) Verdict {
 	if len(r.accounts) == 0 || r.spec.Slurm.OptionalAssociations {
 		return Verdict{}
@@ -46,7 +45,7 @@ func (r *Rules) invalidAccount(key Key) Verdict {
 	return Verdict{}
 }
 
-// invalidQOS judges by the list of QOS. Without one, any name goes and means nothing.
+// invalidQOS checks the list of QOS. Without one, any name is accepted and has no effect.
 func (r *Rules) invalidQOS(key Key) Verdict {
 	if key.QOS == "" || len(r.qos) == 0 {
 		return Verdict{}
@@ -82,7 +81,7 @@ func (p *Partition) Refuses(job *core.JobSpec) Verdict {
 	return Verdict{}
 }
 
-// keptOut judges by whom a partition allows and denies.
+// keptOut checks a partition's lists of allowed and denied accounts, QOS and users.
 func (r *Rules) keptOut(p *Partition, key Key) Verdict {
 	_, allowedUser := p.allowedUsers[key.User]
 	_, deniedUser := p.deniedUsers[key.User]

@@ -7,9 +7,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Limits returns every limit on a count that jobs share: of QOS, accounts, members and
-// licenses. Those for each user of a QOS or account are in it as far as taken has their
-// counts: only who has jobs there has one.
+// Limits returns every limit on a count that jobs share: of QOS, accounts, members and licenses. The per-user limits of
+// a QOS or account are included for the users whose counts are in taken, which are those with jobs there.
 func (r *Rules) Limits(taken iter.Seq[*Count]) []Limit {
 	var all []Limit
 	for i := range r.spec.QOS {

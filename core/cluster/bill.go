@@ -9,8 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Payer is who pays for jobs: a user in an account. Where the specification has no such
-// account, it is a user alone.
+// Payer is the association that is charged for jobs: a user in an account. If the specification has no such account, it
+// is the user alone.
 type Payer struct{ Account, User string }
 
 // Compare orders payers by account, then by user.
@@ -18,9 +18,8 @@ func (p Payer) Compare(other Payer) int {
 	return cmp.Or(cmp.Compare(p.Account, other.Account), cmp.Compare(p.User, other.User))
 }
 
-// Bill is what somebody's jobs have cost, for fair share: of all that was ever used, half
-// counts after each half-life. Replicas must agree on it, so it is reckoned in whole
-// numbers.
+// Bill is the usage of a Payer, for fair share. It halves with each half-life. Replicas must agree on it, so it uses
+// integers.
 type Bill struct {
 	Cost uint64    // thousandths of billed seconds, as of At
 	At   time.Time // not before anything that it counts
@@ -42,7 +41,7 @@ func (b *Bill) Import(cost uint64) {
 	b.Cost, b.Imported = plus(own, cost-b.Waived), cost
 }
 
-// Payer returns who pays for a job.
+// Payer returns the association that is charged for a job.
 func (r *Rules) Payer(job *core.JobSpec) Payer {
 	if r.accounts[job.Account] == nil {
 		return Payer{User: job.User}

@@ -64,7 +64,7 @@ type Class struct {
 	licenses []Limit
 }
 
-// Class returns what the rules say of a key. It is made anew each time: see Classes.
+// Class returns the rules for a key. It is computed on every call: see Classes.
 func (r *Rules) Class(key Key) *Class {
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
@@ -93,8 +93,8 @@ func (r *Rules) Class(key Key) *Class {
 	return c
 }
 
-// Standing returns why a job of the class could not start now if all nodes were free and
-// nobody held anything. It asks for at least that many nodes.
+// Standing returns why a job of the class could not start now even in an empty cluster. The job requests at least that
+// many nodes.
 func (c *Class) Standing(job *core.JobSpec, nodes uint32) Verdict {
 	if c.forbidden != (Verdict{}) {
 		return c.forbidden
@@ -218,7 +218,7 @@ func (c *Class) LicenseTakes(job *core.JobSpec) []Take {
 	return slices.DeleteFunc(takes, func(t Take) bool { return t.Scope != OfLicense })
 }
 
-// Queued appends what that many jobs of the class take of each limit until they are over.
+// Queued appends what that many jobs of the class take of each limit until they finish.
 func (c *Class) Queued(to []Take, jobs uint32) []Take {
 	for i := range c.queued {
 		to = append(to, Take{&c.queued[i], uint64(jobs)})

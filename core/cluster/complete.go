@@ -23,8 +23,8 @@ func (r *Rules) Assign(job *core.JobSpec) {
 	}
 }
 
-// Reassign does it for a job that was queued under other rules: an account and a QOS that
-// nobody had declared then, and that do not exist now, count as left out.
+// Reassign does it for a job that was queued under other rules: an account and a QOS that were not declared then, and
+// that do not exist now, count as left out.
 func (r *Rules) Reassign(job *core.JobSpec) {
 	if len(r.accounts) > 0 && r.accounts[job.Account] == nil {
 		job.Account = ""

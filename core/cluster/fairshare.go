@@ -9,14 +9,13 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Fair share is Slurm's Fair Tree. Siblings are compared by how far what they have used is
-// below their shares; the best account comes first with all who are in it, best user first, then
-// the next. A user's factor is the place in this order, so that no account can lose to another by
-// what one of its users did. Who stands equally well has one place, and accounts that do count as
-// one.
+// Fair share is Slurm's Fair Tree. Siblings are ordered by how far their usage is below their shares. The best account
+// comes first with all its users, the best user first, and then the next account. A user's factor is the position in
+// this order, so one user's usage cannot put an account behind a worse one. Users with equal levels share a position,
+// and accounts with equal levels are merged.
 //
-// The bills are exact. What is made of them here only orders jobs and is nowhere replicated, so it
-// may use floating point.
+// Usage is exact. The values derived from it here only order jobs and are not replicated, so they may use floating
+// point.
 
 // FairShare is how an account, or a user in one, stands.
 type FairShare struct {
@@ -31,12 +30,12 @@ type FairShare struct {
 	Imported, Waived uint64 // of the payer's own Bill; only a client's Shares sets them
 }
 
-// fairTree is everybody who has shares, ranked.
+// fairTree ranks all associations that have shares.
 type fairTree struct {
 	layout  *fairLayout
 	root    *sharer
 	sharers []sharer          // as in layout
-	others  map[Payer]*sharer // users who have a bill and no membership
+	others  map[Payer]*sharer // users with usage and no membership
 	users   uint32            // how many there are
 	left    uint32            // ranks to give
 }
@@ -66,7 +65,7 @@ type sharer struct {
 	part, used float64 // of its parent's shares, and of what all below that have used
 	level      float64 // the one through the other
 
-	rank uint32 // of an account: of the best who could be in it
+	rank uint32 // of an account: the best rank that a user in it could have
 }
 
 func (s *sharer) isUser() bool { return s.payer.User != "" }
@@ -190,7 +189,7 @@ func (t *fairTree) addUser(payer Payer) *sharer {
 	return user
 }
 
-// weighLevel finds the level of all who are below an account.
+// weighLevel computes the level of all descendants of an account.
 func weighLevel(account *sharer) {
 	var all float64
 	competitors := account.competitors()
@@ -234,8 +233,7 @@ func (t *fairTree) order(siblings []*sharer, tied uint32) {
 	}
 }
 
-// rankOf returns a payer's place from the end, also of one who never paid for anything, and
-// how many places there are.
+// rankOf returns a payer's position from the end, also without any usage, and the number of positions.
 func (t *fairTree) rankOf(payer Payer) (rank, of uint32) {
 	of = max(t.users, 1)
 	if u := t.find(payer); u != nil && u.isUser() {

@@ -8,14 +8,14 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Level is what decides whose place jobs may take, and who may take theirs.
+// Level decides which jobs a job may preempt, and which may preempt it.
 type Level struct {
 	Tier    uint32 // of the partition
 	QOS     string
 	Preempt string // what becomes of jobs that be preempted: never core.PreemptOff, but empty
 	QOSOnly bool   // a higher tier alone does not preempt its jobs
 
-	// Also is a further level that must make way, for a running heterogeneous job whose components differ.
+	// Also is a further level that must be preemptible, for a running heterogeneous job whose components differ.
 	Also *Level
 }
 
@@ -55,8 +55,8 @@ func (c *Class) LevelAt(job *core.Job, now time.Time) Level {
 	return level
 }
 
-// MakesWay reports whether running jobs of one level make way for pending ones of another: those of a
-// higher tier, or of a QOS that names theirs. Preempts has the final word.
+// MakesWay reports whether running jobs of one level can be preempted by pending ones of another: those of a higher
+// tier, or of a QOS that names theirs. Preempts makes the final decision.
 func (r *Rules) MakesWay(jobs, others Level) bool {
 	if jobs.Preempt == "" {
 		return false

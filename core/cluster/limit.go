@@ -16,7 +16,7 @@ const (
 	OfQOS     Scope = "qos"
 	OfAccount Scope = "account" // and those below it
 	OfMember  Scope = "member"  // one user in one account, without those below it
-	OfLicense Scope = "license" // everybody's
+	OfLicense Scope = "license" // shared by all users
 
 	OfAccountInQOS Scope = "qos_account" // named QOS:ACCOUNT
 )
@@ -45,7 +45,7 @@ const (
 type Count struct {
 	Scope   Scope   `json:"scope"`
 	Name    string  `json:"name"`           // of the QOS, account or license
-	User    string  `json:"user,omitempty"` // whose jobs; empty: everybody's
+	User    string  `json:"user,omitempty"` // empty: all users together
 	Measure Measure `json:"measure"`
 	Gres    string  `json:"gres,omitempty"` // of Gres and Licenses: NAME or NAME:TYPE
 }

@@ -29,10 +29,10 @@ import (
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
-// heartbeatEvery is how often an agent says that it is there.
+// heartbeatEvery is the interval between an agent's heartbeats.
 const heartbeatEvery = 5 * time.Second
 
-// Controller is one replica. New opens everything, Run serves, Close lets go.
+// Controller is one replica. New opens its stores and ports, Run serves, and Close releases them.
 type Controller struct {
 	// Reload serves "scontrol reconfigure", and returns warnings. Set it before Run.
 	Reload func() ([]string, error)
@@ -41,8 +41,7 @@ type Controller struct {
 
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)
-	// Reports takes what the probes say, for a process that answers them in this one's
-	// place. New sets none.
+	// Reports receives the probes' results, for a process that answers the probes on this one's behalf. New sets none.
 	Reports io.Writer
 
 	config    *config.Config
@@ -91,8 +90,8 @@ type Controller struct {
 	refusal atomic.Pointer[error] // why nothing is served any more
 }
 
-// New binds the ports, locks the data directory and opens what is in it. Nothing
-// listens to anybody before Run. The caller closes the controller.
+// New binds the ports, locks the data directory and opens what is in it. No connection is served before Run. The caller
+// closes the controller.
 func New(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*Controller, error) {
 	ctl := &Controller{Exit: os.Exit, config: c, version: version, log: logger, startedAt: time.Now(), store: state.New(), timings: newTimings()}
 	ctl.memory, ctl.clocks = memory.New(), newClocks()
@@ -142,7 +141,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("policies", c.loadPolicies)
 	parts.AddTask("seeded", c.seeder.awaitSeeded)
 	parts.AddTask("plugins", c.registry.Run)
-	parts.AddTask("standby", c.scheduler.Standby)
+	parts.AddTask("scheduler caches", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", c.repairHistory)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })

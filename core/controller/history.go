@@ -10,8 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// localHistory is the embedded history as the API asks it: it reads a local file, which nobody can
-// break off.
+// localHistory adapts the embedded history to api.Past. It reads a local file, so it ignores the context.
 type localHistory struct{ history *history.History }
 
 var _ api.Past = localHistory{}
@@ -68,8 +67,7 @@ func (c *Controller) importSources() []history.Other {
 	return c.peerHistories()
 }
 
-// retention is what the configuration bounds the embedded history by. What the database is
-// to have is not dropped before.
+// retention returns the limits of the embedded history. Records are not dropped before the archive has them.
 func (c *Controller) retention() history.Retention {
 	keep := history.Retention{MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize)}
 	if c.archiveErr != nil {
@@ -92,7 +90,7 @@ func (c *Controller) exportToArchive(ctx context.Context) error {
 	return c.archive.Run(ctx, c.member.Status().ClusterID, c.history)
 }
 
-// peerHistory is that of another controller, asked at its API.
+// peerHistory is the history of another controller, read through its API.
 type peerHistory struct {
 	history.Peer
 
@@ -139,7 +137,7 @@ func (c *Controller) repairHistory(ctx context.Context) error {
 	})
 }
 
-// peerHistories returns those of all other members that have said where they are.
+// peerHistories returns those of all other members whose API address is known.
 func (c *Controller) peerHistories() []history.Other {
 	var others []history.Other
 	for _, m := range c.memberStatuses(c.member.Status().Servers) {

@@ -10,7 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
-// runLeaderTasks runs what only a leader does, while this replica leads.
+// runLeaderTasks starts the leader's tasks after each election of this replica, and stops them when it loses
+// leadership.
 func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	forget := &purger{
 		retention: c.config.Jobs.Retention,
@@ -37,7 +38,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)
-	tasks.Add("room", c.transferOnStorageFault)
+	tasks.Add("storage", c.transferOnStorageFault)
 	if c.credentials != nil {
 		tasks.Add("certificates", c.logCertificateWarnings)
 	}
@@ -75,9 +76,8 @@ func (c *Controller) leading() bool {
 	return leadership.Leading
 }
 
-// announce tells every replica where this leader serves the API, so that they can pass
-// requests on. It is also the first entry of a new leader, behind everything that the
-// old one committed.
+// announce replicates this leader's API address, so that followers can forward requests. It is also the first entry of
+// a new leader, after everything that the old one committed.
 func (c *Controller) announce(ctx context.Context) error {
 	leadership, _ := c.member.Leadership()
 	member := core.Member{
@@ -93,7 +93,7 @@ func (c *Controller) announce(ctx context.Context) error {
 	return err
 }
 
-// handover is the part that is stopped first: no new traffic, leadership to another.
+// handover is the part that is stopped first: it refuses new traffic and transfers leadership.
 type handover struct{ *Controller }
 
 // handoverLimit bounds a transfer: a cluster that cannot take over elects. It stays below the supervisor's stop timeout.
@@ -113,7 +113,7 @@ func (h handover) Stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, h.handoverLimit())
 	defer cancel()
 	if err := h.member.TransferLeadership(ctx, ""); err != nil {
-		if kind := core.KindOf(err); kind != core.Conflict && kind != core.NotLeader { // there is nobody to hand it to, or nothing to hand
+		if kind := core.KindOf(err); kind != core.Conflict && kind != core.NotLeader { // there is no other voter, or this one no longer leads
 			h.log.Warn("leadership transfer failed", "error", err)
 		}
 		return nil

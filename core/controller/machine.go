@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// machine lets a consensus member drive the state.
+// machine adapts the state store to consensus.Machine.
 type machine struct{ store *state.Store }
 
 var _ consensus.Machine = machine{}
@@ -37,7 +37,7 @@ func (m machine) encode(command core.Command, level uint32) ([]byte, error) {
 	return wire.EncodeCommandFor(command, level)
 }
 
-// restores reports whether a command replaces the state, whoever is on record for it.
+// restores reports whether a command replaces the state, also inside a receipt or an audit event.
 func restores(command core.Command) bool {
 	command = withoutKey(command)
 	if audited, ok := command.(core.Audited); ok {

@@ -21,11 +21,11 @@ type members struct{ *Controller }
 
 var _ api.Members = members{}
 
-// Members returns who is a member, the leader first, then by name.
+// Members returns the Raft configuration, the leader first, then by name.
 func (m members) Members() []*wire.MemberStatus { return m.memberStatuses(m.member.Status().Servers) }
 
-// memberStatuses describes servers. What a server has not told this replica itself is taken from
-// what it told everybody when it last led.
+// memberStatuses describes servers. What a server has not reported to this replica is taken from its last announcement
+// as the leader.
 func (c *Controller) memberStatuses(servers []consensus.Server) []*wire.MemberStatus {
 	var list []*wire.MemberStatus
 	for _, s := range servers {
@@ -68,7 +68,7 @@ func (m members) Remove(ctx context.Context, server string) error {
 	return m.member.RemoveServer(ctx, server)
 }
 
-// Transfer hands leadership over and returns who leads then.
+// Transfer hands leadership over and returns the new leader's name.
 func (m members) Transfer(ctx context.Context, server string) (string, error) {
 	if err := m.member.TransferLeadership(ctx, server); err != nil {
 		return "", err
@@ -104,7 +104,7 @@ func (c *Controller) isRemoved() bool {
 func (c *Controller) leaveWhenRemoved(ctx context.Context, stop func()) error {
 	if c.config.Raft.OnRemoved == config.OnRemovedExit && c.awaitRemoval(ctx) {
 		c.log.Warn("stopping, because this controller is no longer a member of its cluster", "on_removed", c.config.Raft.OnRemoved)
-		time.Sleep(answersTime) // who removed it may have asked here
+		time.Sleep(answersTime) // the request to remove it may have come through this controller
 		stop()
 	}
 	<-ctx.Done()

@@ -47,7 +47,7 @@ func localRoutes(probe http.Handler, profiles bool) http.Handler {
 
 func serveScrapers(ctx context.Context, listener net.Listener, figures prometheus.Gatherer, others http.Handler, log hclog.Logger) error {
 	mux := http.NewServeMux()
-	// With a timeout an answer is complete before any of it is sent: who reads slowly takes up nobody's turn.
+	// With a timeout a response is complete before any of it is sent, so a slow reader delays no other scrape.
 	mux.Handle("/metrics", promhttp.HandlerFor(figures, promhttp.HandlerOpts{MaxRequestsInFlight: 4, Timeout: 10 * time.Second}))
 	mux.Handle("/", others)
 	server := &http.Server{
@@ -67,8 +67,8 @@ func serveScrapers(ctx context.Context, listener net.Listener, figures prometheu
 	return nil
 }
 
-// metrics reads every figure when it is asked for: nothing is counted twice, and
-// nothing is counted that nobody reads. docs/reference/metrics.md is generated from them.
+// metrics computes each value when it is scraped, so nothing is counted twice or in vain. docs/reference/metrics.md is
+// generated from it.
 type metrics struct {
 	controller *Controller
 	figures    []figure

@@ -139,14 +139,14 @@ func foundingDelay(raft config.Raft) time.Duration {
 	return 1500 * time.Millisecond
 }
 
-// openSocket comes after the data directory is locked: a socket found there is then
-// nobody's.
+// openSocket runs after the data directory is locked, so an existing socket there is stale.
 func (c *Controller) openSocket(context.Context) (err error) {
 	c.listeners.Socket, err = listenSocket(filepath.Join(c.config.DataDir, SocketName))
 	return err
 }
 
-// openComponents makes the parts that work on the open state.
+// openComponents creates the health monitor, the dispatcher, the scheduler, the API server and the other users of the
+// state, and connects them.
 func (c *Controller) openComponents(context.Context) error {
 	view := c.store.View
 	c.health = health.New(health.Config{

@@ -41,7 +41,7 @@ func (p *peers) dial(ctx context.Context, address string) (net.Conn, error) {
 	return p.keep(tls.Client(conn, config)), nil
 }
 
-// name returns whom a connection is proven to be with.
+// name returns the authenticated name of a connection's peer.
 func (p *peers) name(conn net.Conn) string {
 	holder, _ := pki.HolderOf(conn.(*peerConn).ConnectionState().PeerCertificates[0]) // what was verified has one
 	return holder.Name
@@ -55,7 +55,7 @@ func (p *peers) keep(conn *tls.Conn) *peerConn {
 	return kept
 }
 
-// recheckPeersEvery is how soon after the files were read a connection ends whose other end is not to be trusted any more.
+// recheckPeersEvery is how soon after new TLS files were read a connection to an untrusted peer is closed.
 const recheckPeersEvery = time.Second
 
 // run closes the connections of controllers whose certificate is revoked or whose CA is no longer trusted, until ctx
@@ -93,7 +93,7 @@ func (p *peers) closeUntrusted(trust *pki.Trust) {
 	}
 }
 
-// logRefusal logs who is refused, once a minute for each host and reason.
+// logRefusal logs a refused peer, once a minute for each host and reason.
 func (p *peers) logRefusal(address string, err error) {
 	host, _, _ := net.SplitHostPort(address)
 	if p.refusals.First(host + err.Error()) {

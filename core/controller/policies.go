@@ -18,7 +18,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// policy is a guest as the scheduler knows it.
+// policy adapts a plugin to scheduler.Policy.
 type policy struct{ *plugin.Plugin }
 
 // The scheduler finds the optional methods by type assertions.
@@ -35,13 +35,13 @@ var (
 	_ scheduler.NodeValues  = (*health.Monitor)(nil)
 )
 
-// Name says what placed a job, such as "backfill@1.0.0".
+// Name identifies the policy in job records, such as "backfill@1.0.0".
 func (p policy) Name() string { return p.Manifest().Name + "@" + p.Manifest().Version }
 
 // Inputs implements scheduler.InputReader.
 func (p policy) Inputs() []string { return p.Manifest().Inputs }
 
-// Strike counts an illegal proposal.
+// Strike counts an invalid proposal.
 func (p policy) Strike(kind string, cause error) { p.Plugin.Strike(plugin.FaultKind(kind), cause) }
 
 // WaitsOnFailure reports whether the site has refused the fallback.
@@ -67,19 +67,20 @@ func (p policy) failures() (total uint64) {
 	return total
 }
 
-// cycleObservers is who follows the calls of policies: it gets a copy, and no call waits for it.
+// cycleObservers get a copy of each call of a policy. No call waits for them.
 type cycleObservers struct {
 	recorder recording.Recorder
 	shadow   *shadow.Shadow
 }
 
-// observedPolicy is a policy whose calls can be followed.
+// observedPolicy is a policy whose calls are recorded and shown to the shadow policy.
 type observedPolicy struct {
 	policy
 	observers *cycleObservers
 }
 
-// Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same picture.
+// Inputs implements scheduler.InputReader. It adds the inputs of the shadow policy, which gets the same scheduling
+// input.
 func (f observedPolicy) Inputs() []string {
 	shadow := slices.Clone(f.observers.shadow.Inputs())
 	// These inputs change which jobs are eligible, which a shadow must not.
@@ -113,7 +114,7 @@ func (f observedPolicy) Cycle(ctx context.Context, picture *abi.Picture) (*abi.P
 	return plan, err
 }
 
-// policies gives the scheduler what the room has at work.
+// policies exposes the active policy plugins to the scheduler.
 type policies struct {
 	registry  *activation.Registry
 	observers *cycleObservers
@@ -214,10 +215,10 @@ func (p policies) AwaitPolicies(ctx context.Context) bool {
 	return p.registry.Await(ctx, core.PluginPolicy) || p.registry.Await(ctx, core.PluginGate)
 }
 
-// limits are what every guest gets.
+// limits returns the resource limits of every guest.
 func (c *Controller) limits() plugin.Limits { return LimitsOf(c.config.Plugins) }
 
-// LimitsOf returns what a configuration says of guests, on controllers and on agents.
+// LimitsOf returns the plugin limits of a configuration, on controllers and on agents.
 func LimitsOf(c config.Plugins) plugin.Limits {
 	return plugin.Limits{
 		Memory: int64(c.Memory), Fuel: int64(c.Fuel) * 1e6, Deadline: c.Deadline,

@@ -13,13 +13,12 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// proposer is the one door in.
+// proposer is the write path.
 type proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// purger lets the state drop jobs that ended long ago and are in the history. It is
-// a leader-only task.
+// purger removes jobs from the state that finished long ago and are in the history. It runs on the leader.
 type purger struct {
 	retention time.Duration
 	view      func() *state.View
@@ -55,7 +54,7 @@ func (f *purger) settledIndex() uint64 {
 	return 0
 }
 
-// purgeInterval is how often it looks: often enough that the state stays near its bound.
+// purgeInterval is short enough that the state stays near its bound.
 const purgeInterval = time.Minute
 
 func (f *purger) run(ctx context.Context) error {
@@ -70,7 +69,7 @@ func (f *purger) run(ctx context.Context) error {
 
 func (f *purger) once(ctx context.Context) error {
 	before, settled := f.clock().Add(-f.retention), f.settledIndex()
-	if !f.due(before) || f.paused != nil && f.paused() {
+	if !f.due(before) || (f.paused != nil && f.paused()) {
 		return nil
 	}
 	for {
@@ -89,7 +88,7 @@ func (f *purger) once(ctx context.Context) error {
 	}
 }
 
-// due keeps the log still while there is nothing to forget.
+// due reports whether any job can be purged, so that an idle cluster writes no entries.
 func (f *purger) due(before time.Time) bool {
 	for attempt := range f.view().AttemptsEndedSince(0) {
 		if attempt.EndedAt.Before(before) {

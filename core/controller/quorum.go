@@ -34,7 +34,7 @@ func quorumOf(servers []consensus.Server) quorum {
 // tolerance is how many of the voters that answer may fail before the cluster stops.
 func (q quorum) tolerance() int { return max(0, q.answering-q.needed) }
 
-// warnings says who does not answer, a sentence each, and what that leaves.
+// warnings names each member that does not answer, and the remaining failure tolerance.
 func (q quorum) warnings(now time.Time) []string {
 	var warnings []string
 	for _, s := range q.silent {

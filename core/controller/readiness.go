@@ -72,9 +72,8 @@ func (c *Controller) facts() []any {
 	}
 }
 
-// answersTime is what the answers to the requests under way get to leave the process:
-// the member has settled them all by now, and who is answered need not find out by a
-// time limit.
+// answersTime lets the responses to requests in progress leave the process. The member has failed them all by then, and
+// their clients need not wait for a timeout.
 const answersTime = 50 * time.Millisecond
 
 // refuseBecause makes the API answer nothing but why.
@@ -84,8 +83,7 @@ func (c *Controller) refuseBecause(death supervisor.Death) {
 	time.Sleep(answersTime)
 }
 
-// refuse returns why a call is not served. Who is no longer a member knows less and less
-// of the cluster, and says only how it is.
+// refuse returns why a call is not served. A removed controller's state grows stale, so it serves only its status.
 func (c *Controller) refuse(call string) error {
 	if err := c.refusal.Load(); err != nil {
 		return *err

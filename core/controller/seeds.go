@@ -40,7 +40,7 @@ type seeder struct {
 	trouble  atomic.Pointer[string] // why it is not done; nil: nothing is known
 }
 
-// run returns once the cluster has its seeds, whoever gave it them.
+// run returns once this or another leader has applied the initial plugins.
 func (s *seeder) run(ctx context.Context) error {
 	for !s.view().PluginsSeeded() {
 		err := s.sow(ctx)

@@ -13,9 +13,8 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// space watches the room under the data directory. Below the reserve no job is taken in,
-// so that the log has room for the ends of those that are there; everything else goes on,
-// and so do submissions once there is room again.
+// space watches the free disk space of the data directory. Below the reserve, submissions are refused, so that the log
+// can still record the ends of existing jobs. They are accepted again once space is freed.
 type space struct {
 	directory string
 	reserve   config.Size

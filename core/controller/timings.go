@@ -15,8 +15,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// timings are the metrics that nobody can read off anything later: how long things took,
-// and how they ended. Names and meanings are in docs/reference/metrics.md.
+// timings are the metrics that must be recorded as things happen: durations and outcomes. Names and meanings are in
+// docs/reference/metrics.md.
 type timings struct {
 	operations map[string]prometheus.Observer // of the Raft member, by their names
 	raft       []prometheus.Collector
@@ -69,15 +69,14 @@ func (t *timings) collectors() []prometheus.Collector {
 	return append(t.raft, t.readiness, t.proposals, t.proposal, t.requests, t.request)
 }
 
-// operation takes what the Raft member tells of itself.
+// operation records the duration of one of the Raft member's operations.
 func (t *timings) operation(name string, took time.Duration) {
 	if observer := t.operations[name]; observer != nil {
 		observer.Observe(took.Seconds())
 	}
 }
 
-// answered takes what the API tells of a call. Only calls that exist get there, so that
-// nobody can make up labels.
+// answered records an API call. Only known calls get here, so clients cannot create labels.
 func (t *timings) answered(call, code string, took time.Duration) {
 	method := strings.TrimPrefix(call, "/rowel.v1.")
 	t.requests.WithLabelValues(method, code).Inc()
@@ -86,7 +85,7 @@ func (t *timings) answered(call, code string, took time.Duration) {
 	}
 }
 
-// timedProposer is the one door in, with a count of what goes through.
+// timedProposer is the write path, with metrics of its commands.
 type timedProposer struct {
 	*consensus.Member
 	timings *timings

@@ -122,11 +122,11 @@ type outputs struct {
 	mu      sync.Mutex
 	last    uint64             // guarded by mu; the last request's number
 	readers map[uint64]*reader // guarded by mu; by request
-	lost    error              // guarded by mu; set when the session is over
+	lost    error              // guarded by mu; set when the session has ended
 }
 
-// reader is one request. Its channel is closed, under the mutex of outputs, once nothing
-// more will come: at its last chunk, when it is cut, or when the session is over.
+// reader is one request. Its channel is closed, under the mutex of outputs, once nothing more will come: at its last
+// chunk, when it is cut, or when the session ends.
 type reader struct {
 	request uint64
 	chunks  chan *wire.OutputChunk
@@ -155,9 +155,9 @@ func (o *outputs) close(r *reader) bool {
 	return open
 }
 
-// deliver hands a chunk to its reader and reports whether the agent must stop, since the
-// reader has no room. Chunks that nobody waits for any more are dropped. Only the
-// session calls it, so room that was seen is there.
+// deliver hands a chunk to its reader, and reports whether the agent must stop because the reader's buffer is full.
+// Chunks without a reader are dropped. Only the session's goroutine calls it, so the free space that it sees stays
+// free.
 func (o *outputs) deliver(chunk *wire.OutputChunk) (stop bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -178,7 +178,7 @@ func (o *outputs) deliver(chunk *wire.OutputChunk) (stop bool) {
 	return false
 }
 
-// end tells all readers, and those to come, that the session is over.
+// end fails all current and future readers, because the session has ended.
 func (o *outputs) end(lost error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

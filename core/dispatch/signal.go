@@ -18,7 +18,7 @@ func (d *Dispatch) Signal(job *core.Job, signal int32, scope wire.SignalScope) e
 	if s == nil || !s.welcomed.Load() || s.isClosed() {
 		return core.Refuse(core.Unavailable, "job_agent_disconnected", job.BatchHost(), job.DisplayID())
 	}
-	if err := t.awaitRouted(context.Background(), s.node); err != nil { // the router waits for nobody
+	if err := t.awaitRouted(context.Background(), s.node); err != nil { // the router never blocks
 		return err
 	}
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: &wire.SignalJob{

@@ -101,8 +101,8 @@ func (s *steps) leave(name string, this *caller) {
 	}
 }
 
-// pass sends a message on, or tells its sender why there is nobody to have it. node is whose agent
-// it comes from, empty for a caller that follows this controller.
+// pass forwards a message, or tells its sender why it has no recipient. node is the sending agent's, and empty for a
+// caller that follows this controller.
 func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	s.term.relayed.messages.Add(1)
 	s.term.relayed.bytes.Add(uint64(proto.Size(m)))
@@ -130,9 +130,8 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	}
 }
 
-// deliver sends a message on if its sender is of the job's user, and on a node of the job's or
-// nowhere in particular. It returns why there is nobody to have it. Who is merely not connected
-// now will be.
+// deliver forwards a message if its sender is the job's user, on one of the job's nodes or outside any node. It returns
+// why the message has no recipient. A recipient that is only disconnected is no error.
 func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why string) {
 	view := s.term.view()
 	job := view.Job(core.JobID(m.GetJob()))
@@ -247,12 +246,12 @@ func (s *steps) keep(host *session, job *core.Job, run attempt) bool {
 	}
 	s.note(host, job)
 	if job.Paused().Suspended() {
-		host.push(suspension(job)) // what it was told last, nobody remembers
+		host.push(suspension(job)) // the new session does not know what the last one sent
 	}
 	return true
 }
 
-// settle ends the hosts of an attempt that is over or about to be, and suspends those of a job that is.
+// settle terminates the hosts of an attempt that has finished or is completing, and suspends those of a suspended job.
 func (s *steps) settle(job *core.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

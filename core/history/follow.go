@@ -16,27 +16,23 @@ import (
 )
 
 const (
-	// commitInterval is the least time between two commits, each of which costs a
-	// flush of the disk.
+	// commitInterval is the shortest time between two commits, each of which costs an fsync.
 	commitInterval = 250 * time.Millisecond
 
 	// maxCommit bounds the records of one transaction, and with it its memory.
 	maxCommit = 10_000
 
-	// A disk that refuses (full, dead) is tried again after firstRetry, then after
-	// twice as long each time up to lastRetry.
+	// A write that fails, as on a full disk, is retried after firstRetry, and the delay doubles up to lastRetry.
 	firstRetry = time.Second
 	lastRetry  = 30 * time.Second
 )
 
-// Run follows the state and writes each job that ends, on leaders and followers alike,
-// until ctx is done. view returns the newest state and must not block.
+// Run follows the state and writes each finished job, on leaders and followers alike, until ctx is done. It then
+// returns nil. view returns the newest state and must not block.
 //
-// It begins with all ended jobs that the state has, because only that is right after a
-// restart, a replayed log and a restored backup alike; records that are there already
-// cost a comparison. A disk that refuses delays the history and loses nothing, since
-// the state forgets no job that is not in it: Run logs, waits and tries again. It
-// returns nil when ctx is done and no other time.
+// It begins with all finished jobs of the state, which is correct after a restart, a replayed log and a restored backup
+// alike; a record that is already stored costs a comparison. A failing disk delays the history and loses nothing,
+// because the state purges no job that the history lacks: Run logs, waits and retries.
 func (h *History) Run(ctx context.Context, view func() *state.View) error {
 	f := writer{history: h, complete: h.complete}
 	for {
@@ -53,12 +49,13 @@ func (h *History) Run(ctx context.Context, view func() *state.View) error {
 	}
 }
 
-// writer is the state of one Run, used by its goroutine only.
+// writer is the state of one Run, used by its goroutine only. Views are immutable, so it shares nothing with Apply. It
+// publishes its progress in History.index, up to which the leader may purge jobs from the state.
 type writer struct {
 	history   *History
-	seen      uint64    // everything that ended up to this index is on disk; 0: look at all
+	seen      uint64    // all jobs that ended up to this index are on disk; 0: unknown
 	committed time.Time // when the last commit was done
-	complete  position  // the newest view of all that is on disk
+	complete  position  // the newest view up to which the history has no gap
 
 	previous *state.View // the view that was written last, or nil
 }
@@ -82,11 +79,10 @@ func (f *writer) catchUp(ctx context.Context, view *state.View) error {
 	}
 }
 
-// write commits the jobs that ended since the index seen, if any did, at most so many
-// in one transaction.
+// write commits the jobs that ended since the index seen, at most atOnce in one transaction.
 func (f *writer) write(view *state.View, atOnce int) error {
 	if view.Index() < f.seen {
-		f.seen = 0 // another past than the one we followed
+		f.seen = 0 // the state was restored from a backup
 	}
 	if err := f.findGap(view); err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// The state forgets a job some time after its end. Who was away for longer, or has just
-// joined, finds nothing left of it: its history has a hole, which those of the others fill.
+// The state purges a job some time after its end. A controller that was down for longer, or has just joined, never sees
+// that job. Its history then has a gap, which it fills from the other controllers' histories.
 
 var (
 	keyWhole = []byte("whole") // index and time of the last entry that was followed without a hole

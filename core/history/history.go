@@ -63,11 +63,10 @@ type History struct {
 	complete  position      // as it was when the file was opened
 }
 
-// keptAtLeast is how long the state is taken to keep a job that is over, unless Keeps says
-// otherwise.
+// keptAtLeast is how long the state is assumed to keep a finished job, unless Keeps says otherwise.
 const keptAtLeast = 30 * time.Minute
 
-// Keeps says for how long the state keeps jobs that are over. Call it before Run.
+// Keeps sets how long the state keeps finished jobs. Call it before Run.
 func (h *History) Keeps(retention time.Duration) { h.retention = retention / 2 }
 
 // Open opens the history file, or makes it. It waits up to a second for another process

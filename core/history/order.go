@@ -13,9 +13,9 @@ import (
 // Mark is a position in the order in which jobs ended.
 type Mark = core.HistoryCursor
 
-// After returns the records behind a mark, at most so many, and the mark of the last. It gives
-// only what no later record can come before, and no records and the same mark once there are
-// no more. Records that cannot be read are left out; queries tell of them.
+// After returns at most limit records that follow a mark, and the mark of the last. It returns only records that no
+// later one can precede. At the end it returns none, and the same mark. Unreadable records are left out; queries report
+// them.
 func (h *History) After(mark Mark, limit int) (jobs []*core.Job, next Mark, err error) {
 	return h.inOrder(mark, h.completeIndex(), limit, skipCorrupt)
 }

@@ -16,8 +16,8 @@ type Retention struct {
 	MaxAge  time.Duration // since a job's end; 0: any
 	MaxSize int64         // bytes that records take in the file; 0: any
 
-	// Kept returns up to which mark records are kept elsewhere too; only those are dropped. An
-	// error says that nobody knows, and nothing is dropped. nil: nobody else keeps them.
+	// Kept returns the mark up to which records are also stored elsewhere; only those are dropped. After an error
+	// nothing is dropped. Nil: there is no other store.
 	Kept func(ctx context.Context) (Mark, error)
 
 	// KeptBatch is Kept for a batch of imported jobs.

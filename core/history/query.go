@@ -178,7 +178,7 @@ func (h *History) Each(filter Filter, each func(*core.Job)) error {
 	return nil
 }
 
-// query is one Query or Each at work.
+// query is the state of one Query or Each.
 type query struct {
 	filter    Filter
 	each      func(*core.Job) // nil: they are collected in found

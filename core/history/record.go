@@ -174,7 +174,7 @@ func addOrder(tx *bolt.Tx) error {
 	return tx.Bucket(bucketJobs).ForEach(func(key, value []byte) error {
 		job, err := decodeRecord(key, value)
 		if err != nil {
-			return nil // queries tell of it
+			return nil // queries report it
 		}
 		return order.Put(orderKey(job.ModifyIndex, key), nil)
 	})

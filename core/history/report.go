@@ -63,7 +63,7 @@ func NewReport(since, until time.Time) *Report {
 // Filter returns the records that have a part in the report.
 func (r *Report) Filter() Filter { return Filter{Since: r.Since, Until: r.Until, Attempts: true} }
 
-// Add takes a record in: of an attempt that is over, or of a job that runs or waits.
+// Add adds the record of a finished attempt, or of a running or pending job.
 func (r *Report) Add(job *core.Job) {
 	s := r.sum(job)
 	r.All.add(s)

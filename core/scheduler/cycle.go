@@ -17,10 +17,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Cycle runs one whole cycle on the newest view and returns when its plan is applied.
-// The policies' own faults are in the outcome. An error means that the cycle did not do
-// its work: no policy answered, or the plan was not, or perhaps not, applied. Nothing
-// is lost by it: the next cycle looks at the state again.
+// Cycle runs one whole cycle on the newest view and returns when its plan is applied. The policies' own faults are in
+// the outcome. An error means that no policy returned a valid plan, or that the plan may not have been applied. Nothing
+// is lost then: the next cycle reads the state again.
 func (s *Scheduler) Cycle(ctx context.Context) (Outcome, error) {
 	return s.cycle(ctx, s.view(), true)
 }
@@ -111,7 +110,8 @@ func assignmentOf(policy Policy) assignment {
 	a := assignment{policy: policy}
 	if reader, declares := policy.(InputReader); declares {
 		inputs := reader.Inputs()
-		a.splits, a.components = slices.Contains(inputs, abi.InputShares), slices.Contains(inputs, abi.InputComponents)
+		a.splits = slices.Contains(inputs, abi.InputShares)
+		a.components = slices.Contains(inputs, abi.InputComponents)
 		a.alternatives = slices.Contains(inputs, abi.InputAlternatives)
 	}
 	return a
@@ -127,7 +127,8 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 		releases = append(releases, done)
 		at := slices.IndexFunc(assignments, func(a assignment) bool { return a.policy == policy })
 		if at < 0 {
-			at, assignments = len(assignments), append(assignments, assignmentOf(policy))
+			at = len(assignments)
+			assignments = append(assignments, assignmentOf(policy))
 		}
 		assignments[at].partitions = append(assignments[at].partitions, partition.Name)
 	}
@@ -157,8 +158,8 @@ func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligi
 	return scope
 }
 
-// clusterTime returns the time by which Apply would judge a plan. It is later than now while this controller's clock is
-// behind an earlier leader's.
+// clusterTime returns the time at which Apply would validate a plan. It is later than now while this controller's clock
+// is behind an earlier leader's.
 func (s *Scheduler) clusterTime(view *state.View, now time.Time) time.Time {
 	stamp := view.Time()
 	if s.config.ClusterClock != nil {
@@ -193,7 +194,8 @@ func (r *reservations) keepOnly(assignments []assignment) {
 	old := r.byPolicy
 	r.byPolicy, r.all = make(map[Policy][]core.ExpectedStart, len(assignments)), nil
 	for _, a := range assignments {
-		r.byPolicy[a.policy], r.all = old[a.policy], append(r.all, old[a.policy]...)
+		r.byPolicy[a.policy] = old[a.policy]
+		r.all = append(r.all, old[a.policy]...)
 	}
 	r.all = earliestStarts(slices.DeleteFunc(r.all, hasNoTime))
 }

@@ -13,6 +13,8 @@
 // The stages share inventory, the table of nodes and their free resources, and match, which finds the nodes for a request.
 // Package ranking orders all pending jobs for Explain and Estimates, by the priorities of order.go.
 //
+// A scheduling rule is a gate in the ABI, and the scheduling input a Picture.
+//
 // Start reading at Scheduler.runPass. A pipeline holds one policy's stages and their caches. Before its pass, the jobs
 // whose victims have exited start (preemptions.go). Afterwards, each partition whose jobs may share CPUs gets another
 // pass (oversubscribe.go). Starts wait for nodes that are powered down (power.go) or not connected (absent.go).

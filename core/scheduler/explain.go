@@ -23,7 +23,7 @@ func (s *Scheduler) Explain(job *core.Job) core.Explanation {
 }
 
 // Foresee explains a job that was not submitted. It says when and where the job could start if every running job runs
-// to its limit, and no pending job takes the room.
+// to its limit, and no pending job takes those resources.
 func (s *Scheduler) Foresee(job *core.Job) core.Explanation { return s.explain(job, true) }
 
 func (s *Scheduler) explain(job *core.Job, forecast bool) core.Explanation {

@@ -17,8 +17,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// One user's job must not switch a policy off for everybody. After a fault, the scheduler looks for the jobs without
-// which the policy works. If they are one user's, they wait, and are shown to the policy only now and then. In such a
+// One user's job must not switch a policy off for all users. After a fault, the scheduler looks for the jobs without
+// which the policy works. If they are one user's, they wait, and are passed to the policy only now and then. In such a
 // cycle the policy may fail again, and the fallback may then start them.
 
 const (

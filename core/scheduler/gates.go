@@ -138,7 +138,7 @@ func decidingRules(gates []gate.Gate, scores *gate.Scores, withShadow bool) (dec
 	for _, g := range gates {
 		switch {
 		case g.Shadow == nil && g.Deny && scores != nil && scores.Failed(g.Name):
-			g.Edition[1] = ^g.Edition[1]
+			g.Edition[1] = ^g.Edition[1] // any other edition, so that the verdicts from before the failure are not reused
 			g.Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
 				return abi.GateAnswer{}, errors.New("the rule has failed to score")
 			}

@@ -10,9 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// Run schedules until ctx is done, and then returns nil. It is a task of the leader: a
-// cycle runs at once when the state changes, none runs while nothing does, and many or
-// long ones leave time for others, see pace.
+// Run schedules until ctx is done, and then returns nil. It runs on the leader. A cycle starts at once when the state
+// changes, and none runs while nothing does. cycleLimiter bounds the share of the CPU that cycles take.
 func (s *Scheduler) Run(ctx context.Context) error {
 	s.active.Lock()
 	defer s.active.Unlock()
@@ -27,7 +26,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 		clear(s.absent.since)
 	}()
 	failures := retries{backoff: retry.New(s.config.RetryInterval, s.config.RetryMost, retry.QuarterJitter)}
-	var pace cycleLimiter
+	var limiter cycleLimiter
 	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
 		view, replaced := s.view(), s.policies.Changed()
@@ -51,16 +50,19 @@ func (s *Scheduler) Run(ctx context.Context) error {
 			decided = time.Now()
 		}
 		took := out.Durations.Picture + out.Durations.Policy
-		if least, most := pace.pause(s.clock(), took, out.Started); most > 0 && !s.pauseAfterCycle(ctx, view, least, most) {
+		least, most := limiter.pause(s.clock(), took, out.Started)
+		if most > 0 && !s.pauseAfterCycle(ctx, view, least, most) {
 			return nil
 		}
-		if force, err = s.idle(ctx, view.Changed(), replaced, s.idleTimeout(out.Jobs > 0, decided)); err != nil {
+		force, err = s.idle(ctx, view.Changed(), replaced, s.idleTimeout(out.Jobs > 0, decided))
+		if err != nil {
 			return nil
 		}
 	}
 }
 
-// pauseAfterCycle waits after a cycle that looked at view, or returns false when ctx is done first.
+// pauseAfterCycle waits for least, and then until most has passed or a job has freed resources since view. It returns
+// false if ctx is done first.
 func (s *Scheduler) pauseAfterCycle(ctx context.Context, view *state.View, least, most time.Duration) bool {
 	if !retry.Sleep(ctx, least) {
 		return false
@@ -172,7 +174,7 @@ func (s *Scheduler) logFailure(err error, failures *retries) {
 	}
 }
 
-// retries spaces attempts and remembers what was last said of them.
+// retries spaces the attempts after a failed cycle, and remembers the last logged error.
 type retries struct {
 	backoff  *retry.Backoff
 	reported string

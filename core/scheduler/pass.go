@@ -42,7 +42,10 @@ const maxPasses = 64
 // scheduleFully repeats a policy's first pass until the rules have accepted a whole plan.
 func (s *Scheduler) scheduleFully(ctx context.Context, view *state.View, a assignment, force bool) (Outcome, error) {
 	total, err := s.schedule(ctx, view, a, force, false)
-	for passes := 1; err == nil && ctx.Err() == nil && s.pipelineOf(a.policy).gates.Unfinished && passes < maxPasses; passes++ {
+	for passes := 1; passes < maxPasses; passes++ {
+		if err != nil || ctx.Err() != nil || !s.pipelineOf(a.policy).gates.Unfinished {
+			break
+		}
 		var next Outcome
 		next, err = s.schedule(ctx, s.view(), a, force, false)
 		next.Jobs = 0 // they are the same
@@ -91,7 +94,9 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 		return Outcome{}, err
 	}
 	out := p.outcome()
-	out.Cycle, out.Unchanged, out.Durations.Picture = s.number, !r.force && p.isAnswered(), s.clock().Sub(began)
+	out.Cycle = s.number
+	out.Unchanged = !r.force && p.isAnswered()
+	out.Durations.Picture = s.clock().Sub(began)
 	var plan core.Plan
 	var err error
 	if !out.Unchanged && p.hasWork() {
@@ -113,7 +118,7 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	return out, err
 }
 
-// callPolicy runs the call and the validation.
+// callPolicy calls the policy, validates its plan and converts it for the log.
 func (s *Scheduler) callPolicy(ctx context.Context, p *pipeline, r pass, out *Outcome) (core.Plan, error) {
 	began := s.clock()
 	defer func() { out.Durations.Policy = s.clock().Sub(began) }()
@@ -180,7 +185,9 @@ func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Pl
 func (s *Scheduler) commit(ctx context.Context, plan core.Plan, out *Outcome) error {
 	plan.Policy, plan.Cycle = out.Policy, out.Cycle
 	counts, err := s.committer.Commit(ctx, plan)
-	out.Started, out.Preempted = out.Started+counts.Started, out.Preempted+counts.Preempted
-	out.Refused, out.Waits = out.Refused+counts.Refused, out.Waits+counts.Waits
+	out.Started += counts.Started
+	out.Preempted += counts.Preempted
+	out.Refused += counts.Refused
+	out.Waits += counts.Waits
 	return err
 }

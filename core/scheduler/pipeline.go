@@ -99,15 +99,27 @@ func (p *pipeline) claimsOf(starts []core.ExpectedStart) []eligible.Claim {
 func (p *pipeline) build(scope eligible.Scope, maxJobs int, cycle uint64, reuse bool) {
 	p.queue.Update(scope)
 	q, built := &p.queue, &p.built
-	if reuse && q.Unchanged && built.update+1 == q.Updates && built.turn == p.turn &&
-		slices.Equal(built.names, p.input.Optional.Names) && slices.EqualFunc(built.reserved, q.Backfill.Starts, sameStart) &&
-		p.input.Keep(q) {
+	if reuse && p.hasSameSources() && p.input.Keep(q) {
 		built.update++
 		return
 	}
 	p.window.Select(q, p.windowOptions(maxJobs))
 	p.input.Build(&p.window, cycle)
-	*built = builtInput{q.Updates, p.input.Fingerprint(), p.turn, p.input.Optional.Names, q.Backfill.Starts}
+	*built = builtInput{
+		update:      q.Updates,
+		fingerprint: p.input.Fingerprint(),
+		turn:        p.turn,
+		names:       p.input.Optional.Names,
+		reserved:    q.Backfill.Starts,
+	}
+}
+
+// hasSameSources reports whether the last input was built from the same queue, window, inputs and reservations.
+func (p *pipeline) hasSameSources() bool {
+	q, built := &p.queue, &p.built
+	sameQueue := q.Unchanged && built.update+1 == q.Updates
+	sameOptions := built.turn == p.turn && slices.Equal(built.names, p.input.Optional.Names)
+	return sameQueue && sameOptions && slices.EqualFunc(built.reserved, q.Backfill.Starts, sameStart)
 }
 
 // declareInputs selects a policy's optional inputs. view supplies its state and feeds.

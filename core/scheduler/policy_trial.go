@@ -4,22 +4,23 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/call"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/synthetic"
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// Rehearse asks a policy about the newest view, as a cycle would, and once more about a
-// small cluster that is made up if no job waits in the real one. It returns why the plan
-// would be thrown away, or nil. Nothing is proposed, and the policy gets no strike for an
-// illegal proposal. It blocks as long as the policy takes; any goroutine may call it.
+// Rehearse is the activation test of a policy. It calls the policy with the newest view, as a cycle would, and also
+// with a small synthetic cluster if the real one has no pending job. It returns why a plan would be discarded, or nil.
+// Nothing is proposed, and an invalid plan is not counted. It blocks as long as the policy takes; any goroutine may
+// call it.
 func (s *Scheduler) Rehearse(ctx context.Context, policy Policy) error {
 	view := s.view()
 	if err := s.testPolicy(ctx, policy, view, view); err != nil {
 		return err
 	}
-	for range view.Pending() {
+	if view.Counts().Of(core.JobPending) > 0 {
 		return nil
 	}
 	sample := synthetic.New(s.clock())

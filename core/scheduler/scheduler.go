@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,27 +18,26 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Proposer is the door into the replicated state. Propose returns once the command is
-// applied, here too, or with an error whose core.Kind is Unknown if it may have been.
+// Proposer is the write path to the replicated state. Propose returns once the command is applied on this replica. The
+// kind of its error is core.Unknown if the command may have been applied.
 type Proposer interface {
 	Propose(ctx context.Context, command core.Command) (core.Result, error)
 }
 
-// Policy answers pictures with plans. Its calls never overlap. It may also be an InputReader, a Waiter and Observed.
+// Policy turns a scheduling input into a plan. Its calls never overlap. It may also be an InputReader, a Waiter and
+// Observed.
 type Policy interface {
-	// Name says what placed a job, such as "backfill@1.0.0".
+	// Name identifies the policy in job records, such as "backfill@1.0.0".
 	Name() string
 
-	// Cycle answers a picture, which is valid, and must not be changed, until Cycle
-	// returns. An error is the policy's own fault, which it has counted itself, unless
-	// ctx is done.
+	// Cycle returns the plan for an input. It must not change the input or keep it after it returns. An error is the
+	// policy's own fault, which it has counted itself, unless ctx is done.
 	Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, error)
 
-	// Strike counts a fault that only the core can see: an illegal proposal.
+	// Strike counts a failure that only the core can detect: an invalid proposal.
 	Strike(kind string, cause error)
 
-	// Open reports whether the circuit is open: the policy has failed too often and is
-	// not to be called.
+	// Open reports whether the circuit breaker is open, so that the policy must not be called.
 	Open() bool
 }
 
@@ -58,11 +56,10 @@ type FaultError = call.FaultError
 // StrikeKinds returns the kinds of invalid proposal.
 func StrikeKinds() []string { return validate.Kinds() }
 
-// Policies says which policy decides. It may be another one in the next cycle.
+// Policies provides the active policies. They may change between cycles.
 type Policies interface {
-	// Take returns the policy that decides about a partition in one cycle, and what to call
-	// when the cycle is over: until then it stays ready to be asked. Partitions without a
-	// policy of their own get the same one.
+	// Take returns the policy that schedules a partition in one cycle, and a function to call after the cycle. Until
+	// then the policy stays loaded. Partitions without a policy of their own get the same one.
 	Take(partition string) (policy Policy, done func())
 	// Changed returns a channel that closes when Take may return another policy.
 	Changed() <-chan struct{}
@@ -94,16 +91,16 @@ type Loading interface {
 
 // Config bounds the scheduler. The zero value of a field stands for its default.
 type Config struct {
-	// MaxJobs is how many pending records a policy is shown. A longer queue shares
-	// that window among partitions, users and job shapes. Default 10,000.
+	// MaxJobs is how many pending records a policy receives. A longer queue shares that window among partitions, users
+	// and job shapes. Default 10,000.
 	MaxJobs int
 
 	// SafetyInterval is how often the policy is called while jobs wait and nothing
 	// changes, because time alone can make room for a backfill. Default 5 s.
 	SafetyInterval time.Duration
 
-	// ReasonInterval is how often at most the reasons why jobs wait are written while
-	// the state goes on changing. Default 500 ms.
+	// ReasonInterval is the shortest time between two writes of pending reasons while the state keeps changing. Default
+	// 500 ms.
 	ReasonInterval time.Duration
 
 	// ProposeTimeout bounds the wait for one command. Default 10 s.
@@ -126,7 +123,7 @@ type Config struct {
 	// Loading holds back each cycle while a policy loads, so that no other decides in its place. Nil: none ever does.
 	Loading Loading
 
-	// Gates stand in front of every policy and of the fallback. Nil: there are none.
+	// Gates are the scheduling rules, which apply before every policy and the fallback. Nil: there are none.
 	Gates Gates
 
 	// TimeZone is the site's, as a POSIX TZ rule, for scheduling rules. Empty: UTC.
@@ -161,8 +158,12 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Scheduler runs scheduling cycles. Run and Cycle are for one goroutine at a time;
-// Stats may be called from any.
+// Scheduler runs scheduling cycles. Run and Cycle are for one goroutine at a time; Stats may be called from any.
+//
+// The goroutine that holds active owns the pipelines and their caches. On a follower that is Standby, briefly once a
+// minute. When the controller is elected, Run takes active and with it the warm caches, and it clears them when it
+// returns. API goroutines never touch the caches: they read the values that a cycle publishes through the atomic
+// pointers or under mu, and that it never changes afterwards.
 type Scheduler struct {
 	config    Config
 	view      func() *state.View
@@ -201,15 +202,18 @@ type Scheduler struct {
 	idleWait   idleWait             // guarded by mu
 }
 
-// New returns a scheduler. view gives the newest state; clock gives the time that goes
-// into pictures and durations. fallback is asked whenever the policy of policies fails or
-// its circuit is open; it may be the same one.
+// New returns a scheduler. view returns the newest state, and clock the time for scheduling inputs and durations.
+// fallback is called whenever an active policy fails or its circuit breaker is open; it may be the same policy.
 func New(
 	config Config, view func() *state.View, proposer Proposer, policies Policies, fallback Policy,
 	clock func() time.Time, log hclog.Logger,
 ) *Scheduler {
 	config = config.withDefaults()
-	continues := func(id core.JobID) bool { return !slices.Contains([]core.JobID{0, id}, leaderOf(view(), id)) }
+	// The later components of a heterogeneous job must start in the same entry as its leader.
+	continues := func(id core.JobID) bool {
+		leader := leaderOf(view(), id)
+		return leader != 0 && leader != id
+	}
 	s := &Scheduler{
 		config:    config,
 		view:      view,

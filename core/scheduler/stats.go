@@ -10,12 +10,12 @@ type Outcome struct {
 	FellBack  bool   // the fallback was asked
 	Fault     *Fault // the last of a policy in this cycle
 
-	Nodes   int // in the picture
-	Jobs    int // pending records in the picture
-	Running int // placements in the picture
+	Nodes   int // in the scheduling input
+	Jobs    int // pending records in the input
+	Running int // placements in the input
 
 	Started   int // records
-	Preempted int // jobs that were told to make way
+	Preempted int // jobs that are being preempted
 	Refused   int // starts and preemptions that were not possible any more when they were applied
 	Waits     int // reasons written
 

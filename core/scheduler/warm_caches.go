@@ -11,10 +11,10 @@ import (
 
 const warmInterval = time.Minute
 
-// Standby keeps the caches of a long queue current while Run is not running, until ctx is done. Building them would
-// delay a new leader's first cycle by seconds, at a time when all agents reconnect. It calls no policy and proposes
-// nothing. It also releases the cache of Explain and Estimates once they are no longer called.
-// It may run concurrently with Run, but not with Cycle.
+// Standby keeps a follower's caches of a long queue warm while Run is not running, until ctx is done. Building them
+// would delay a new leader's first cycle by seconds, at a time when all agents reconnect. It calls no policy and
+// proposes nothing. It also releases the cache of Explain and Estimates once they are no longer called. It may run
+// concurrently with Run, but not with Cycle.
 func (s *Scheduler) Standby(ctx context.Context) error {
 	for retry.Sleep(ctx, warmInterval) {
 		s.ranking.Expire()

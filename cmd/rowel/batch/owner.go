@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// ownerOptions say as whom a job runs that root submits.
+// ownerOptions let root submit a job as another user.
 func ownerOptions() []Option {
 	return []Option{
 		{

@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// queueOptions say what a job is called, who pays for it and how it waits.
+// queueOptions set a job's name, its account and QOS, and how it is queued.
 func queueOptions() []Option {
 	return []Option{
 		{

@@ -21,11 +21,11 @@ import (
 type Request struct {
 	Parsable bool // print the job's number alone
 	Quiet    bool // print nothing but errors
-	Wait     bool // until the job is over
+	Wait     bool // until the job has finished
 	Terminal bool // of run: a terminal for the first task
 	TestOnly bool // say when it would start, and queue nothing
 	Label    bool // begin each line of output with the number of its task
-	ForOther bool // root submits it as somebody else
+	ForOther bool // root submits it as another user
 
 	Clusters string      // of --clusters: comma-separated names; empty: any
 	Command  string      // path of the batch script, or srun's program, if the payload does not tell it
@@ -46,7 +46,7 @@ type Request struct {
 
 	chdir, export, exportFile string
 	readExportFile            func() (map[string]string, error)
-	owner, group              string // instead of who submits it
+	owner, group              string // instead of the submitter's
 	loginTimeout              string // of --get-user-env; empty: not given
 	ignorePBS                 bool
 	propagate                 []string // soft limits; nil: those that a job needs as they are
@@ -141,7 +141,7 @@ func (r *Request) origin(payload *core.Payload, by Submitter) *core.Origin {
 	return &o
 }
 
-// Submitter is who submits, from where.
+// Submitter is the submitting user, host and directory.
 type Submitter struct {
 	User        string
 	UID, GID    uint32
@@ -151,8 +151,8 @@ type Submitter struct {
 	Limits      []string // umask and soft limits, as variables: SLURM_UMASK=0022
 }
 
-// Submission makes the job. Name is what it is called if no option says. Notes are
-// sentences for whoever submits: what is not quite as it was asked for.
+// Submission builds the job. name is its default name. The notes are warnings for the user about requests that are not
+// met exactly.
 func (r *Request) Submission(payload core.Payload, name string, by Submitter) (job *core.Submission, notes []string, err error) {
 	spec, terms := r.spec, r.terms
 	spec.User, spec.UID, spec.GID = by.User, by.UID, by.GID

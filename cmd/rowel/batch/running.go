@@ -19,7 +19,7 @@ func runOptions() []Option {
 		},
 		{
 			Name: "output", Short: "o", Value: "PATTERN", Variable: "SBATCH_OUTPUT",
-			Usage: "file for standard output, with %j, %A, %a, %x and others (default: slurm-%j.out for a batch job)",
+			Usage: "file for standard output, with %j, %A, %a, %x and others (default for a batch job: slurm-%j.out, or slurm-%A_%a.out for an array)",
 			set:   func(r *Request, v string) error { return setText(&r.spec.Output, v) },
 		},
 		{
@@ -153,7 +153,7 @@ func (r *Request) passLimits(to map[string]string, limits []string) {
 	}
 }
 
-// notificationOptions say who is told what, and when.
+// notificationOptions set the job's mail and signals.
 func notificationOptions() []Option {
 	return []Option{
 		{

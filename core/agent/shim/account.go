@@ -18,7 +18,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
-// account is whom a job runs as.
+// account is the user that a job runs as.
 type account struct {
 	name  string
 	home  string

@@ -19,7 +19,7 @@ const (
 )
 
 // backlog holds the records of a job that could not be written to the spool. They are passed to each agent that
-// connects, and written again until that succeeds or the job is over.
+// connects, and written again until that succeeds or the job has finished.
 type backlog struct {
 	spool   *spool.Spool
 	attempt spool.Attempt
@@ -130,7 +130,8 @@ func (s *server) retryBacklog() {
 	}
 }
 
-// agentListens writes an empty message, because converse may not have seen the end of the connection yet. It requires mu.
+// agentListens writes an empty message, because serveConn may not have seen the end of the connection yet. It requires
+// mu.
 func (s *server) agentListens() bool {
 	return s.conn != nil && writeMessage(s.conn, &wire.ShimNews{Kind: &wire.ShimNews_SpoolFailure{SpoolFailure: &wire.SpoolFailure{}}}) == nil
 }

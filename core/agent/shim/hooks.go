@@ -124,8 +124,8 @@ func lockHooks(spool string) (*os.File, error) {
 	return file, nil
 }
 
-// prologFailure is the end of an attempt that never began: its node is no good, until
-// somebody has looked, and the job can run elsewhere.
+// prologFailure is the report of an attempt whose prolog has failed. The node is drained, and the job can run
+// elsewhere.
 func prologFailure(err error) core.JobReport {
 	return core.JobReport{
 		State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Message: err.Error(),

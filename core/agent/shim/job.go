@@ -24,10 +24,10 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// spoolCheck is how often a running job's record in the spool is looked for.
+// spoolCheck is how often a running job checks that its record in the spool still exists.
 const spoolCheck = 5 * time.Second
 
-// job is one attempt, from its record in the spool to its end there.
+// job is one attempt, from the creation of its record in the spool until its result is written there.
 type job struct {
 	attempt   spool.Attempt
 	info      *core.Job
@@ -50,7 +50,7 @@ type job struct {
 	mounts    *mountns.Namespace // set before the first process starts; nil: the node's
 	outputs   *net.UnixListener  // see serveOutput
 
-	exited  func(core.JobReport, *wire.JobExit) // tells the result before the epilog; may be nil
+	exited  func(core.JobReport, *wire.JobExit) // reports the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
 	derived atomic.Uint32                       // the highest wait status of its steps
 
@@ -85,7 +85,7 @@ func newJob(order *wire.RunJob) (*job, error) {
 	return j, nil
 }
 
-// run carries the attempt to its end and leaves that in the spool.
+// run runs the attempt, and writes its result to the spool.
 func (j *job) run() core.JobReport {
 	j.began = time.Now()
 	j.spool.Reserve(spool.SmallOutput) // the job may fit even if the reserve does not
@@ -118,7 +118,7 @@ func (j *job) stamp(report core.JobReport) core.JobReport {
 	return j.identify(report)
 }
 
-// runWithHooks runs the job between the operator's prolog and epilog.
+// runWithHooks runs the job between the node's prolog and epilog.
 func (j *job) runWithHooks() core.JobReport {
 	acc, err := awaitAccount(j.info.Spec)
 	if err != nil {
@@ -135,7 +135,7 @@ func (j *job) runWithHooks() core.JobReport {
 	return report
 }
 
-// runScript runs the job in a place of its own, which it clears afterwards.
+// runScript creates the job's temporary directory, mounts and cgroup, runs its process, and removes them again.
 func (j *job) runScript(acc account) core.JobReport {
 	var tmp string
 	create := func() (err error) {
@@ -217,17 +217,17 @@ func (j *job) runScript(acc account) core.JobReport {
 	}
 	if path := j.order.GetHooks().GetTaskEpilog(); path != "" && !j.order.GetHost() {
 		if _, err := j.runTaskHook(hook.TaskEpilog, path, c); err != nil {
-			j.logger.Warn("task epilog failed", "job", j.attempt, "error", err) // the job is over as it was
+			j.logger.Warn("task epilog failed", "job", j.attempt, "error", err) // the job's result stays
 		}
 	}
 	return report
 }
 
-// memoryCheck is how often it is looked how much memory a job holds.
+// memoryCheck is how often a job's memory is sampled.
 const memoryCheck = time.Second
 
-// peakMemory returns the highest sample of a job's memory until it is over. Without a cgroup that is its largest process.
-// Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
+// peakMemory returns the highest sample of a job's memory until over is closed. Without a cgroup that is its largest
+// process. Those samples get rarer, because the kernel reports the peak of any process that is larger than the shim.
 func peakMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most uint64) {
 	interval := 10 * time.Millisecond // short jobs get a sample too
 	if otherNode && group == nil {
@@ -250,7 +250,7 @@ func peakMemory(group *cgroup.Group, otherNode bool, over <-chan struct{}) (most
 	}
 }
 
-// cleanUp removes what a job had, and says so if it cannot: the job is over all the same.
+// cleanUp removes one of the job's resources. A failure is logged, and does not change the job's result.
 func (j *job) cleanUp(what string, remove func() error) {
 	if err := remove(); err != nil {
 		j.logger.Error(what+" not removed", "job", j.attempt, "error", err)
@@ -275,8 +275,7 @@ func (j *job) unkillableTimeout() time.Duration {
 	return cmp.Or(j.order.GetUnkillableTimeout().AsDuration(), defaultUnkillableTimeout)
 }
 
-// watchSpool ends a job whose record is gone: that was
-// removed with the spool, and with it everybody who could ask for the job.
+// watchSpool terminates a job whose record is gone: the spool was removed, so no agent can find the job any more.
 func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -295,16 +294,16 @@ func (j *job) watchSpool(over <-chan struct{}, every time.Duration) {
 	}
 }
 
-// stop tells the job to end; its report will be the given one with the exit status
-// added. The first to call decides. It does not wait for the end.
+// stop terminates the job, and does not wait. Its report will be the given one with the exit status added. Only the
+// first call counts.
 func (j *job) stop(report core.JobReport) { j.stopFor(report, wire.KillCause_KILL_CAUSE_UNSPECIFIED) }
 
 // stopFor is stop with a cause that does not follow from the report.
 func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	exited := j.finished || j.process != nil && j.process.hasExited()
-	if j.stopped != nil || exited && report.State == core.JobCancelled { // an order that comes too late keeps the result
+	exited := j.finished || (j.process != nil && j.process.hasExited())
+	if j.stopped != nil || (exited && report.State == core.JobCancelled) { // a cancellation that comes too late keeps the result
 		return
 	}
 	j.stopped, j.cause = &report, cmp.Or(cause, causeOf(report))
@@ -314,7 +313,7 @@ func (j *job) stopFor(report core.JobReport, cause wire.KillCause) {
 	}
 }
 
-// reportOf tells what an attempt that ran came to.
+// reportOf returns the result of an attempt whose process has exited.
 func (j *job) reportOf(status unix.WaitStatus, outOfMemory bool) core.JobReport {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -16,8 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// ClearLost ends every process of attempts whose shim is dead, and removes what they, and
-// dead shims without a job, had on the node. Its error tells of what is left.
+// ClearLost kills every process of attempts whose shim is dead, and removes their files and cgroups, and those of dead
+// shims without a job. Its error names what is left.
 func ClearLost(s *spool.Spool, tmpDir string, lost map[spool.Attempt]spool.Record) error {
 	stuck := 0
 	for attempt := range lost {
@@ -65,9 +65,8 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 	}
 }
 
-// leftOf returns the living processes, but for this one, that belong to a session of the
-// leaders or were started with one of the marks. A leader that is gone is dropped: its
-// number may be a stranger's.
+// leftOf returns the live processes, except this one, that belong to a session of the leaders or were started with one
+// of the marks. A leader that is gone is dropped, because its pid may have been reused.
 func leftOf(leaders map[int]spool.Process, marks map[string]bool) (left []procfs.Stat) {
 	for pid, leader := range leaders {
 		if stat, err := procfs.Read(pid); err != nil || stat.Start != leader.Start || stat.PID != stat.Session {

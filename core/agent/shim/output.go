@@ -19,8 +19,8 @@ type outputFile struct {
 	spool bool // chosen by the agent, in a directory that only it can change
 }
 
-// outputFiles says where a job's streams go. It depends on the job alone, so that the
-// files are found long after the job is over.
+// outputFiles returns the files of a job's streams. It depends on the job alone, so that they are found long after the
+// job has finished.
 func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr outputFile) {
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
 	place := func(name string, spooled outputFile) outputFile {

@@ -65,10 +65,9 @@ func (p *process) terminate(grace time.Duration, spare spared) {
 	})
 }
 
-// await blocks until all is over and returns how the first process died. After an end of
-// its own, what it left behind is killed. After terminate, the others keep what is left
-// of their grace: a shell dies of SIGTERM at once, while the program it ran may be
-// writing its checkpoint. stuck counts processes that survived SIGKILL.
+// await blocks until all of the job's processes have exited, and returns the first one's status. If that exits by
+// itself, the others are killed. After terminate, they keep the rest of the kill wait: a shell dies of SIGTERM at once,
+// while its program may be writing a checkpoint. stuck counts processes that survived SIGKILL.
 func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck int) {
 	select {
 	case status = <-p.ended:

@@ -18,11 +18,11 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// processTree is every process that descends from this one. Who loses its parent comes to
-// this process, so that a daemon is found like any child.
+// processTree is every process that descends from this one. The shim is a subreaper, so it adopts orphans and finds a
+// daemon like any child.
 type processTree struct {
 	mu      sync.Mutex                   // guards all below
-	awaited map[int]chan unix.WaitStatus // children whose end somebody wants to know, by pid
+	awaited map[int]chan unix.WaitStatus // the children that a goroutine waits for, by pid
 	empty   chan struct{}                // closed while there are no children
 	usage   procfs.Usage                 // of those that were reaped, since takeUsage
 }
@@ -41,8 +41,8 @@ type command struct {
 	slack          uintptr            // of its timers, in nanoseconds; 0: the usual one
 }
 
-// newProcessTree makes this process the parent of orphans. It takes over the reaping of every
-// child, so nobody else may wait for one: there is one family in a process.
+// newProcessTree makes this process a subreaper. It reaps every child, so no other code may wait for one, and a process
+// has only one processTree.
 func newProcessTree() (*processTree, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, fmt.Errorf("become child subreaper: %w", err)
@@ -62,7 +62,7 @@ func newProcessTree() (*processTree, error) {
 // start runs a command as leader of a new session and process group. ended gives how it
 // died, once.
 func (f *processTree) start(c command) (pid int, ended <-chan unix.WaitStatus, err error) {
-	f.mu.Lock() // before it is awaited nobody may reap it
+	f.mu.Lock() // it must not be reaped before it is in awaited
 	defer f.mu.Unlock()
 	attributes := &os.ProcAttr{
 		Dir:   c.directory,
@@ -124,8 +124,8 @@ func (f *processTree) reap() {
 	}
 }
 
-// takeUsage returns what the dead used since the last call. It includes those for whom their
-// own parents waited, and misses those that the kernel reaped because nobody would.
+// takeUsage returns the usage of the processes that have exited since the last call. It includes those that their own
+// parents have reaped, and misses those that the kernel reaped because their parents ignore SIGCHLD.
 func (f *processTree) takeUsage() (used procfs.Usage) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

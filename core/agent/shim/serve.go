@@ -22,22 +22,26 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// listenerFD is where a shim finds the socket that its agent made for it.
+// listenerFD is the inherited socket on which a shim listens for its agent.
 const listenerFD = 3
 
 // connectTimeout is how long a new shim waits for the agent that started it.
 const connectTimeout = 30 * time.Second
 
-// server is a shim at work.
+// server is the state of a shim process.
+//
+// The main goroutine serves one agent's connection at a time. For a Run request it starts the job's goroutine, which
+// owns the job's processes and its record in the spool until it calls finish. Either may write to the agent, under mu.
+// If no agent is connected the message is dropped, and the next agent reads the result from the spool.
 type server struct {
 	name         string
 	spool        *spool.Spool
 	processes    *processTree
 	syncer       *recordSyncer
-	groups       *cgroup.Host // nil: no job has needed one yet; only the job at hand uses it
+	groups       *cgroup.Host // nil until a job needs a cgroup; only the current job uses it
 	listener     *net.UnixListener
 	logger       hclog.Logger
-	stepMessages chan *wire.ShimNews // of steps, for the agent
+	stepMessages chan *wire.ShimNews // from the step manager to the agent
 	busy         chan struct{}       // for trimMemory
 	unwritten    chan struct{}       // for retryBacklog
 
@@ -47,9 +51,8 @@ type server struct {
 	exit *wire.ShimNews // the job's result while its epilog runs; else nil
 }
 
-// Serve is the life of a shim, in a process that Start has started with these words: the
-// spool's directory and the name of the socket in it. It returns once no agent is
-// connected and no job is left.
+// Serve is the main function of a shim, in a process that Start has started with two arguments: the spool's directory
+// and the name of the socket in it. It returns once no agent is connected and no job is left.
 func Serve(words []string) error {
 	if len(words) != 2 {
 		return fmt.Errorf("a shim needs a spool and a name: only an agent starts one")
@@ -88,7 +91,7 @@ func Serve(words []string) error {
 	for {
 		conn, err := s.listener.AcceptUnix()
 		if err != nil {
-			return nil // nobody calls, or finish has closed it
+			return nil // no agent has connected, or finish has closed the listener
 		}
 		_ = s.listener.SetDeadline(time.Time{})
 		if !s.serveConn(conn) {
@@ -103,7 +106,7 @@ func (s *server) syncRecord(attempt spool.Attempt) {
 	}
 }
 
-// cleanUp removes what the shim has in the file system.
+// cleanUp removes the shim's cgroup and socket.
 func (s *server) cleanUp() {
 	if s.groups != nil {
 		if err := s.groups.Close(); err != nil {
@@ -140,7 +143,8 @@ func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 		hello.ManagesSteps, hello.Uid = s.job.steps != nil, s.job.info.Spec.UID
 	}
 	s.send(&wire.ShimNews{Kind: &wire.ShimNews_Hello{Hello: hello}})
-	if s.sendBacklog(true); s.exit != nil {
+	s.sendBacklog(true)
+	if s.exit != nil {
 		s.send(s.exit)
 	}
 	s.mu.Unlock()
@@ -162,8 +166,7 @@ func (s *server) serveConn(conn *net.UnixConn) (busy bool) {
 	return s.job != nil
 }
 
-// send sends to the agent if there is one; the caller holds mu. Who is gone finds all
-// that matters in the spool.
+// send writes to the agent if one is connected; the caller holds mu. A later agent finds the job's result in the spool.
 func (s *server) send(news *wire.ShimNews) {
 	if s.conn == nil {
 		return
@@ -195,7 +198,10 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 		if err != nil {
 			return err
 		}
-		j.spool, j.processes, j.logger, j.group = s.spool, s.processes, s.logger, s.createCgroup
+		j.spool = s.spool
+		j.processes = s.processes
+		j.logger = s.logger
+		j.group = s.createCgroup
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
 		j.exited, j.syncer = s.sendExit, s.syncer
 		s.noteBusy()
@@ -250,7 +256,7 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 	return nil
 }
 
-// createCgroup makes a control group for the job at hand.
+// createCgroup creates the cgroup of the current job.
 func (s *server) createCgroup(limits cgroup.Limits) (group *cgroup.Group, err error) {
 	if s.groups == nil {
 		if s.groups, err = cgroup.Open(s.spool.Dir()); err != nil {
@@ -267,8 +273,8 @@ func (s *server) sendExit(result core.JobReport, status *wire.JobExit) {
 	s.send(s.exit)
 }
 
-// finish makes the end of the job known and the shim free for another. While the spool is full, records that
-// are only in memory keep it waiting for an agent.
+// finish reports the job's end, and frees the shim for another. While the spool is full, records that are only in
+// memory keep it waiting for an agent.
 func (s *server) finish(report core.JobReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -37,7 +37,7 @@ func checkWay(spoolDir, tmpDir string) error {
 	return nil
 }
 
-// mayPass judges by the thread's rights on files, which the kernel does with AT_EACCESS.
+// mayPass checks the thread's file system credentials, which the kernel uses with AT_EACCESS.
 func mayPass(dir string) bool {
 	return unix.Faccessat(unix.AT_FDCWD, dir, unix.X_OK, unix.AT_EACCESS) == nil
 }

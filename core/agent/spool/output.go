@@ -28,9 +28,9 @@ func (s *Spool) OutputPath(a Attempt, stream string) string {
 	return filepath.Join(s.dir, "output", a.String()+stream)
 }
 
-// Sweep removes what jobs last wrote before a time and then, if most is not 0, further output until the rest has at
-// most so many bytes: the oldest of the user who has most. Output that is held, since its job runs or its end is still
-// to be told, stays, and does not count.
+// Sweep removes output that was last written before a time. If most is not 0, it then removes further output until the
+// rest has at most that many bytes, always the oldest file of the user who has most. The output of a held job, which
+// runs or is not reported yet, stays and does not count.
 func (s *Spool) Sweep(before time.Time, most uint64, held func(Attempt) bool) error {
 	files, err := s.outputs(held)
 	if err != nil {

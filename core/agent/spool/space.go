@@ -61,7 +61,7 @@ func (s *Spool) disk() (disk unix.Statfs_t, err error) {
 }
 
 // dropFinished removes finished jobs' output files of at least minSize bytes until enough returns true, and reports
-// whether it did. It judges by the records, so shims can call it too.
+// whether it did. It reads only the records, so shims can call it too.
 func (s *Spool) dropFinished(minSize int64, enough func() bool) bool {
 	files, _ := s.outputs(func(a Attempt) bool { // without a listing there is nothing to drop
 		r, err := s.Read(a)

@@ -193,8 +193,7 @@ func (s *Spool) SetAside(a Attempt) error {
 	return os.Rename(s.RecordPath(a), s.RecordPath(a)+Unreadable)
 }
 
-// WriteScript puts a script where its user can run it and returns its path. owner is nil
-// if that is who runs this process.
+// WriteScript puts a script where its user can run it and returns its path. owner is nil for the user of this process.
 func (s *Spool) WriteScript(a Attempt, script []byte, owner *syscall.Credential) (string, error) {
 	path := s.scriptPath(a)
 	if err := s.writeFile(path, script, 0o500); err != nil {

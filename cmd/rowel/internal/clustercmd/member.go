@@ -37,12 +37,12 @@ func Member() *cli.Command {
 			memberAddCommand(),
 			memberChangeCommand(memberChange{
 				name: "promote", usage: "make a controller a voter", done: "Promoted",
-				paragraph: `Promotes a non-voter without waiting for automatic promotion, or a demoted standby.
+				paragraph: `Promotes a new non-voter without waiting for automatic promotion, or a demoted one.
 It must be reachable and lag by at most 250 log entries.`,
 				call: (*api.Client).PromoteMember,
 			}),
 			memberChangeCommand(memberChange{
-				name: "demote", usage: "make a controller a non-voting standby", done: "Demoted",
+				name: "demote", usage: "make a controller a non-voter", done: "Demoted",
 				paragraph: `The controller keeps replicating, but has no vote until you promote it. A leader first
 transfers leadership. Refused if the remaining voters would have no quorum.`,
 				call: (*api.Client).DemoteMember,

@@ -56,7 +56,7 @@ func memberListCommand() *cli.Command {
 		Usage: "list controllers with their role, health and replication lag",
 		Description: command.Manual(`CONTACT is the time since a controller last replied to the leader, MATCH the last
 log entry known to be on its disk, and LAG the number of entries that it lacks. A voter counts for the quorum. A
-non-voter is promoted automatically once it has caught up and is stable; a standby was demoted and is not.
+non-voter is promoted automatically once it has caught up and is stable. A demoted one is not, and has the role standby.
 Without a leader, use --stale on a controller's machine.`,
 			`rowel member list
 			rowel member list --stale`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),

@@ -49,8 +49,8 @@ func Submit(now command.Clock) *cli.Command {
 			"rowel submit [options] : [options] ... SCRIPT [arguments]",
 		}, "\n"),
 		ArgsUsage: "[SCRIPT | -- COMMAND] [arguments]",
-		Description: command.Manual(`Queues a job and prints its ID. Its output goes to the file slurm-ID.out, and
-"rowel logs ID" prints it.
+		Description: command.Manual(`Queues a job and prints its ID. Its output goes to the file slurm-ID.out, or for an array
+to slurm-ID_INDEX.out, and "rowel logs ID" prints it.
 
 MAIN OPTIONS
   -t, --time TIME              time limit, such as 30m, 2h or 1-12:00:00

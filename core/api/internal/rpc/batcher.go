@@ -26,6 +26,10 @@ type Submitter interface {
 
 // Batcher combines concurrent submissions to one controller into one request, like group commit: under load, requests
 // cost more than the disk. A lone submission is sent at once. Each submission gets its own result.
+//
+// A caller that finds a free in-flight slot sends its own request. Any other adds it to waiting. A drain goroutine,
+// which holds a slot, takes it from there and owns it until it closes done. The caller reads the result only after
+// that, and leaves the submission to the goroutine if its context ends first.
 type Batcher struct {
 	Jobs func() Submitter
 

@@ -161,7 +161,7 @@ func (m *Manager) updateAddress(ctx context.Context, a transport.Reply) error {
 	})
 }
 
-// setAddress keeps the server's suffrage and standby mark.
+// setAddress keeps the server's suffrage and demoted mark.
 func (m *Manager) setAddress(r *raft.Raft, conf raftstate.Configuration, s raft.Server, address string) raft.IndexFuture {
 	to := raft.ServerAddress(address)
 	if raftstate.IsDemoted(s) {

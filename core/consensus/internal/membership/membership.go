@@ -77,7 +77,7 @@ func (m *Manager) Demote(ctx context.Context, ref string) error {
 	if err != nil || s.ID == "" {
 		return err
 	}
-	// The standby mark comes first. If the leader fails in between, a marked voter is harmless, but an unmarked
+	// The demoted mark comes first. If the leader fails in between, a marked voter is harmless, but an unmarked
 	// non-voter would be promoted again.
 	mark := func(r *raft.Raft, conf raftstate.Configuration, s raft.Server) (raft.IndexFuture, error) {
 		if s.Suffrage != raft.Voter && raftstate.IsDemoted(s) {

@@ -49,6 +49,12 @@ type Config struct {
 }
 
 // Proposer batches concurrent requests into one log entry, which costs one fsync and one round trip.
+//
+// A caller's goroutine encodes its commands and puts a request in the queue. It and Run then compete for the request's
+// claimed flag. If the caller wins, because its context has ended, the request is withdrawn and certainly not
+// replicated. If Run wins, it owns the request and passes its batch to raft. A goroutine for that entry waits for
+// Apply, and sends each request exactly one outcome. A caller that stops waiting after that point reports the outcome
+// as unknown.
 type Proposer struct {
 	Config
 	queue      chan *request

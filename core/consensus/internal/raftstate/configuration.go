@@ -19,7 +19,7 @@ import (
 // Configuration is a Raft configuration. Index is 0 unless it is known to be committed.
 type Configuration struct {
 	Index   uint64
-	Servers []raft.Server // their addresses may have the standby mark
+	Servers []raft.Server // their addresses may have the demoted mark
 }
 
 // Committed holds the newest committed configuration.
@@ -77,20 +77,20 @@ func (c Configuration) names() string {
 // other field for it.
 const demotedMark = ";standby"
 
-// Plain returns an address without the standby mark.
+// Plain returns an address without the demoted mark.
 func Plain(address raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(strings.TrimSuffix(string(address), demotedMark))
 }
 
-// WithDemotedMark returns an address with the standby mark.
+// WithDemotedMark returns an address with the demoted mark.
 func WithDemotedMark(address raft.ServerAddress) raft.ServerAddress {
 	return Plain(address) + demotedMark
 }
 
-// IsDemoted reports whether a server's address has the standby mark.
+// IsDemoted reports whether a server's address has the demoted mark.
 func IsDemoted(s raft.Server) bool { return strings.HasSuffix(string(s.Address), demotedMark) }
 
-// AddressOf returns a server's address without the standby mark.
+// AddressOf returns a server's address without the demoted mark.
 func AddressOf(s raft.Server) string { return string(Plain(s.Address)) }
 
 // Latest returns the newest configuration in the log, which may not be committed.

@@ -1,5 +1,5 @@
 // Package replication wraps the transport that raft uses. The wrapper records replies and the leader's commit index in
-// package raftstate, removes the standby mark from addresses, and works around faults of hashicorp/raft v1.8.0.
+// package raftstate, removes the demoted mark from addresses, and works around faults of hashicorp/raft v1.8.0.
 package replication
 
 import (

@@ -31,7 +31,7 @@ type Limiter struct {
 	view   func() *state.View
 	memory func() string
 
-	inFlight *semaphore.Weighted // one unit for each call with submissions under way
+	inFlight *semaphore.Weighted // one unit for each call with submissions in progress
 	mu       sync.Mutex
 	reserved amount // guarded by mu; by those calls
 
@@ -82,7 +82,8 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 		case refusals[i] != nil:
 			results[i] = refusals[i]
 		default:
-			admitted, indexes = append(admitted, command), append(indexes, i)
+			admitted = append(admitted, command)
+			indexes = append(indexes, i)
 		}
 	}
 	for n, result := range l.Replica.ProposeEach(ctx, admitted) {
@@ -133,8 +134,9 @@ func requestsOf(commands []core.Command) (requests []request) {
 	return requests
 }
 
-// reserve takes a turn and room for the requests that fit. A submission counts twice between its commit and its
-// release, and one under way may be the original of a retry. So a refusal stands only once no other is under way.
+// reserve takes a unit of inFlight, and reserves queue capacity for the requests that fit. A submission counts twice
+// between its commit and its release, and one in progress may be the original of a retry. So a refusal is final only
+// once no other is in progress.
 func (l *Limiter) reserve(ctx context.Context, requests []request) (amount, map[int]error, error) {
 	if err := l.inFlight.Acquire(ctx, 1); err != nil {
 		return amount{}, nil, err
@@ -151,7 +153,7 @@ func (l *Limiter) reserve(ctx context.Context, requests []request) (amount, map[
 	return taken, refusals, nil
 }
 
-// tryReserve reserves room for the requests that fit, unless the verdict is uncertain.
+// tryReserve reserves queue capacity for the requests that fit, unless the result is uncertain.
 func (l *Limiter) tryReserve(requests []request) (taken amount, refusals map[int]error, certain bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -57,9 +57,15 @@ func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 		parts = append(parts, core.Plan{Expired: some})
 	}
 	for starts, waits, changes := plan.Starts, plan.Waits, plan.State; len(starts)+len(waits)+len(changes) > 0; {
-		weight, n, m := 0, 0, 0
-		for ; n < len(starts) && (n == 0 || weight+1+len(starts[n].Nodes) <= maxWeight || continues(starts[n].Job)); n++ {
-			weight += 1 + len(starts[n].Nodes)
+		weight, n, m := 0, 0, 0 // the entry takes n starts and m reasons
+		for _, start := range starts {
+			startWeight := 1 + len(start.Nodes)
+			fits := n == 0 || weight+startWeight <= maxWeight
+			if !fits && !continues(start.Job) {
+				break
+			}
+			weight += startWeight
+			n++
 		}
 		if n == len(starts) {
 			m = min(len(waits), max(maxWeight-weight, 0)/reasonWeight)
@@ -72,7 +78,8 @@ func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 		for n < len(preempts) && continues(preempts[n].Job) {
 			n++
 		}
-		parts, preempts = append(parts, core.Plan{Preempts: preempts[:n]}), preempts[n:]
+		parts = append(parts, core.Plan{Preempts: preempts[:n]})
+		preempts = preempts[n:]
 	}
 	for some := range slices.Chunk(plan.Accruals, maxWeight/reasonWeight) {
 		parts = append(parts, core.Plan{Accruals: some})

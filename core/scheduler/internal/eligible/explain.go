@@ -16,7 +16,7 @@ type Restriction struct {
 }
 
 // Explain assesses one job without any cache. With forecast, it also says when and where an eligible job could start if
-// every running job runs to its limit and no pending job takes the room. It leaves Ahead to the caller.
+// every running job runs to its limit and no pending job takes those resources. It leaves Ahead to the caller.
 func Explain(scope Scope, job *core.Job, restriction Restriction, forecast bool) core.Explanation {
 	var a Assessor
 	a.begin(scope)

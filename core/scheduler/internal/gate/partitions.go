@@ -7,8 +7,8 @@ import (
 )
 
 // A job with a partition list has only one candidate if its policy takes no more, if a rule must see all jobs in one
-// call, or while it is parked. If the rules refuse that candidate or leave it no room, the next partition takes its
-// place, and the rules judge the jobs again.
+// call, or while it is parked. If the rules refuse that candidate or leave it too few nodes, the next partition takes
+// its place, and the rules are applied again.
 
 // partitionChoices follows these jobs through the attempts of one Select.
 type partitionChoices struct {

@@ -127,8 +127,8 @@ func (m *memory) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Que
 	return verdicts
 }
 
-// withoutAnswer returns the verdict on a job that the rule has not judged this time. Unless the job itself is the cause,
-// its last verdict stands.
+// withoutAnswer returns the verdict on a job for which the rule has not answered this time. Unless the job itself is
+// the cause, its last verdict stands.
 func (m *memory) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) verdict {
 	left, last := r.omitted[c], m.verdicts[placeOf(c)]
 	v := verdict{spec: c.Job.Spec, elements: c.Count}

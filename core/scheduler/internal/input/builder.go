@@ -32,7 +32,7 @@ type Builder struct {
 	nodes        []*core.Node // the records that the node columns show
 	nodesVersion uint64       // of their inventory.Table
 
-	sets         []uint32 // by node set: 1 + its number in the picture
+	sets         []uint32 // by node set: 1 + its number in the input
 	associations []associationColumns
 	timeLimits   uint64    // a hash of those of the running jobs
 	until        time.Time // when the level of a running job next changes; zero: never

@@ -9,7 +9,7 @@ import (
 // spareEntries is how many texts and lists a dictionary keeps beyond four times those of the last cycle.
 const spareEntries = 4096
 
-// dictionary writes a picture's strings and its lists of pairs. Each cycle numbers them again, in the order of their
+// dictionary writes an input's strings and its lists of pairs. Each cycle numbers them again, in the order of their
 // first use. A caller that keeps a *text or a *pairList saves hashing its contents in later cycles.
 type dictionary struct {
 	picture   *abi.Picture
@@ -69,7 +69,7 @@ func (d *dictionary) addPermanent(s string) uint32 {
 // add returns the number of a string in this cycle. Equal strings have equal numbers.
 func (d *dictionary) add(s string) uint32 { return d.addText(d.textOf(s)) }
 
-// textOf returns the entry of a string, which is not in the picture before addText.
+// textOf returns the entry of a string, which is not in the input before addText.
 func (d *dictionary) textOf(s string) *text {
 	t := d.texts[s]
 	if t == nil {
@@ -94,7 +94,7 @@ func (d *dictionary) append(s []byte) uint32 {
 	return uint32(len(p.StringEnds) - 1)
 }
 
-// listOf returns the entry of a list of alternating keys and values, which is not in the picture before addList.
+// listOf returns the entry of a list of alternating keys and values, which is not in the input before addList.
 func (d *dictionary) listOf(pairs []string) *pairList {
 	if len(pairs) == 0 {
 		return nil
