@@ -44,53 +44,88 @@ type Record struct {
 // Key describes a setting of an association or a QOS, other than a limit.
 type Key struct {
 	Holder
-	Names  string // in sacctmgr: "NAME[:TITLE] ALIAS..."
-	Width  int
-	Member string // its path in JSON
-	Kind   Kind
-	Of     func(Record) (shown string, json any)
-	Set    func(*core.QOS, string) error // nil if the value depends on other records, or has its own parser
+	Name    string // in sacctmgr
+	Title   string // of its column; empty: Name
+	Aliases []string
+	Width   int
+	Member  string // its path in JSON
+	Kind    Kind
+	Of      func(Record) (shown string, json any)
+	Set     func(*core.QOS, string) error // nil if the value depends on other records, or has its own parser
 }
 
 // Keys has these settings, in the order in which sacctmgr matches abbreviations.
 var Keys = [...]Key{
-	{Association, "Share Fairshare Shares", 9, "shares_raw", Bound, func(r Record) (string, any) {
-		return strings.Replace(fmt.Sprint(r.Shares), fmt.Sprint(ParentShares), "parent", 1), r.Shares
-	}, nil},
-	{Association, "QOS QOSLevel", 20, "qos", Names, func(r Record) (string, any) { return sortedNames(r.AllowedQOS) }, nil},
-	{Association, "DefaultQOS:Def+QOS", 9, "default/qos", Text, func(r Record) (string, any) { return r.DefaultQOS, r.DefaultQOS }, nil},
-	{QOS, "Priority", 10, "priority", Bound, func(r Record) (string, any) {
-		return fmt.Sprint(r.Priority), slurmfmt.Number(r.Priority)
-	}, func(q *core.QOS, value string) error { return parseCount(&q.Priority, value) }},
-	{QOS, "Preempt", 10, "preempt/list", Names, func(r Record) (string, any) { return sortedNames(r.Preempts) }, nil},
-	{QOS, "PreemptMode", 11, "preempt/mode", FlagSet, func(r Record) (string, any) {
-		return cmp.Or(r.Preempt, "cluster"), []string{strings.ToUpper(cmp.Or(r.Preempt, "disabled"))}
-	}, setPreemptMode},
-	{QOS, "UsageFactor", 11, "usage_factor", Decimal, func(r Record) (string, any) {
-		factor := float64(r.UsagePercent()) / 100
-		return fmt.Sprintf("%f", factor), slurmfmt.Number(factor)
-	}, setUsageFactor},
-	{QOS, "GraceTime", 10, "limits/grace_time", Bound, func(r Record) (string, any) {
-		return notation.Duration(time.Duration(r.GraceTime)), slurmfmt.Seconds(r.GraceTime)
-	}, func(q *core.QOS, value string) error {
-		return parseDuration(&q.GraceTime, value, time.Second, "seconds")
-	}},
-	{QOS, "PreemptExemptTime", 19, "preempt/exempt_time", Bound, func(r Record) (string, any) {
-		if r.MinRunTime == 0 {
-			return "", slurmfmt.Infinite()
-		}
-		return notation.Duration(time.Duration(r.MinRunTime)), slurmfmt.Number(slurmfmt.Seconds(r.MinRunTime))
-	}, func(q *core.QOS, value string) error {
-		return parseDuration(&q.MinRunTime, value, time.Minute, "minutes")
-	}},
-	{QOS, "Flags", 40, "flags", Irregular, func(r Record) (string, any) {
-		names, members := FlagsOf(r.QOS)
-		return strings.Join(names, ","), members
-	}, nil},
+	{
+		Holder: Association, Name: "Share", Aliases: []string{"Fairshare", "Shares"}, Width: 9, Member: "shares_raw",
+		Kind: Bound,
+		Of: func(r Record) (string, any) {
+			return strings.Replace(fmt.Sprint(r.Shares), fmt.Sprint(ParentShares), "parent", 1), r.Shares
+		},
+	},
+	{
+		Holder: Association, Name: "QOS", Aliases: []string{"QOSLevel"}, Width: 20, Member: "qos", Kind: Names,
+		Of: func(r Record) (string, any) { return sortedNames(r.AllowedQOS) },
+	},
+	{
+		Holder: Association, Name: "DefaultQOS", Title: "Def QOS", Width: 9, Member: "default/qos", Kind: Text,
+		Of: func(r Record) (string, any) { return r.DefaultQOS, r.DefaultQOS },
+	},
+	{
+		Holder: QOS, Name: "Priority", Width: 10, Member: "priority", Kind: Bound,
+		Of: func(r Record) (string, any) {
+			return fmt.Sprint(r.Priority), slurmfmt.Number(r.Priority)
+		},
+		Set: func(q *core.QOS, value string) error { return parseCount(&q.Priority, value) },
+	},
+	{
+		Holder: QOS, Name: "Preempt", Width: 10, Member: "preempt/list", Kind: Names,
+		Of: func(r Record) (string, any) { return sortedNames(r.Preempts) },
+	},
+	{
+		Holder: QOS, Name: "PreemptMode", Width: 11, Member: "preempt/mode", Kind: FlagSet,
+		Of: func(r Record) (string, any) {
+			return cmp.Or(r.Preempt, "cluster"), []string{strings.ToUpper(cmp.Or(r.Preempt, "disabled"))}
+		},
+		Set: setPreemptMode,
+	},
+	{
+		Holder: QOS, Name: "UsageFactor", Width: 11, Member: "usage_factor", Kind: Decimal,
+		Of: func(r Record) (string, any) {
+			factor := float64(r.UsagePercent()) / 100
+			return fmt.Sprintf("%f", factor), slurmfmt.Number(factor)
+		},
+		Set: setUsageFactor,
+	},
+	{
+		Holder: QOS, Name: "GraceTime", Width: 10, Member: "limits/grace_time", Kind: Bound,
+		Of: func(r Record) (string, any) {
+			return notation.Duration(time.Duration(r.GraceTime)), slurmfmt.Seconds(r.GraceTime)
+		},
+		Set: func(q *core.QOS, value string) error {
+			return parseDuration(&q.GraceTime, value, time.Second, "seconds")
+		},
+	},
+	{
+		Holder: QOS, Name: "PreemptExemptTime", Width: 19, Member: "preempt/exempt_time", Kind: Bound,
+		Of: func(r Record) (string, any) {
+			if r.MinRunTime == 0 {
+				return "", slurmfmt.Infinite()
+			}
+			return notation.Duration(time.Duration(r.MinRunTime)), slurmfmt.Number(slurmfmt.Seconds(r.MinRunTime))
+		},
+		Set: func(q *core.QOS, value string) error {
+			return parseDuration(&q.MinRunTime, value, time.Minute, "minutes")
+		},
+	},
+	{
+		Holder: QOS, Name: "Flags", Width: 40, Member: "flags", Kind: Irregular,
+		Of: func(r Record) (string, any) {
+			names, members := FlagsOf(r.QOS)
+			return strings.Join(names, ","), members
+		},
+	},
 }
-
-// Name returns the key's name in sacctmgr.
-func (k Key) Name() string { return k.Names[:strings.IndexAny(k.Names+" ", ": ")] }
 
 // AddKeys adds the members of a holder's keys to its object.
 func (h Holder) AddKeys(object slurmfmt.Object, r Record) slurmfmt.Object {

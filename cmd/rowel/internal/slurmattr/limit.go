@@ -1,6 +1,7 @@
 package slurmattr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -15,12 +16,18 @@ import (
 
 // Limit describes one of sacctmgr's keys for a limit.
 type Limit struct {
-	names    string // "FIELD[=KEY_IN_A_DUMP] ALIAS..."
-	Width    int    // of the column
+	name    string // of sacctmgr's field
+	dumpKey string // its name in a dump, which is also an alias; empty: name
+	aliases []string
+	Width   int // of the column
+
 	scope    scope
 	Measure  Measure
 	Resource string // a TRES, jobs, submitted, accruing or wall; empty if the value is a list of TRES
-	forms    forms
+
+	qosOnly     bool // an association cannot have it
+	association form
+	qos         form
 }
 
 // Holder is the kind of record that has limits.
@@ -32,11 +39,18 @@ const (
 	QOS
 )
 
-// forms has, for each Holder, the limit's position in a dump's line and the path of its member in JSON. A key that
-// stands for another, or for one item of a list, has neither.
-type forms [2]struct {
-	position int
-	member   string
+// form is where a holder's dump and JSON have a limit. It is zero for a key that stands for another, or for one item of a
+// list.
+type form struct {
+	position int    // in the line of a dump, from 1
+	member   string // the path in JSON; for a QOS, below "limits"
+}
+
+func (l Limit) formOf(h Holder) form {
+	if h == QOS {
+		return l.qos
+	}
+	return l.association
 }
 
 type scope int
@@ -64,27 +78,30 @@ const (
 	Budget                 // times the minutes used
 )
 
-// Names returns the name of the field, followed by its aliases.
-func (l Limit) Names() []string { return strings.Fields(strings.Replace(l.names, "=", " ", 1)) }
-
 // Name returns the name of the field.
-func (l Limit) Name() string {
-	if end := strings.IndexAny(l.names, "= "); end >= 0 {
-		return l.names[:end]
+func (l Limit) Name() string { return l.name }
+
+// Names returns the name of the field, followed by its aliases.
+func (l Limit) Names() []string {
+	if l.dumpKey == "" {
+		return slices.Concat([]string{l.name}, l.aliases)
 	}
-	return l.names
+	return slices.Concat([]string{l.name, l.dumpKey}, l.aliases)
 }
 
 // DumpKey returns the key that a dump has.
-func (l Limit) DumpKey() string { return l.Names()[strings.Count(l.names, "=")] }
+func (l Limit) DumpKey() string { return cmp.Or(l.dumpKey, l.name) }
 
 // Member returns the path of the limit in a holder's JSON, such as max/jobs/active.
-func (l Limit) Member(h Holder) string { return [...]string{QOS: "limits/"}[h] + l.forms[h].member }
+func (l Limit) Member(h Holder) string {
+	if h == QOS {
+		return "limits/" + l.qos.member
+	}
+	return l.association.member
+}
 
 // Takes reports whether the holder can have a limit.
-func (h Holder) Takes(l Limit) bool {
-	return h == QOS || l.scope <= perJob && !strings.HasSuffix(l.Name(), "PU")
-}
+func (h Holder) Takes(l Limit) bool { return h == QOS || !l.qosOnly }
 
 // Find returns the holder's limit with a field's name.
 func (h Holder) Find(name string) (Limit, bool) {
@@ -98,8 +115,8 @@ func (h Holder) Find(name string) (Limit, bool) {
 
 // Listed returns the limits that the holder's JSON and its line in a dump have, in that line's order.
 func (h Holder) Listed() []Limit {
-	list := slices.DeleteFunc(slices.Clone(Limits[:]), func(l Limit) bool { return l.forms[h].position == 0 })
-	slices.SortFunc(list, func(a, b Limit) int { return a.forms[h].position - b.forms[h].position })
+	list := slices.DeleteFunc(slices.Clone(Limits[:]), func(l Limit) bool { return l.formOf(h).position == 0 })
+	slices.SortFunc(list, func(a, b Limit) int { return a.formOf(h).position - b.formOf(h).position })
 	return list
 }
 
@@ -138,7 +155,10 @@ func (l Limit) parseItem(text string) (Item, error) {
 	case !found:
 		return item, errList
 	case l.Resource == "" && !core.IsTRES(name) && !(Clears(amount) && isSlurmTRES(name)):
-		kind := map[bool]string{false: "a limit on", true: "a budget of"}[l.Measure == Budget]
+		kind := "a limit on"
+		if l.Measure == Budget {
+			kind = "a budget of"
+		}
 		return item, fmt.Errorf("%s %.80s is not supported: %w", kind, name, ErrResource)
 	case Clears(amount):
 		return item, nil

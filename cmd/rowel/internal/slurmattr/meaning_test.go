@@ -144,7 +144,7 @@ func TestEachKeyOfAQOSSetsItsOwnField(t *testing.T) {
 		{key: "PreemptMode", value: "gang", err: new(Syntax)},
 	} {
 		var q core.QOS
-		err := Keys[slices.IndexFunc(Keys[:], func(k Key) bool { return k.Name() == c.key })].Set(&q, c.value)
+		err := Keys[slices.IndexFunc(Keys[:], func(k Key) bool { return k.Name == c.key })].Set(&q, c.value)
 		rightError := (c.err == nil && err == nil) || (c.err != nil && errors.As(err, c.err))
 		if got := stored(t, q); got != c.want || !rightError {
 			t.Errorf("%s=%s sets %s, %v; want %s, %T", c.key, c.value, got, err, c.want, c.err)

@@ -3,7 +3,6 @@ package slurmattr
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"strings"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 
 // PartitionKey describes a key of slurm.conf and scontrol.
 type PartitionKey struct {
-	line   int // of "scontrol show partition"; -1 for none
+	line   int // of "scontrol show partition"; or notShown
 	Name   string
 	Zero   string // what is shown for a zero value; if empty, the key is left out
 	Member string // its path in JSON, or for a bool its name among the flags; empty if it has no such plain form
@@ -34,7 +33,7 @@ type Partition struct {
 
 // PartitionOf describes a partition that consists of nodes.
 func PartitionOf(spec *core.ClusterSpec, p *core.Partition, nodes []*core.Node) Partition {
-	return Partition{p, spec.JobRulesOf(p), nodes, slurmfmt.NodesTRES(nodes)}
+	return Partition{Partition: p, rules: spec.JobRulesOf(p), nodes: nodes, total: slurmfmt.NodesTRES(nodes)}
 }
 
 // Name returns the name that a key's value gives, or nothing for NONE.
@@ -45,29 +44,36 @@ func Name(value string) string {
 	return value
 }
 
-// Value returns a key's bool, number, duration or text, or nil.
+// Value returns a key's bool, uint32, uint64, core.Duration or string, or nil.
 func (p Partition) Value(key PartitionKey) any {
 	switch value := key.Of(p).(type) {
-	case nil:
-		return nil
 	case []string:
 		return strings.Join(value, ",")
+	case *bool:
+		return *value
+	case *uint32:
+		return *value
+	case *core.Duration:
+		return *value
+	case *string:
+		return *value
 	default:
-		return reflect.Indirect(reflect.ValueOf(value)).Interface()
+		return value
 	}
 }
 
 // Shown returns a key's value as scontrol shows it, or nothing.
 func (p Partition) Shown(key PartitionKey) string {
 	value := p.Value(key)
-	switch d, isTime := value.(core.Duration); {
-	case value == nil:
+	switch value {
+	case nil:
 		return ""
-	case reflect.ValueOf(value).IsZero():
+	case false, "", uint32(0), uint64(0), core.Duration(0):
 		return key.Zero
-	case value == any(true):
+	case true:
 		return "YES"
-	case isTime:
+	}
+	if d, isTime := value.(core.Duration); isTime {
 		return notation.Duration(time.Duration(d))
 	}
 	return fmt.Sprint(value)
@@ -79,7 +85,7 @@ func (p Partition) Lines() (lines [][]any) {
 		if key.line == len(lines) {
 			lines = append(lines, nil)
 		}
-		if value := p.Shown(key); value != "" && key.line >= 0 {
+		if value := p.Shown(key); value != "" && key.line != notShown {
 			lines[key.line] = append(lines[key.line], key.Name, value)
 		}
 	}

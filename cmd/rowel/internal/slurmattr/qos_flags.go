@@ -18,16 +18,16 @@ type Flag struct {
 
 // Flags has Slurm's flags, sorted by name.
 var Flags = [...]Flag{
-	{DenyOnLimit, "DENY_LIMIT", func(q *core.QOS) *bool { return cmp.Or(q.DenyOnLimit, new(false)) }},
-	{"EnforceUsageThreshold", "ENFORCE_USAGE_THRESHOLD", nil},
-	{"NoDecay", "NO_DECAY", func(q *core.QOS) *bool { return &q.NoDecay }},
-	{"NoReserve", "NO_RESERVE", nil},
-	{"OverPartQOS", "OVERRIDE_PARTITION_QOS", func(q *core.QOS) *bool { return &q.OverridesPartition }},
-	{"PartitionMaxNodes", "PARTITION_MAXIMUM_NODE", func(q *core.QOS) *bool { return &q.IgnoresMaxNodes }},
-	{"PartitionMinNodes", "PARTITION_MINIMUM_NODE", func(q *core.QOS) *bool { return &q.IgnoresMinNodes }},
-	{"PartitionTimeLimit", "PARTITION_TIME_LIMIT", func(q *core.QOS) *bool { return &q.IgnoresMaxTime }},
-	{"RequiresReservation", "REQUIRED_RESERVATION", func(q *core.QOS) *bool { return &q.RequiresReservation }},
-	{"UsageFactorSafe", "USAGE_FACTOR_SAFE", nil},
+	{Name: DenyOnLimit, JSON: "DENY_LIMIT", of: func(q *core.QOS) *bool { return cmp.Or(q.DenyOnLimit, new(false)) }},
+	{Name: "EnforceUsageThreshold", JSON: "ENFORCE_USAGE_THRESHOLD"},
+	{Name: "NoDecay", JSON: "NO_DECAY", of: func(q *core.QOS) *bool { return &q.NoDecay }},
+	{Name: "NoReserve", JSON: "NO_RESERVE"},
+	{Name: "OverPartQOS", JSON: "OVERRIDE_PARTITION_QOS", of: func(q *core.QOS) *bool { return &q.OverridesPartition }},
+	{Name: "PartitionMaxNodes", JSON: "PARTITION_MAXIMUM_NODE", of: func(q *core.QOS) *bool { return &q.IgnoresMaxNodes }},
+	{Name: "PartitionMinNodes", JSON: "PARTITION_MINIMUM_NODE", of: func(q *core.QOS) *bool { return &q.IgnoresMinNodes }},
+	{Name: "PartitionTimeLimit", JSON: "PARTITION_TIME_LIMIT", of: func(q *core.QOS) *bool { return &q.IgnoresMaxTime }},
+	{Name: "RequiresReservation", JSON: "REQUIRED_RESERVATION", of: func(q *core.QOS) *bool { return &q.RequiresReservation }},
+	{Name: "UsageFactorSafe", JSON: "USAGE_FACTOR_SAFE"},
 }
 
 // FlagsOf returns both names of the flags that a QOS has, or for nil of all that Rowel supports.

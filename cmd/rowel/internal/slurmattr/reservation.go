@@ -21,42 +21,53 @@ type Reservation struct {
 	State            string
 }
 
-// ReservationKeys has the keys of "scontrol show reservation", in its order.
-var ReservationKeys = [...]struct {
+// ReservationKey describes a key of "scontrol show reservation".
+type ReservationKey struct {
 	line   int
 	Name   string
 	Member string // in JSON; empty if a record has none
 	Kind   Kind   // of that member in a request
 	of     func(Reservation) any
-}{
-	{0, "ReservationName", "name", Irregular, func(r Reservation) any { return r.Name }},
-	{0, "StartTime", "start_time", Irregular, func(r Reservation) any { return r.Start }},
-	{0, "EndTime", "end_time", Irregular, func(r Reservation) any { return r.End }},
-	{0, "Duration", "", Irregular, func(r Reservation) any { return notation.Duration(r.End.Sub(r.Start)) }},
-	{1, "Nodes", "node_list", List, func(r Reservation) any { return r.Nodes }},
-	{1, "NodeCnt", "node_count", Number, func(r Reservation) any { return r.NodeCount }},
-	{1, "CoreCnt", "core_count", Number, func(r Reservation) any { return r.Cores }},
-	{1, "Features", "features", Text, func(r Reservation) any { return r.Select }},
-	{1, "PartitionName", "partition", Text, func(r Reservation) any { return r.Partition }},
-	{1, "Flags", "flags", Irregular, func(r Reservation) any { return r.Flags }},
-	{2, "TRES", "tres", Amounts, Reservation.tres},
-	{3, "Users", "users", List, func(r Reservation) any { return strings.Join(slurmfmt.AccessList(r.Users, r.DenyUsers), ",") }},
-	{3, "Groups", "groups", List, func(r Reservation) any { return strings.Join(r.Groups, ",") }},
-	{3, "Accounts", "accounts", List, func(r Reservation) any { return strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ",") }},
-	{3, "Licenses", "licenses", List, func(r Reservation) any { return string(r.Licenses) }},
-	{3, "State", "", Irregular, func(r Reservation) any { return r.State }},
-	{3, "BurstBuffer", "", Irregular, func(Reservation) any { return "" }},
-	{4, "MaxStartDelay", "", Irregular, func(Reservation) any { return "" }},
+}
+
+// ReservationKeys has those keys, in scontrol's order.
+var ReservationKeys = [...]ReservationKey{
+	{line: 0, Name: "ReservationName", Member: "name", Kind: Irregular, of: func(r Reservation) any { return r.Name }},
+	{line: 0, Name: "StartTime", Member: "start_time", Kind: Irregular, of: func(r Reservation) any { return r.Start }},
+	{line: 0, Name: "EndTime", Member: "end_time", Kind: Irregular, of: func(r Reservation) any { return r.End }},
+	{line: 0, Name: "Duration", Kind: Irregular, of: func(r Reservation) any { return notation.Duration(r.End.Sub(r.Start)) }},
+	{line: 1, Name: "Nodes", Member: "node_list", Kind: List, of: func(r Reservation) any { return r.Nodes }},
+	{line: 1, Name: "NodeCnt", Member: "node_count", Kind: Number, of: func(r Reservation) any { return r.NodeCount }},
+	{line: 1, Name: "CoreCnt", Member: "core_count", Kind: Number, of: func(r Reservation) any { return r.Cores }},
+	{line: 1, Name: "Features", Member: "features", Kind: Text, of: func(r Reservation) any { return r.Select }},
+	{line: 1, Name: "PartitionName", Member: "partition", Kind: Text, of: func(r Reservation) any { return r.Partition }},
+	{line: 1, Name: "Flags", Member: "flags", Kind: Irregular, of: func(r Reservation) any { return r.Flags }},
+	{line: 2, Name: "TRES", Member: "tres", Kind: Amounts, of: Reservation.tres},
+	{
+		line: 3, Name: "Users", Member: "users", Kind: List,
+		of: func(r Reservation) any { return strings.Join(slurmfmt.AccessList(r.Users, r.DenyUsers), ",") },
+	},
+	{line: 3, Name: "Groups", Member: "groups", Kind: List, of: func(r Reservation) any { return strings.Join(r.Groups, ",") }},
+	{
+		line: 3, Name: "Accounts", Member: "accounts", Kind: List,
+		of: func(r Reservation) any { return strings.Join(slurmfmt.AccessList(r.Accounts, r.DenyAccounts), ",") },
+	},
+	{line: 3, Name: "Licenses", Member: "licenses", Kind: List, of: func(r Reservation) any { return string(r.Licenses) }},
+	{line: 3, Name: "State", Kind: Irregular, of: func(r Reservation) any { return r.State }},
+	{line: 3, Name: "BurstBuffer", Kind: Irregular, of: func(Reservation) any { return "" }},
+	{line: 4, Name: "MaxStartDelay", Kind: Irregular, of: func(Reservation) any { return "" }},
 }
 
 // tres lists each generic resource once, so that scontrol create can read the list back.
 func (r Reservation) tres() any {
 	list := slurmfmt.TRES{CPUs: uint64(r.Total.CPUs)}.Format(slurmfmt.Units{})
-	for i, gres := range []core.Gres{r.Total.Gres, r.Licenses} {
+	add := func(kind string, gres core.Gres) {
 		for _, item := range gres.Items() {
-			list += fmt.Sprint([]string{",gres/", ",license/"}[i], strings.TrimSuffix(item.Name+":"+item.Type, ":"), "=", item.Count)
+			list += fmt.Sprintf(",%s/%s=%d", kind, strings.TrimSuffix(item.Name+":"+item.Type, ":"), item.Count)
 		}
 	}
+	add("gres", r.Total.Gres)
+	add("license", r.Licenses)
 	return strings.TrimPrefix(list, ",")
 }
 

@@ -1,6 +1,7 @@
 package slurmattr
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 // ReservationFlag is a flag that stands for a field of a reservation, or for a way in which it recurs.
 type ReservationFlag struct {
 	Name   string
+	long   string // the full name, if Name abbreviates it
 	field  func(*core.Reservation) *bool
 	Repeat time.Duration
 	days   string
@@ -18,7 +20,7 @@ type ReservationFlag struct {
 
 // ReservationFlags has those flags in Slurm's order. The others say how the nodes are chosen.
 var ReservationFlags = [...]ReservationFlag{
-	{Name: "MAINT", field: func(r *core.Reservation) *bool { return &r.Maintenance }},
+	{Name: "MAINT", long: "MAINTENANCE", field: func(r *core.Reservation) *bool { return &r.Maintenance }},
 	{Name: "FLEX", field: func(r *core.Reservation) *bool { return &r.Flex }},
 	{Name: "OVERLAP", field: func(r *core.Reservation) *bool { return &r.Overlap }},
 	{Name: "IGNORE_JOBS", field: func(r *core.Reservation) *bool { return &r.IgnoreJobs }},
@@ -33,8 +35,9 @@ var ReservationFlags = [...]ReservationFlag{
 // FindReservationFlag takes a name in upper case. Three letters suffice, except for a recurring flag.
 func FindReservationFlag(name string) (ReservationFlag, bool) {
 	for _, f := range ReservationFlags {
-		full := strings.Replace(f.Name, "MAINT", "MAINTENANCE", 1)
-		if name == full || f.field != nil && len(name) > 2 && strings.HasPrefix(full, name) {
+		full := cmp.Or(f.long, f.Name)
+		abbreviates := f.field != nil && len(name) > 2 && strings.HasPrefix(full, name)
+		if name == full || abbreviates {
 			return f, true
 		}
 	}

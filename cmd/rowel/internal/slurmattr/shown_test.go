@@ -97,7 +97,7 @@ func TestKeysAreShownAsRecorded(t *testing.T) {
 	for _, key := range Keys {
 		shown, _ := key.Of(full)
 		standard, _ := key.Of(empty)
-		p.line(key.Holder, key.Name(), "["+key.Names+"]", key.Width, key.Kind, key.Set != nil, shown, standard)
+		p.line(key.Holder, key.Name, key.Title, key.Aliases, key.Width, key.Kind, key.Set != nil, shown, standard)
 	}
 	for _, h := range []Holder{Association, QOS} {
 		p.json(h.AddKeys(slurmfmt.Object{}, full))

@@ -58,7 +58,7 @@ func (im *importer) readQOS(first *setting, line settings) {
 	q.MinRunTime = im.graceTime(im.take(line, "preemptexempttime")) // unlike a command, a dump has seconds
 	for _, key := range slurmattr.Keys {
 		if key.Set != nil {
-			im.setKey(q, key, im.take(line, strings.ToLower(key.Name())))
+			im.setKey(q, key, im.take(line, strings.ToLower(key.Name)))
 		}
 	}
 	flags := cmp.Or(im.take(line, "flags"), &setting{})

@@ -20,9 +20,8 @@ func additionForm(entity, lists string, own []attribute, lacks string) form {
 	f := form{attributes: own, lacks: lacks + " " + condition + "association/comment", readOnly: "meta errors warnings"}
 	f.inert = condition + "association/priority"
 	f.schemas = map[string]string{"association_condition": entity + "s_add_cond", "association": "assoc_rec_set", entity: entity + "_short"}
-	for _, a := range attributes(list, lists) {
-		a.name = condition + a.name
-		f.attributes = append(f.attributes, a)
+	for name := range strings.FieldsSeq(lists) {
+		f.attributes = append(f.attributes, attributes(list, mapping{path: condition + name})...)
 	}
 	for _, a := range newAssociationForm().attributes {
 		a.name = condition + "association/" + a.name
@@ -32,11 +31,15 @@ func additionForm(entity, lists string, own []attribute, lacks string) form {
 }
 
 func accountAddition() form {
-	return additionForm("account", "accounts clusters", attributes(text, "account/description:Descr account/organization:Org"), "")
+	return additionForm("account", "accounts clusters", attributes(text,
+		mapping{path: "account/description", key: "Descr"},
+		mapping{path: "account/organization", key: "Org"},
+	), "")
 }
 
 func userAddition() form {
-	own := slices.Concat(attributes(text, "user/defaultaccount:DefaultAccount"), attributes(list, "user/adminlevel:Admin"))
+	own := slices.Concat(attributes(text, mapping{path: "user/defaultaccount", key: "DefaultAccount"}),
+		attributes(list, mapping{path: "user/adminlevel", key: "Admin"}))
 	return additionForm("user", "users accounts partitions clusters", own, "user/defaultwckey user/defaultqos "+condition+"wckeys")
 }
 

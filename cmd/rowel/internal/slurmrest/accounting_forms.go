@@ -15,7 +15,12 @@ import (
 func accountForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "name description:Descr organization:Org"), clearing(attributes(coordinators, "coordinators")),
+			attributes(text,
+				mapping{path: "name"},
+				mapping{path: "description", key: "Descr"},
+				mapping{path: "organization", key: "Org"},
+			),
+			clearing(attributes(coordinators, mapping{path: "coordinators"})),
 		),
 		lacks: "flags", readOnly: "associations",
 	}
@@ -24,7 +29,11 @@ func accountForm() form {
 func userForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "name default/account:DefaultAccount"), attributes(list, "administrator_level:Admin"),
+			attributes(text,
+				mapping{path: "name"},
+				mapping{path: "default/account", key: "DefaultAccount"},
+			),
+			attributes(list, mapping{path: "administrator_level", key: "Admin"}),
 		),
 		lacks: "old_name flags wckeys default/wckey default/qos", readOnly: "associations coordinators",
 	}
@@ -33,10 +42,17 @@ func userForm() form {
 func associationForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "account user partition cluster parent_account:ParentName"),
-			attributes(boolean, "is_default"),
-			attributes(bound, "min/priority_threshold:MinPrioThres"),
-			clearing(attributes(amounts, "max/tres/minutes/total:MaxTRESRunMins")), holderAttributes(slurmattr.Association),
+			attributes(text,
+				mapping{path: "account"},
+				mapping{path: "user"},
+				mapping{path: "partition"},
+				mapping{path: "cluster"},
+				mapping{path: "parent_account", key: "ParentName"},
+			),
+			attributes(boolean, mapping{path: "is_default"}),
+			attributes(bound, mapping{path: "min/priority_threshold", key: "MinPrioThres"}),
+			clearing(attributes(amounts, mapping{path: "max/tres/minutes/total", key: "MaxTRESRunMins"})),
+			holderAttributes(slurmattr.Association),
 		),
 		lacks: "comment flags", inert: "priority", readOnly: "id lineage accounting", marker: "lineage",
 	}
@@ -45,9 +61,17 @@ func associationForm() form {
 func qosForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "name description:Descr"), attributes(flagSet, "flags"),
-			attributes(decimal, "usage_threshold:UsageThres limits/factor:LimitFactor"),
-			attributes(bound, "limits/min/priority_threshold:MinPrioThres"), holderAttributes(slurmattr.QOS),
+			attributes(text,
+				mapping{path: "name"},
+				mapping{path: "description", key: "Descr"},
+			),
+			attributes(flagSet, mapping{path: "flags"}),
+			attributes(decimal,
+				mapping{path: "usage_threshold", key: "UsageThres"},
+				mapping{path: "limits/factor", key: "LimitFactor"},
+			),
+			attributes(bound, mapping{path: "limits/min/priority_threshold", key: "MinPrioThres"}),
+			holderAttributes(slurmattr.QOS),
 		),
 		readOnly: "id", marker: "id",
 	}
@@ -61,9 +85,16 @@ func newAssociationForm() form {
 	}
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "parent:ParentName defaultqos:DefaultQOS"), attributes(list, "qoslevel:QOS"),
-			attributes(bound, "fairshare:Share minpriothresh:MinPrioThres"),
-			attributes(amounts, "maxtresrunmins:MaxTRESRunMins"), limits,
+			attributes(text,
+				mapping{path: "parent", key: "ParentName"},
+				mapping{path: "defaultqos", key: "DefaultQOS"},
+			),
+			attributes(list, mapping{path: "qoslevel", key: "QOS"}),
+			attributes(bound,
+				mapping{path: "fairshare", key: "Share"},
+				mapping{path: "minpriothresh", key: "MinPrioThres"},
+			),
+			attributes(amounts, mapping{path: "maxtresrunmins", key: "MaxTRESRunMins"}), limits,
 		),
 		lacks: "comment",
 	}
@@ -78,10 +109,10 @@ func limitAttribute(l slurmattr.Limit, path string) attribute {
 
 func holderAttributes(h slurmattr.Holder) (all []attribute) {
 	for _, key := range slurmattr.Keys {
-		if key.Holder == h && key.Name() == "Preempt" {
-			all = append(all, clearing(tableAttribute(key.Kind, key.Member, key.Name()))...)
+		if key.Holder == h && key.Name == "Preempt" {
+			all = append(all, clearing(tableAttribute(key.Kind, key.Member, key.Name))...)
 		} else if key.Holder == h {
-			all = append(all, tableAttribute(key.Kind, key.Member, key.Name())...)
+			all = append(all, tableAttribute(key.Kind, key.Member, key.Name)...)
 		}
 	}
 	for _, l := range h.Listed() {

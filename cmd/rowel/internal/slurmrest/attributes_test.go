@@ -185,14 +185,14 @@ func everyJobText(s site) {
 		}
 		for options, want := range cases[text.Key] {
 			id := s.held(options)
-			s.prints(cmp.Or(want, strings.Replace(text.Empty, slurmjob.FreeText, "(null)", 1)), "squeue", "-hj", id, "-O", text.Column[:strings.IndexAny(text.Column, " ,")]+":50")
+			s.prints(cmp.Or(want, text.Empty), "squeue", "-hj", id, "-O", text.Column.Name+":50")
 			s.get(newest+"job/"+id).want(200, fmt.Sprint("jobs.0.", text.Member, "=", want))
 			if shown := s.run("scontrol", "show", "job", id); strings.Contains(strings.ReplaceAll(shown, "=(null)", ""), " "+text.Key+"="+want) != (want != "") {
 				s.Errorf("%s: want %s=%s in\n%s", options, text.Key, want, shown)
 			}
 			s.run("scancel", id)
-			for field := range strings.FieldsSeq(text.Fields) {
-				s.prints(want, "sacct", "-nPX", "-j", id, "-o", strings.Split(field, ":")[0])
+			for _, field := range text.Fields {
+				s.prints(want, "sacct", "-nPX", "-j", id, "-o", field.Name)
 			}
 		}
 	}
@@ -239,15 +239,15 @@ func everyJobNumber(s site) {
 	shown, record := s.shownValues("job", id), s.get(newest+"job/"+id)
 	check := func(key, column string, member, number any) {
 		want := cmp.Or(strings.Replace(shown.Get(key), "Unknown", "", 1), "N/A")
-		s.prints(want, "squeue", "-tall", "-hj", id, "-O", column[:strings.IndexAny(column, " ,")])
+		s.prints(want, "squeue", "-tall", "-hj", id, "-O", column)
 		record.want(200, fmt.Sprint("jobs.0.", member, ".number=", number))
 	}
 	for _, a := range slurmjob.Counts {
-		check(a.Key, a.Column, a.Member, cmp.Or(map[string]string{"NumTasks": "3", "CPUs/Task": "2", "MinCPUsNode": "5"}[a.Key], shown.Get(a.Key)))
+		check(a.Key, a.Column.Name, a.Member, cmp.Or(map[string]string{"NumTasks": "3", "CPUs/Task": "2", "MinCPUsNode": "5"}[a.Key], shown.Get(a.Key)))
 	}
 	for _, a := range slurmjob.Times {
 		at, _ := time.ParseInLocation("2006-01-02T15:04:05", shown.Get(a.Key), time.Local)
-		check(a.Key, a.Column, a.Member, max(at.Unix(), 0))
+		check(a.Key, a.Column.Name, a.Member, max(at.Unix(), 0))
 	}
 }
 
@@ -258,7 +258,7 @@ func everyAccountingKey(s site) {
 	}
 	add := map[slurmattr.Holder][]string{}
 	for _, key := range slurmattr.Keys {
-		add[key.Holder] = append(add[key.Holder], key.Name()+"="+cmp.Or(values[key.Name()], "7"))
+		add[key.Holder] = append(add[key.Holder], key.Name+"="+cmp.Or(values[key.Name], "7"))
 	}
 	s.run(append(strings.Fields("sacctmgr -i add qos keys"), add[slurmattr.QOS]...)...)
 	s.run(append(strings.Fields("sacctmgr -i add account keys"), add[slurmattr.Association]...)...)
@@ -272,10 +272,10 @@ func everyAccountingKey(s site) {
 		Blocks(core.BlockKey{Kind: core.BlockQOS, Name: "copy"}, core.BlockKey{Kind: core.BlockAccount, Name: "copy"})
 	a := spec.Accounts[0]
 	for _, key := range slurmattr.Keys {
-		want, which := cmp.Or(values[key.Name()], "7"), map[bool]string{true: "qos copy", false: "assoc account=copy"}[key.Holder == slurmattr.QOS]
-		s.prints(want, strings.Fields("sacctmgr -nP show "+which+" format="+key.Name())...)
+		want, which := cmp.Or(values[key.Name], "7"), map[bool]string{true: "qos copy", false: "assoc account=copy"}[key.Holder == slurmattr.QOS]
+		s.prints(want, strings.Fields("sacctmgr -nP show "+which+" format="+key.Name)...)
 		if got, _ := key.Of(slurmattr.Record{QOS: &spec.QOS[0], Shares: a.Shares, AllowedQOS: a.QOS, DefaultQOS: a.DefaultQOS}); got != want {
-			s.Errorf("%s=%s is imported as %q", key.Name(), want, got)
+			s.Errorf("%s=%s is imported as %q", key.Name, want, got)
 		}
 	}
 }

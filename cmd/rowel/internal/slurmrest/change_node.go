@@ -12,9 +12,24 @@ import (
 func nodeForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(list, "name features:AvailableFeatures features_act:ActiveFeatures address:NodeAddr hostname:NodeHostname"),
-			attributes(bound, "weight:Weight resume_after:ResumeAfter"), attributes(flagSet, "state"),
-			attributes(text, "reason comment:Comment extra:Extra topology_str:Topology"),
+			attributes(list,
+				mapping{path: "name"},
+				mapping{path: "features", key: "AvailableFeatures"},
+				mapping{path: "features_act", key: "ActiveFeatures"},
+				mapping{path: "address", key: "NodeAddr"},
+				mapping{path: "hostname", key: "NodeHostname"},
+			),
+			attributes(bound,
+				mapping{path: "weight", key: "Weight"},
+				mapping{path: "resume_after", key: "ResumeAfter"},
+			),
+			attributes(flagSet, mapping{path: "state"}),
+			attributes(text,
+				mapping{path: "reason"},
+				mapping{path: "comment", key: "Comment"},
+				mapping{path: "extra", key: "Extra"},
+				mapping{path: "topology_str", key: "Topology"},
+			),
 		),
 		lacks: "cpu_bind gres reason_uid", readOnly: "*", marker: "cpus",
 	}

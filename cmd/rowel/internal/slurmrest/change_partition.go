@@ -14,9 +14,14 @@ import (
 )
 
 // partitionMemory has the members for memory. Those of one group replace each other.
-const partitionMemory = `defaults/memory_per_cpu:DefMemPerCPU defaults/partition_memory_per_cpu:DefMemPerCPU
-	defaults/partition_memory_per_node:DefMemPerNode maximums/memory_per_cpu:MaxMemPerCPU
-	maximums/partition_memory_per_cpu:MaxMemPerCPU maximums/partition_memory_per_node:MaxMemPerNode`
+var partitionMemory = []mapping{
+	{path: "defaults/memory_per_cpu", key: "DefMemPerCPU"},
+	{path: "defaults/partition_memory_per_cpu", key: "DefMemPerCPU"},
+	{path: "defaults/partition_memory_per_node", key: "DefMemPerNode"},
+	{path: "maximums/memory_per_cpu", key: "MaxMemPerCPU"},
+	{path: "maximums/partition_memory_per_cpu", key: "MaxMemPerCPU"},
+	{path: "maximums/partition_memory_per_node", key: "MaxMemPerNode"},
+}
 
 // partitionMembers returns the members that stand for one of scontrol's keys, and its key for each of Slurm's flags.
 func partitionMembers() (members []attribute, flags map[string]string) {
@@ -30,9 +35,9 @@ func partitionMembers() (members []attribute, flags map[string]string) {
 		case bool:
 			flags[key.Member] = key.Name
 		case string:
-			members = append(members, attributes(text, key.Member+":"+key.Name)...)
+			members = append(members, attributes(text, mapping{path: key.Member, key: key.Name})...)
 		default:
-			members = append(members, attributes(bound, key.Member+":"+key.Name)...)
+			members = append(members, attributes(bound, mapping{path: key.Member, key: key.Name})...)
 		}
 	}
 	return members, flags
@@ -42,11 +47,23 @@ func partitionForm() form {
 	members, _ := partitionMembers()
 	return form{
 		attributes: slices.Concat(
-			attributes(text, "name partition/oversubscribe partition/exclusive"), members,
-			attributes(bound, "maximums/over_time_limit:OverTimeLimit"),
-			attributes(number, "maximums/shares maximums/oversubscribe/jobs"),
-			attributes(flagSet, "partition/state:State flags preempt_mode maximums/oversubscribe/flags"),
-			attributes(scalar(memory.schema, parsePartitionMemory), partitionMemory),
+			attributes(text,
+				mapping{path: "name"},
+				mapping{path: "partition/oversubscribe"},
+				mapping{path: "partition/exclusive"},
+			), members,
+			attributes(bound, mapping{path: "maximums/over_time_limit", key: "OverTimeLimit"}),
+			attributes(number,
+				mapping{path: "maximums/shares"},
+				mapping{path: "maximums/oversubscribe/jobs"},
+			),
+			attributes(flagSet,
+				mapping{path: "partition/state", key: "State"},
+				mapping{path: "flags"},
+				mapping{path: "preempt_mode"},
+				mapping{path: "maximums/oversubscribe/flags"},
+			),
+			attributes(scalar(memory.schema, parsePartitionMemory), partitionMemory...),
 		),
 		lacks:    "node_sets select_type cpus/task_binding maximums/cpus_per_socket timeouts suspend_time",
 		readOnly: "cluster cpus/total nodes/total tres/configured", marker: "cpus/total",

@@ -12,7 +12,13 @@ import (
 )
 
 func reservationForm() form {
-	all := slices.Concat(attributes(text, "name"), attributes(point, "start_time end_time"), attributes(bound, "duration"), attributes(flagSet, "flags"))
+	all := slices.Concat(attributes(text, mapping{path: "name"}),
+		attributes(point,
+			mapping{path: "start_time"},
+			mapping{path: "end_time"},
+		),
+		attributes(bound, mapping{path: "duration"}),
+		attributes(flagSet, mapping{path: "flags"}))
 	for _, key := range slurmattr.ReservationKeys {
 		at := len(all)
 		if key.Name == "Licenses" { // those of TRES replace them

@@ -34,11 +34,13 @@ type attribute struct {
 	clears bool   // an empty list is a value, and not only in a whole record
 }
 
-// attributes returns those of one kind, from a list of PATH:KEY or PATH.
-func attributes(k kind, pairs string) (all []attribute) {
-	for pair := range strings.FieldsSeq(pairs) {
-		path, key, _ := strings.Cut(pair, ":")
-		all = append(all, attribute{parameter: parameter{path, k}, key: key})
+// mapping connects the path of a member to the key of a command; see attribute.
+type mapping struct{ path, key string }
+
+// attributes returns those of one kind.
+func attributes(k kind, mappings ...mapping) (all []attribute) {
+	for _, m := range mappings {
+		all = append(all, attribute{parameter: parameter{m.path, k}, key: m.key})
 	}
 	return all
 }
@@ -325,5 +327,5 @@ func tableAttribute(k slurmattr.Kind, member, key string) []attribute {
 	return attributes([]kind{
 		slurmattr.Text: text, slurmattr.List: list, slurmattr.Names: nameSet, slurmattr.FlagSet: flagSet,
 		slurmattr.Number: number, slurmattr.Bound: bound, slurmattr.Decimal: decimal, slurmattr.Amounts: amounts,
-	}[k], member+":"+key)
+	}[k], mapping{path: member, key: key})
 }

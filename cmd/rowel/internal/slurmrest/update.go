@@ -20,18 +20,56 @@ import (
 func jobForm() form {
 	return form{
 		attributes: slices.Concat(
-			attributes(text, `name:job-name comment:comment admin_comment:admin-comment partition:partition account:account
-				qos:qos constraints:constraint reservation:reservation standard_output:output standard_error:error
-				mail_user:mail-user dependency:dependency tres_per_node:gres tres_per_job:gres-per-job
-				tres_per_task:gres-per-task licenses:licenses`),
-			clearing(attributes(hosts, "required_nodes:nodelist excluded_nodes:exclude")),
-			attributes(point, "begin_time:begin deadline:deadline"),
-			attributes(bound, "time_limit:time time_minimum:time-min priority:priority"),
-			attributes(span, "nodes:nodes"),
-			attributes(number, `nice:nice minimum_nodes:nodes maximum_nodes:nodes tasks:ntasks tasks_per_node:ntasks-per-node
-				minimum_cpus:cpus cpus_per_task:cpus-per-task minimum_cpus_per_node:mincpus`),
-			attributes(memory, "memory_per_node:mem memory_per_cpu:mem-per-cpu"),
-			attributes(boolean, "hold requeue:requeue"),
+			attributes(text,
+				mapping{path: "name", key: "job-name"},
+				mapping{path: "comment", key: "comment"},
+				mapping{path: "admin_comment", key: "admin-comment"},
+				mapping{path: "partition", key: "partition"},
+				mapping{path: "account", key: "account"},
+				mapping{path: "qos", key: "qos"},
+				mapping{path: "constraints", key: "constraint"},
+				mapping{path: "reservation", key: "reservation"},
+				mapping{path: "standard_output", key: "output"},
+				mapping{path: "standard_error", key: "error"},
+				mapping{path: "mail_user", key: "mail-user"},
+				mapping{path: "dependency", key: "dependency"},
+				mapping{path: "tres_per_node", key: "gres"},
+				mapping{path: "tres_per_job", key: "gres-per-job"},
+				mapping{path: "tres_per_task", key: "gres-per-task"},
+				mapping{path: "licenses", key: "licenses"},
+			),
+			clearing(attributes(hosts,
+				mapping{path: "required_nodes", key: "nodelist"},
+				mapping{path: "excluded_nodes", key: "exclude"},
+			)),
+			attributes(point,
+				mapping{path: "begin_time", key: "begin"},
+				mapping{path: "deadline", key: "deadline"},
+			),
+			attributes(bound,
+				mapping{path: "time_limit", key: "time"},
+				mapping{path: "time_minimum", key: "time-min"},
+				mapping{path: "priority", key: "priority"},
+			),
+			attributes(span, mapping{path: "nodes", key: "nodes"}),
+			attributes(number,
+				mapping{path: "nice", key: "nice"},
+				mapping{path: "minimum_nodes", key: "nodes"},
+				mapping{path: "maximum_nodes", key: "nodes"},
+				mapping{path: "tasks", key: "ntasks"},
+				mapping{path: "tasks_per_node", key: "ntasks-per-node"},
+				mapping{path: "minimum_cpus", key: "cpus"},
+				mapping{path: "cpus_per_task", key: "cpus-per-task"},
+				mapping{path: "minimum_cpus_per_node", key: "mincpus"},
+			),
+			attributes(memory,
+				mapping{path: "memory_per_node", key: "mem"},
+				mapping{path: "memory_per_cpu", key: "mem-per-cpu"},
+			),
+			attributes(boolean,
+				mapping{path: "hold"},
+				mapping{path: "requeue", key: "requeue"},
+			),
 		),
 		marker: "job_state",
 	}
@@ -164,8 +202,9 @@ func commentJobs(c *call) (any, error) {
 		body = object{"job_id_list": c.name, "job_rec": body}
 	}
 	p, err := c.parseRecord(form{
-		attributes: slices.Concat(attributes(list, "job_id_list"), attributes(text, "job_rec/comment/administrator")),
-		lacks:      "job_rec/comment/job job_rec/comment/system job_rec/derived_exit_code job_rec/extra job_rec/tres job_rec/wckey",
+		attributes: slices.Concat(attributes(list, mapping{path: "job_id_list"}),
+			attributes(text, mapping{path: "job_rec/comment/administrator"})),
+		lacks: "job_rec/comment/job job_rec/comment/system job_rec/derived_exit_code job_rec/extra job_rec/tres job_rec/wckey",
 	}, body, nil)
 	if err != nil {
 		return nil, err

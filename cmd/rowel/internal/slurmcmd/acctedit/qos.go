@@ -117,7 +117,7 @@ func (e *Editor) SetQOS(name string, s Setting) error {
 		case "Flags":
 			return setFlags(q, s.items())
 		default:
-			at := slices.IndexFunc(slurmattr.Keys[:], func(k slurmattr.Key) bool { return k.Name() == s.Key && k.Set != nil })
+			at := slices.IndexFunc(slurmattr.Keys[:], func(k slurmattr.Key) bool { return k.Name == s.Key && k.Set != nil })
 			if at < 0 {
 				return e.setLimit(slurmattr.QOS, "", &q.Limits, s)
 			}

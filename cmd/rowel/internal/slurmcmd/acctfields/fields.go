@@ -5,7 +5,6 @@ package acctfields
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -70,8 +69,8 @@ func (o *Options) FormerFields() []Field {
 		return func(j *core.Job) string { return string(of(j).Gres) }
 	}
 	former := append(o.waitTimes("Reserved", "ResvCPU"),
-		definition{"AllocGRES", 12, word, gres(slurmfmt.Allocated), nil},
-		definition{"ReqGRES", 12, word, gres(slurmfmt.Requested), nil},
+		definition{name: "AllocGRES", width: 12, kind: word, job: gres(slurmfmt.Allocated)},
+		definition{name: "ReqGRES", width: 12, kind: word, job: gres(slurmfmt.Requested)},
 	)
 	return o.fieldsOf(former)
 }
@@ -111,34 +110,4 @@ func (o *Options) fieldsOf(table []definition) []Field {
 	}
 	slices.SortFunc(fields, func(a, b Field) int { return cmp.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)) })
 	return fields
-}
-
-// emptyFields returns the fields that Rowel has no value for, with what Slurm prints in that case.
-func emptyFields() []definition {
-	var table []definition
-	for _, group := range []struct{ job, step, fields string }{
-		{"", "", `BlockID:16 Container:19 Extra:14 McsLabel:12 ReservationId:8
-			SegmentSize:11 SLUID:14 OriginalSLUID:14 SystemComment:15
-			AvePages:10 AveVMSize:10
-			MaxPages:8 MaxPagesNode:12 MaxPagesTask:14 MaxVMSize:10 MaxVMSizeNode:14 MaxVMSizeTask:14
-			MinCPU:10 MinCPUNode:10 MinCPUTask:10 TRESUsageInMin:14 TRESUsageInMinNode:18 TRESUsageInMinTask:18
-			TRESUsageOutMin:15 TRESUsageOutMinNode:19 TRESUsageOutMinTask:19`},
-		{"0", "0", "AssocID:7 DBIndex:-10"},
-		{"0", "", "QOSRAW:6 WCKeyID:10"},
-		{"", "0", "AveCPUFreq:10"},
-		{"", "Unknown", "Layout:9"},
-		{"Unknown", "Unknown", "ReqCPUFreq:10 ReqCPUFreqGov:13 ReqCPUFreqMax:13 ReqCPUFreqMin:13"},
-	} {
-		ofJob, ofStep := func(job) string { return group.job }, func(step) string { return group.step }
-		for field := range strings.FieldsSeq(group.fields) {
-			name, digits, _ := strings.Cut(field, ":")
-			width, _ := strconv.Atoi(digits)
-			kind := word
-			if slices.Contains([]string{"Container", "Extra", "SystemComment"}, name) { // imported jobs have them
-				kind = text
-			}
-			table = append(table, definition{name, width, kind, ofJob, ofStep})
-		}
-	}
-	return table
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
@@ -22,48 +21,62 @@ type (
 func (o *Options) identity() []definition {
 	account := func(j job) string { return j.Spec.Account }
 	return []definition{
-		{"JobID", -12, word, job.DisplayID, step.ID},
+		{name: "JobID", width: -12, kind: word, job: job.DisplayID, step: step.ID},
 		{
-			"JobIDRaw", -12, word, func(j job) string { return j.ID.String() },
-			func(r step) string { return r.Job.ID.String() + "." + r.Step.ID.String() },
+			name: "JobIDRaw", width: -12, kind: word,
+			job:  func(j job) string { return j.ID.String() },
+			step: func(r step) string { return r.Job.ID.String() + "." + r.Step.ID.String() },
 		},
-		{"JobName", 10, text, func(j job) string { return j.Spec.Name }, func(r step) string { return r.Step.Name }},
-		{"Cluster", 10, word, func(job) string { return o.Cluster }, func(step) string { return o.Cluster }},
-		{"User", 9, text, func(j job) string { return j.Spec.User }, nil},
-		{"UID", 6, number, func(j job) string { return view.Decimal(j.Spec.UID) }, nil},
-		{"Group", 9, word, func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }, nil},
-		{"GID", 6, number, func(j job) string { return view.Decimal(j.Spec.GID) }, nil},
-		{"Account", 10, text, account, func(r step) string { return account(r.Job) }},
-		{"Partition", 10, word, func(j job) string { return slurmjob.Of(j).Partitions() }, nil},
-		{"Priority", 10, number, func(j job) string { return view.Decimal(j.Priority) }, nil},
-		{"SubmitLine", 20, text, func(j job) string { return j.Spec.From().Line }, nil},
-		{"FailedNode", 10, word, func(j job) string { return j.Failed().Node }, nil},
-		{"StdIn", 20, text, func(j job) string { return input(j) }, nil},
-		{"StdOut", 20, text, func(j job) string { return j.Spec.Output }, nil},
-		{"StdErr", 20, text, func(j job) string { return j.Spec.Error }, nil},
-		{"State", 10, text, state, func(r step) string { return r.Step.State.String() }},
-		{"Reason", 22, word, func(j job) string { return j.Reason.String() }, nil},
-		{"Flags", 19, word, Flags, nil},
-		{"Restarts", 8, number, func(j job) string { return view.Decimal(slurmjob.Of(j).Restarts()) }, nil},
 		{
-			"ExitCode", 8, word, func(j job) string { return exitCode(j.ExitCode, j.Signal) },
-			func(r step) string { return exitCode(r.Step.ExitCode, r.Step.Signal) },
+			name: "JobName", width: 10, kind: text,
+			job:  func(j job) string { return j.Spec.Name },
+			step: func(r step) string { return r.Step.Name },
 		},
-		{"DerivedExitCode", 15, word, func(j job) string {
-			if !o.HasSteps {
-				return ""
-			}
-			return exitCode(o.DerivedExit(j))
-		}, nil},
+		{
+			name: "Cluster", width: 10, kind: word,
+			job:  func(job) string { return o.Cluster },
+			step: func(step) string { return o.Cluster },
+		},
+		{name: "User", width: 9, kind: text, job: func(j job) string { return j.Spec.User }},
+		{name: "UID", width: 6, kind: number, job: func(j job) string { return view.Decimal(j.Spec.UID) }},
+		{name: "Group", width: 9, kind: word, job: func(j job) string { return slurmfmt.GroupName(j.Spec.GID) }},
+		{name: "GID", width: 6, kind: number, job: func(j job) string { return view.Decimal(j.Spec.GID) }},
+		{name: "Account", width: 10, kind: text, job: account, step: func(r step) string { return account(r.Job) }},
+		{name: "Partition", width: 10, kind: word, job: func(j job) string { return slurmjob.Of(j).Partitions() }},
+		{name: "Priority", width: 10, kind: number, job: func(j job) string { return view.Decimal(j.Priority) }},
+		{name: "SubmitLine", width: 20, kind: text, job: func(j job) string { return j.Spec.From().Line }},
+		{name: "FailedNode", width: 10, kind: word, job: func(j job) string { return j.Failed().Node }},
+		{name: "StdIn", width: 20, kind: text, job: func(j job) string { return input(j) }},
+		{name: "StdOut", width: 20, kind: text, job: func(j job) string { return j.Spec.Output }},
+		{name: "StdErr", width: 20, kind: text, job: func(j job) string { return j.Spec.Error }},
+		{name: "State", width: 10, kind: text, job: state, step: func(r step) string { return r.Step.State.String() }},
+		{name: "Reason", width: 22, kind: word, job: func(j job) string { return j.Reason.String() }},
+		{name: "Flags", width: 19, kind: word, job: Flags},
+		{name: "Restarts", width: 8, kind: number, job: func(j job) string { return view.Decimal(slurmjob.Of(j).Restarts()) }},
+		{
+			name: "ExitCode", width: 8, kind: word,
+			job:  func(j job) string { return exitCode(j.ExitCode, j.Signal) },
+			step: func(r step) string { return exitCode(r.Step.ExitCode, r.Step.Signal) },
+		},
+		{
+			name: "DerivedExitCode", width: 15, kind: word,
+			job: func(j job) string {
+				if !o.HasSteps {
+					return ""
+				}
+				return exitCode(o.DerivedExit(j))
+			},
+		},
 	}
 }
 
 func sharedTexts() (table []definition) {
 	for _, a := range slurmjob.Texts {
-		for field := range strings.FieldsSeq(a.Fields) {
-			name, digits, _ := strings.Cut(field, ":")
-			width, _ := strconv.Atoi(digits)
-			table = append(table, definition{name, width, text, func(j job) string { return a.Of(&slurmjob.Job{Job: j}) }, nil})
+		for _, field := range a.Fields {
+			table = append(table, definition{
+				name: field.Name, width: field.Width, kind: text,
+				job: func(j job) string { return a.Of(&slurmjob.Job{Job: j}) },
+			})
 		}
 	}
 	return table
@@ -108,22 +121,32 @@ func (o *Options) resources() []definition {
 	cpus := func(r step) string { return view.Decimal(r.Step.CPUs) }
 	nodes := func(r step) string { return view.Decimal(r.Step.NodeCount) }
 	return []definition{
-		{"AllocCPUS", 10, number, func(j job) string { return count(slurmfmt.Allocated(j).CPUs) }, cpus},
-		{"NCPUS", 10, number, func(j job) string { return count(slurmfmt.Allocated(j).CPUs) }, cpus},
-		{"ReqCPUS", 8, number, func(j job) string { return count(slurmfmt.Requested(j).CPUs) }, cpus},
-		{"AllocNodes", 10, number, func(j job) string { return strconv.Itoa(len(j.Placements)) }, nodes},
-		{"NNodes", 8, number, func(j job) string { return view.Decimal(view.NodeCount(j)) }, nodes},
-		{"ReqNodes", 8, number, func(j job) string { return view.Decimal(j.Spec.Nodes) }, nodes},
 		{
-			"NTasks", 8, number, o.unlessStrict(func(j job) string { return view.Decimal(j.Spec.Tasks) }),
-			func(r step) string { return view.Decimal(r.Step.Tasks) },
+			name: "AllocCPUS", width: 10, kind: number,
+			job:  func(j job) string { return count(slurmfmt.Allocated(j).CPUs) },
+			step: cpus,
 		},
-		{"NodeList", 15, word, NodeList, func(r step) string { return r.Step.Nodes }},
-		{"ReqMem", 10, word, func(j job) string { return o.Units.Memory(slurmfmt.Requested(j).MemoryMiB) }, nil},
-		{"ReqTRES", 10, word, func(j job) string { return slurmfmt.Requested(j).Sorted(o.Units) }, nil},
+		{name: "NCPUS", width: 10, kind: number, job: func(j job) string { return count(slurmfmt.Allocated(j).CPUs) }, step: cpus},
+		{name: "ReqCPUS", width: 8, kind: number, job: func(j job) string { return count(slurmfmt.Requested(j).CPUs) }, step: cpus},
 		{
-			"AllocTRES", 10, word, func(j job) string { return slurmfmt.Allocated(j).Sorted(o.Units) },
-			func(r step) string { return slurmfmt.StepTRES(r.Step).Sorted(o.Units) },
+			name: "AllocNodes", width: 10, kind: number,
+			job:  func(j job) string { return strconv.Itoa(len(j.Placements)) },
+			step: nodes,
+		},
+		{name: "NNodes", width: 8, kind: number, job: func(j job) string { return view.Decimal(view.NodeCount(j)) }, step: nodes},
+		{name: "ReqNodes", width: 8, kind: number, job: func(j job) string { return view.Decimal(j.Spec.Nodes) }, step: nodes},
+		{
+			name: "NTasks", width: 8, kind: number,
+			job:  o.unlessStrict(func(j job) string { return view.Decimal(j.Spec.Tasks) }),
+			step: func(r step) string { return view.Decimal(r.Step.Tasks) },
+		},
+		{name: "NodeList", width: 15, kind: word, job: NodeList, step: func(r step) string { return r.Step.Nodes }},
+		{name: "ReqMem", width: 10, kind: word, job: func(j job) string { return o.Units.Memory(slurmfmt.Requested(j).MemoryMiB) }},
+		{name: "ReqTRES", width: 10, kind: word, job: func(j job) string { return slurmfmt.Requested(j).Sorted(o.Units) }},
+		{
+			name: "AllocTRES", width: 10, kind: word,
+			job:  func(j job) string { return slurmfmt.Allocated(j).Sorted(o.Units) },
+			step: func(r step) string { return slurmfmt.StepTRES(r.Step).Sorted(o.Units) },
 		},
 	}
 }

@@ -53,14 +53,33 @@ func (m Measure) statistic(name string, tasks uint32, amount func(resource strin
 }
 
 // measured returns the fields of Measures. Their names say what they show.
-func (o *Options) measured() (table []definition) {
-	for field := range strings.FieldsSeq(`MaxRSSNode:10 MaxRSSTask:10 AveRSS:10 AveCPU:10 AveDiskRead:14 AveDiskWrite:14
-		MaxDiskRead:12 MaxDiskReadNode:15 MaxDiskReadTask:15 MaxDiskWrite:12 MaxDiskWriteNode:16 MaxDiskWriteTask:16
-		TRESUsageInAve:14 TRESUsageInMax:14 TRESUsageInMaxNode:18 TRESUsageInMaxTask:18 TRESUsageInTot:14
-		TRESUsageOutAve:15 TRESUsageOutMax:15 TRESUsageOutMaxNode:19 TRESUsageOutMaxTask:19 TRESUsageOutTot:15`) {
-		name, digits, _ := strings.Cut(field, ":")
-		width, _ := strconv.Atoi(digits)
-		table = append(table, definition{name, width, word, nil, func(r step) string { return o.measure(r.Step.Usage, name) }})
+func (o *Options) measured() []definition {
+	table := []definition{
+		{name: "MaxRSSNode", width: 10},
+		{name: "MaxRSSTask", width: 10},
+		{name: "AveRSS", width: 10},
+		{name: "AveCPU", width: 10},
+		{name: "AveDiskRead", width: 14},
+		{name: "AveDiskWrite", width: 14},
+		{name: "MaxDiskRead", width: 12},
+		{name: "MaxDiskReadNode", width: 15},
+		{name: "MaxDiskReadTask", width: 15},
+		{name: "MaxDiskWrite", width: 12},
+		{name: "MaxDiskWriteNode", width: 16},
+		{name: "MaxDiskWriteTask", width: 16},
+		{name: "TRESUsageInAve", width: 14},
+		{name: "TRESUsageInMax", width: 14},
+		{name: "TRESUsageInMaxNode", width: 18},
+		{name: "TRESUsageInMaxTask", width: 18},
+		{name: "TRESUsageInTot", width: 14},
+		{name: "TRESUsageOutAve", width: 15},
+		{name: "TRESUsageOutMax", width: 15},
+		{name: "TRESUsageOutMaxNode", width: 19},
+		{name: "TRESUsageOutMaxTask", width: 19},
+		{name: "TRESUsageOutTot", width: 15},
+	}
+	for i, d := range table {
+		table[i].step = func(r step) string { return o.measure(r.Step.Usage, d.name) }
 	}
 	return table
 }

@@ -34,17 +34,24 @@ func (o *Options) times() []definition {
 		return fmt.Sprint(slurmfmt.Limit(j.Spec.TimeLimit).Number)
 	}
 	table := []definition{
-		{"Submit", 19, date, func(j job) string { return at(j.SubmittedAt) }, started},
-		{"Eligible", 19, date, func(j job) string { return at(o.Eligible(j)) }, started},
-		{"Start", 19, date, start, started},
-		{"End", 19, date, func(j job) string { return at(j.EndedAt) }, func(r step) string { return at(r.Step.EndedAt) }},
-		{"TimelimitRaw", 10, word, minutes, nil},
-		{"Timelimit", 10, word, limit, func(r step) string {
-			if r.Step.TimeLimit == core.Unlimited {
-				return ""
-			}
-			return notation.Duration(r.Step.TimeLimit)
-		}},
+		{name: "Submit", width: 19, kind: date, job: func(j job) string { return at(j.SubmittedAt) }, step: started},
+		{name: "Eligible", width: 19, kind: date, job: func(j job) string { return at(o.Eligible(j)) }, step: started},
+		{name: "Start", width: 19, kind: date, job: start, step: started},
+		{
+			name: "End", width: 19, kind: date,
+			job:  func(j job) string { return at(j.EndedAt) },
+			step: func(r step) string { return at(r.Step.EndedAt) },
+		},
+		{name: "TimelimitRaw", width: 10, kind: word, job: minutes},
+		{
+			name: "Timelimit", width: 10, kind: word, job: limit,
+			step: func(r step) string {
+				if r.Step.TimeLimit == core.Unlimited {
+					return ""
+				}
+				return notation.Duration(r.Step.TimeLimit)
+			},
+		},
 		duration("Suspended", notation.Duration, func(r view.Record) time.Duration {
 			if r.Step != nil && (r.Step.ID != core.BatchStep || r.Step.Imported != "") {
 				return view.ImportedSuspension(r.Step)
@@ -63,16 +70,20 @@ func (o *Options) times() []definition {
 func (o *Options) waitTimes(wall, cpu string) []definition {
 	cpuTime := func(j job) time.Duration { return o.Planned(j) * time.Duration(slurmfmt.Requested(j).CPUs) }
 	return []definition{
-		{wall, 10, number, func(j job) string { return notation.Duration(o.Planned(j)) }, nil},
-		{cpu, 10, number, func(j job) string { return notation.Duration(cpuTime(j)) }, nil},
-		{cpu + "RAW", len(cpu + "RAW"), number, func(j job) string { return seconds(cpuTime(j)) }, nil},
+		{name: wall, width: 10, kind: number, job: func(j job) string { return notation.Duration(o.Planned(j)) }},
+		{name: cpu, width: 10, kind: number, job: func(j job) string { return notation.Duration(cpuTime(j)) }},
+		{name: cpu + "RAW", width: len(cpu + "RAW"), kind: number, job: func(j job) string { return seconds(cpuTime(j)) }},
 	}
 }
 
 // duration defines a field that jobs and steps compute in the same way.
 func duration(name string, format func(time.Duration) string, of func(view.Record) time.Duration) definition {
 	value := func(r view.Record) string { return format(of(r)) }
-	return definition{name, 10, number, func(j job) string { return value(view.Record{Job: j}) }, value}
+	return definition{
+		name: name, width: 10, kind: number,
+		job:  func(j job) string { return value(view.Record{Job: j}) },
+		step: value,
+	}
 }
 
 func seconds(d time.Duration) string { return strconv.FormatInt(int64(d/time.Second), 10) }

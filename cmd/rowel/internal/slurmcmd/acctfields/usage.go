@@ -14,7 +14,11 @@ import (
 func (o *Options) usage() []definition {
 	energy := func(name string, width int, format func(uint64) string) definition {
 		ofStep := func(r step) string { return format(r.Step.Usage.Energy.Total) }
-		return definition{name, width, word, func(j job) string { return format(j.Counters().Joules) }, ofStep}
+		return definition{
+			name: name, width: width, kind: word,
+			job:  func(j job) string { return format(j.Counters().Joules) },
+			step: ofStep,
+		}
 	}
 	jobRSS := func(j job) string {
 		if j.Usage.MaxRSS == 0 {
@@ -26,7 +30,10 @@ func (o *Options) usage() []definition {
 		duration("UserCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).UserTime }),
 		duration("SystemCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).SystemTime }),
 		duration("TotalCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).CPUTime() }),
-		{"MaxRSS", 10, word, o.unlessStrict(jobRSS), func(r step) string { return o.measure(r.Step.Usage, "MaxRSS") }},
+		{
+			name: "MaxRSS", width: 10, kind: word, job: o.unlessStrict(jobRSS),
+			step: func(r step) string { return o.measure(r.Step.Usage, "MaxRSS") },
+		},
 		energy("ConsumedEnergy", 14, func(joules uint64) string { return o.withUnit(float64(joules), inBytes, 1000) }),
 		energy("ConsumedEnergyRaw", 17, func(joules uint64) string { return o.amount("energy", joules) }),
 	}

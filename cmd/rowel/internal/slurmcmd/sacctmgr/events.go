@@ -37,33 +37,42 @@ func (e event) state() string {
 }
 
 func eventFields(now time.Time) []columns.Field[event] {
-	column := func(names string, width int, value func(event) string) columns.Field[event] {
-		f := field(names, width, nil)
-		return columns.Field[event]{Name: f.Name, Title: f.Title, Aliases: f.Aliases, Width: width, Value: value, UserText: true}
+	all := []columns.Field[event]{
+		{Name: "Cluster", Aliases: []string{"Clusters"}, Width: 10, Value: func(e event) string { return e.cluster }},
+		{Name: "NodeName", Aliases: []string{"NodeNames"}, Width: -15, Value: func(e event) string { return e.Node }},
+		{Name: "State", Width: 6, Value: event.state},
+		{
+			Name: "TimeStart", Aliases: []string{"Start"}, Width: 19,
+			Value: func(e event) string { return slurmfmt.Time(e.Start, now) },
+		},
+		{Name: "TimeEnd", Aliases: []string{"End"}, Width: 19, Value: func(e event) string { return slurmfmt.Time(e.End, now) }},
+		{Name: "Duration", Width: 13, Value: func(e event) string { return notation.Duration(cmp.Or(e.End, now).Sub(e.Start)) }},
+		{Name: "Reason", Width: 30, Value: func(e event) string { return e.Reason }},
+		{
+			Name: "User", Aliases: []string{"Users"}, Width: 10,
+			Value: func(e event) string {
+				if u, err := osuser.Lookup(e.By); err == nil {
+					return e.By + "(" + u.Uid + ")"
+				}
+				return e.By
+			},
+		},
+		{Name: "Event", Width: 7, Value: func(event) string { return "Node" }},
+		{Name: "ClusterNodes", Title: "Cluster Nodes", Width: 20, Value: func(event) string { return "" }},
+		{Name: "CPUCount", Title: "CPU Cnt", Width: 7, Value: func(e event) string { return fmt.Sprint(e.Capacity.CPUs) }},
+		{
+			Name: "TRES", Width: 20,
+			Value: func(e event) string {
+				t := slurmfmt.NodesTRES([]*core.Node{{Capacity: e.Capacity}})
+				t.Nodes = 0
+				return t.Sorted(slurmfmt.Units{})
+			},
+		},
 	}
-	return []columns.Field[event]{
-		column("Cluster Clusters", 10, func(e event) string { return e.cluster }),
-		column("NodeName NodeNames", -15, func(e event) string { return e.Node }),
-		column("State", 6, event.state),
-		column("TimeStart Start", 19, func(e event) string { return slurmfmt.Time(e.Start, now) }),
-		column("TimeEnd End", 19, func(e event) string { return slurmfmt.Time(e.End, now) }),
-		column("Duration", 13, func(e event) string { return notation.Duration(cmp.Or(e.End, now).Sub(e.Start)) }),
-		column("Reason", 30, func(e event) string { return e.Reason }),
-		column("User Users", 10, func(e event) string {
-			if u, err := osuser.Lookup(e.By); err == nil {
-				return e.By + "(" + u.Uid + ")"
-			}
-			return e.By
-		}),
-		column("Event", 7, func(event) string { return "Node" }),
-		column("ClusterNodes:Cluster+Nodes", 20, func(event) string { return "" }),
-		column("CPUCount:CPU+Cnt", 7, func(e event) string { return fmt.Sprint(e.Capacity.CPUs) }),
-		column("TRES", 20, func(e event) string {
-			t := slurmfmt.NodesTRES([]*core.Node{{Capacity: e.Capacity}})
-			t.Nodes = 0
-			return t.Sorted(slurmfmt.Units{})
-		}),
+	for i, f := range all {
+		all[i].Title, all[i].UserText = cmp.Or(f.Title, f.Name), true
 	}
+	return all
 }
 
 // eventQuery is a parsed "show event".

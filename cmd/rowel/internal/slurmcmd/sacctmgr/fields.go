@@ -17,15 +17,6 @@ import (
 // Field is one column of sacctmgr. A field that an entity does not have is empty.
 type Field = columns.Field[row]
 
-// field defines a field by its name and aliases, separated by spaces. "NAME:TITLE" sets a title, with "+" for a space.
-func field(names string, width int, value func(row) string) Field {
-	list := strings.Fields(names)
-	name, title, _ := strings.Cut(list[0], ":")
-	return Field{
-		Name: name, Title: strings.ReplaceAll(cmp.Or(title, name), "+", " "), Aliases: list[1:], Width: width, Value: value,
-	}
-}
-
 // of returns a field's value if the row has the part that it belongs to.
 func of[T any](part func(row) *T, value func(*T) string) func(row) string {
 	return func(r row) string {
@@ -43,39 +34,64 @@ func tresOf(r row) *tres               { return r.tres }
 
 // fields returns all fields. An abbreviation selects the first that it matches. In a tree, accounts are indented.
 func fields(tree bool) []Field {
-	account := field("Account Accounts Acct", 10, of(accountOf, func(a *core.Account) string { return a.Name }))
+	account := Field{
+		Name: "Account", Aliases: []string{"Accounts", "Acct"}, Width: 10,
+		Value: of(accountOf, func(a *core.Account) string { return a.Name }),
+	}
 	if name := account.Value; tree {
 		account.Width, account.Value = -20, func(r row) string { return strings.Repeat(" ", r.depth) + name(r) }
 	}
-	return slices.Concat([]Field{account}, identityFields(), keyFields(slurmattr.Association), limitFields(), keyFields(slurmattr.QOS), clusterFields(), rareFields())
+	all := slices.Concat(
+		[]Field{account}, identityFields(), keyFields(slurmattr.Association), limitFields(), keyFields(slurmattr.QOS),
+		clusterFields(), rareFields(),
+	)
+	for i, f := range all {
+		all[i].Title = cmp.Or(f.Title, f.Name)
+	}
+	return all
 }
 
 func identityFields() []Field {
 	return []Field{
-		field("User Users", 10, of(userOf, func(u *user) string { return u.name })),
-		field("Name Names", 10, func(r row) string {
-			if r.tres != nil {
-				return r.tres.Name
-			}
-			return r.name
-		}),
-		field("Cluster Clusters", 10, func(r row) string { return r.cluster }),
-		field("Partition Partitions", 10, of(associationOf, func(a *association) string { return a.partition })),
-		field("ParentName Parent", 10, of(associationOf, func(a *association) string {
-			if a.user != nil || a.parent == nil {
-				return ""
-			}
-			return a.parent.account.Name
-		})),
-		field("Descr Description Descriptions", 20, row.description),
-		field("Org Organization Organizations", 20, of(accountOf, acctedit.Organization)),
-		field("DefaultAccount:Def+Acct", 10, of(userOf, func(u *user) string { return u.defaultAccount })),
-		field("Admin AdminLevel", 9, of(userOf, func(u *user) string { return u.adminLevel })),
-		field("Coordinators:Coord+Accounts", 20, func(r row) string { return sortedList(r.coordination()) }),
-		field("Type", 8, of(tresOf, func(t *tres) string { return t.Type })),
-		field("ID IDs", 6, func(r row) string {
-			return cmp.Or(of(tresOf, func(t *tres) string { return strconv.Itoa(t.ID) })(r), "0")
-		}),
+		{Name: "User", Aliases: []string{"Users"}, Width: 10, Value: of(userOf, func(u *user) string { return u.name })},
+		{
+			Name: "Name", Aliases: []string{"Names"}, Width: 10,
+			Value: func(r row) string {
+				if r.tres != nil {
+					return r.tres.Name
+				}
+				return r.name
+			},
+		},
+		{Name: "Cluster", Aliases: []string{"Clusters"}, Width: 10, Value: func(r row) string { return r.cluster }},
+		{
+			Name: "Partition", Aliases: []string{"Partitions"}, Width: 10,
+			Value: of(associationOf, func(a *association) string { return a.partition }),
+		},
+		{
+			Name: "ParentName", Aliases: []string{"Parent"}, Width: 10,
+			Value: of(associationOf, func(a *association) string {
+				if a.user != nil || a.parent == nil {
+					return ""
+				}
+				return a.parent.account.Name
+			}),
+		},
+		{Name: "Descr", Aliases: []string{"Description", "Descriptions"}, Width: 20, Value: row.description},
+		{Name: "Org", Aliases: []string{"Organization", "Organizations"}, Width: 20, Value: of(accountOf, acctedit.Organization)},
+		{Name: "DefaultAccount", Title: "Def Acct", Width: 10, Value: of(userOf, func(u *user) string { return u.defaultAccount })},
+		{Name: "Admin", Aliases: []string{"AdminLevel"}, Width: 9, Value: of(userOf, func(u *user) string { return u.adminLevel })},
+		{
+			Name: "Coordinators", Title: "Coord Accounts", Width: 20,
+			Value: func(r row) string { return sortedList(r.coordination()) },
+		},
+		{Name: "Type", Width: 8, Value: of(tresOf, func(t *tres) string { return t.Type })},
+		{
+			Name: "ID", Aliases: []string{"IDs"}, Width: 6,
+			Value: func(r row) string {
+				return cmp.Or(of(tresOf, func(t *tres) string { return strconv.Itoa(t.ID) })(r), "0")
+			},
+		},
 	}
 }
 
@@ -119,7 +135,10 @@ func (r row) limits() core.Limits {
 
 func limitFields() (list []Field) {
 	for _, l := range slurmattr.Limits {
-		list = append(list, field(strings.Join(l.Names(), " "), l.Width, func(r row) string { return l.Shown(r.limits()) }))
+		list = append(list, Field{
+			Name: l.Name(), Aliases: l.Names()[1:], Width: l.Width,
+			Value: func(r row) string { return l.Shown(r.limits()) },
+		})
 	}
 	return list
 }
@@ -127,12 +146,13 @@ func limitFields() (list []Field) {
 func keyFields(h slurmattr.Holder) (list []Field) {
 	for _, key := range slurmattr.Keys {
 		if key.Holder == h {
-			list = append(list, field(key.Names, key.Width, func(r row) (shown string) {
-				if h == slurmattr.QOS && r.qos != nil || h == slurmattr.Association && r.association != nil {
+			value := func(r row) (shown string) {
+				if (h == slurmattr.QOS && r.qos != nil) || (h == slurmattr.Association && r.association != nil) {
 					shown, _ = key.Of(r.record())
 				}
 				return shown
-			}))
+			}
+			list = append(list, Field{Name: key.Name, Title: key.Title, Aliases: key.Aliases, Width: key.Width, Value: value})
 		}
 	}
 	return list
@@ -145,33 +165,44 @@ func (r row) record() slurmattr.Record {
 
 func clusterFields() []Field {
 	return []Field{
-		field("ControlHost", 15, func(r row) string { return r.host }),
-		field("ControlPort", 12, func(r row) string { return r.port }),
-		field("RPC", 5, func(row) string { return "0" }),
-		field("TRES", 20, func(r row) string { return slurmfmt.NodesTRES(r.nodes).Sorted(slurmfmt.Units{}) }),
-		field("NodeCount", 9, func(r row) string { return strconv.Itoa(len(r.nodes)) }),
-		field("CPUCount:CPU+Cnt", 7, func(r row) string { return fmt.Sprint(slurmfmt.NodesTRES(r.nodes).CPUs) }),
-		field("NodeNames:NodeName ClusterNodes", -15, func(r row) string { return slurmfmt.NodeList(r.nodes) }),
+		{Name: "ControlHost", Width: 15, Value: func(r row) string { return r.host }},
+		{Name: "ControlPort", Width: 12, Value: func(r row) string { return r.port }},
+		{Name: "RPC", Width: 5, Value: func(row) string { return "0" }},
+		{Name: "TRES", Width: 20, Value: func(r row) string { return slurmfmt.NodesTRES(r.nodes).Sorted(slurmfmt.Units{}) }},
+		{Name: "NodeCount", Width: 9, Value: func(r row) string { return strconv.Itoa(len(r.nodes)) }},
+		{
+			Name: "CPUCount", Title: "CPU Cnt", Width: 7,
+			Value: func(r row) string { return fmt.Sprint(slurmfmt.NodesTRES(r.nodes).CPUs) },
+		},
+		{
+			Name: "NodeNames", Title: "NodeName", Aliases: []string{"ClusterNodes"}, Width: -15,
+			Value: func(r row) string { return slurmfmt.NodeList(r.nodes) },
+		},
 	}
 }
 
-// rareFields returns the other fields, most of which Rowel has no value for. Each item has a width and the arguments of field.
+// rareFields returns the other fields, most of which Rowel has no value for.
 func rareFields() []Field {
-	const table = `12 MinPrioThres MinPrioThreshold, 11 LimitFactor,
-		10 UsageThres UsageThreshold, 10 QOSRAW:QOS_RAW QOSRAWLevel, 8 ParentID,
-		6 LFT, 6 RGT, -20 Lineage, 20 Comment, 10 DefaultWCKey:Def+WCKey, 10 WCKey WCKeys, 9 Class Classification,
-		20 Features, 10 Federation, 12 FedState, 12 FedStateRaw, 14 PluginIDSelect`
-	var list []Field
-	for item := range strings.SplitSeq(table, ",") {
-		digits, names, _ := strings.Cut(strings.TrimSpace(item), " ")
-		width, _ := strconv.Atoi(digits)
-		value := func(row) string { return "" }
-		if names == "Lineage" {
-			value = of(associationOf, (*association).lineage)
-		}
-		list = append(list, field(names, width, value))
+	empty := func(row) string { return "" }
+	return []Field{
+		{Name: "MinPrioThres", Aliases: []string{"MinPrioThreshold"}, Width: 12, Value: empty},
+		{Name: "LimitFactor", Width: 11, Value: empty},
+		{Name: "UsageThres", Aliases: []string{"UsageThreshold"}, Width: 10, Value: empty},
+		{Name: "QOSRAW", Title: "QOS_RAW", Aliases: []string{"QOSRAWLevel"}, Width: 10, Value: empty},
+		{Name: "ParentID", Width: 8, Value: empty},
+		{Name: "LFT", Width: 6, Value: empty},
+		{Name: "RGT", Width: 6, Value: empty},
+		{Name: "Lineage", Width: -20, Value: of(associationOf, (*association).lineage)},
+		{Name: "Comment", Width: 20, Value: empty},
+		{Name: "DefaultWCKey", Title: "Def WCKey", Width: 10, Value: empty},
+		{Name: "WCKey", Aliases: []string{"WCKeys"}, Width: 10, Value: empty},
+		{Name: "Class", Aliases: []string{"Classification"}, Width: 9, Value: empty},
+		{Name: "Features", Width: 20, Value: empty},
+		{Name: "Federation", Width: 10, Value: empty},
+		{Name: "FedState", Width: 12, Value: empty},
+		{Name: "FedStateRaw", Width: 12, Value: empty},
+		{Name: "PluginIDSelect", Width: 14, Value: empty},
 	}
-	return list
 }
 
 // lineage returns the association's path in the tree, such as /science/physics/0-ann/.

@@ -22,7 +22,7 @@ type dumpLine struct {
 }
 
 func fileKeys() keys {
-	return keys{field("Name", 0, nil), field("File", 0, nil), field("Cluster", 0, nil)}
+	return keys{{Name: "Name"}, {Name: "File"}, {Name: "Cluster"}}
 }
 
 // takeOne removes the settings with some keys and returns the last value, whose commas are text.

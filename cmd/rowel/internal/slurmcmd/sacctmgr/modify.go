@@ -77,7 +77,7 @@ func (s *session) modifyUsers(st statement) error {
 }
 
 func jobKeys() keys {
-	return keys{field("Name JobID Job", 0, nil), field("Cluster Clusters", 0, nil), field("AdminComment", 0, nil)}
+	return keys{{Name: "Name", Aliases: []string{"JobID", "Job"}}, {Name: "Cluster", Aliases: []string{"Clusters"}}, {Name: "AdminComment"}}
 }
 
 // modifyJobs sets the admin comment of jobs, also of finished ones.

@@ -22,11 +22,7 @@ type keys []Field
 
 // settingKeys returns the fields, and the keys that are only written.
 func settingKeys() keys {
-	list := fields(false)
-	for names := range strings.SplitSeq("RawUsage, NewName, MaxTRESRunMins, GrpTRESRaw", ",") {
-		list = append(list, field(names, 0, nil))
-	}
-	return list
+	return append(fields(false), Field{Name: "RawUsage"}, Field{Name: "NewName"}, Field{Name: "MaxTRESRunMins"}, Field{Name: "GrpTRESRaw"})
 }
 
 func (k keys) setting(key, value string) (acctedit.Setting, error) {

@@ -9,73 +9,239 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// Text is an attribute that scontrol, squeue, sacct and the JSON show as the same text.
-type Text struct {
-	Key    string // in "scontrol show job"
-	Column string // squeue's "NAME[,ALIAS] HEADING [LETTER]"
-	Empty  string // squeue's text for none, or FreeText
-	Member any    // its name in JSON; a string, boxed once
-	Fields string // sacct's, each as NAME:WIDTH
-	Option string // the option of sbatch that the import sets from the key
-	Of     func(*Job) string
+// Column names a column of squeue.
+type Column struct {
+	Name    string // in --Format
+	Aliases []string
+	Title   string
+	Letter  string // in --format; empty: it has none
 }
 
-// FreeText marks a text that a user chooses, in which squeue replaces delimiters.
-const FreeText = "free"
+// Field names a column of sacct.
+type Field struct {
+	Name  string
+	Width int
+}
+
+// Text is an attribute that scontrol, squeue, sacct and the JSON show as the same text.
+type Text struct {
+	Key      string // in "scontrol show job"
+	Member   any    // its name in JSON; a string, boxed once
+	Option   string // the option of sbatch that the import sets from the key
+	UserText bool   // a user chooses it, so squeue replaces delimiters in it
+	Empty    string // squeue's text for none
+	Column   Column
+	Fields   []Field
+	Of       func(*Job) string
+}
 
 // Attribute is like Text for a value that each command formats in its own way.
 type Attribute[T any] struct {
-	Key, Column string
-	Member      any
-	Of          func(*Job) T
+	Key    string
+	Member any
+	Column Column
+	Of     func(*Job) T
 }
 
 // Texts has the attributes that are texts. scontrol gives one that its layout lacks a line of its own.
 var Texts = [...]Text{
-	{"JobName", "Name NAME j", FreeText, "name", "", "", func(j *Job) string { return j.Spec.Name }},
-	{"Account", "Account ACCOUNT a", FreeText, "account", "", "account", func(j *Job) string { return j.Spec.Account }},
-	{"QOS", "QOS QOS q", FreeText, "qos", "QOS:10 QOSREQ:10", "qos", func(j *Job) string { return j.Spec.QOS }},
-	{"WCKey", "WCKey WCKEY w", FreeText, "wckey", "WCKey:10", "", func(j *Job) string { return j.Spec.On().WCKey }},
-	{"Reservation", "Reservation RESERVATION v", FreeText, "resv_name", "Reservation:20 ReqReservation:20", "reservation", func(j *Job) string { return j.Spec.On().Reservation }},
-	{"Licenses", "Licenses LICENSES W", "(null)", "licenses", "Licenses:10", "licenses", func(j *Job) string { return string(j.Spec.On().Licenses) }},
-	{"Features", "Feature FEATURES f", FreeText, "features", "Constraints:19", "constraint", func(j *Job) string { return j.Spec.On().Constraint }},
-	{"Prefer", "Prefer PREFER", FreeText, "prefer", "", "prefer", func(j *Job) string { return j.Spec.On().Prefer }},
-	{"ReqNodeList", "ReqNodes REQ_NODES n", "", "required_nodes", "", "nodelist", func(j *Job) string { return j.Spec.On().NodeList }},
-	{"ExcNodeList", "ExcNodes EXC_NODES x", "", "excluded_nodes", "", "exclude", func(j *Job) string { return j.Spec.On().Exclude }},
-	{"Command", "Command COMMAND o", FreeText, "command", "", "", func(j *Job) string { return j.Spec.From().Command }},
-	{"WorkDir", "WorkDir WORK_DIR Z", FreeText, "current_working_directory", "WorkDir:20", "", func(j *Job) string { return j.Spec.WorkDir }},
-	{"AdminComment", "admin_comment ADMIN_COMMENT", FreeText, "admin_comment", "AdminComment:15", "", func(j *Job) string { return j.Spec.On().AdminComment }},
-	{"Comment", "Comment COMMENT k", FreeText, "comment", "Comment:14", "", func(j *Job) string { return j.Spec.Comment }},
-	{"Dependency", "Dependency DEPENDENCY E", "(null)", "dependency", "", "", (*Job).Dependency},
-	{"SchedNodeList", "SchedNodes SCHEDNODES Y", "(null)", "scheduled_nodes", "", "", func(j *Job) string { return core.FoldHosts(j.Expected.Nodes) }},
-	{"BatchHost", "BatchHost EXEC_HOST B", "n/a", "batch_host", "", "", (*Job).BatchHost},
-	{"HetJobIdSet", "HetJobIDSet,PackJobIDSet HET_JOB_ID_SET", "N/A", "het_job_id_set", "", "", func(j *Job) string { return view.HetIDSet(j.Job) }},
-	{"CpusPerTres", "cpus-per-tres CPUS_PER_TRES", "N/A", "cpus_per_tres", "", "", func(j *Job) string { return PerGPU(j.Spec.On().CPUsPerGPU) }},
-	{"MemPerTres", "mem-per-tres MEM_PER_TRES", "N/A", "memory_per_tres", "", "", func(j *Job) string { return PerGPU(j.Spec.On().MemPerGPU) }},
-	{"TresBind", "tres-bind TRES_BIND", "N/A", "tres_bind", "", "", (*Job).tresBinding},
-	{"TresPerJob", "tres-per-job TRES_PER_JOB", "N/A", "tres_per_job", "", "", func(j *Job) string { return GresRequest(j.Spec.On().GresPerJob) }},
-	{"TresPerNode", "tres-per-node,gres TRES_PER_NODE b", "N/A", "tres_per_node", "", "", func(j *Job) string { return GresRequest(j.Spec.Gres) }},
-	{"TresPerTask", "tres-per-task TRES_PER_TASK", "N/A", "tres_per_task", "", "", (*Job).TRESPerTask},
+	{
+		Key: "JobName", Member: "name", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Name", Title: "NAME", Letter: "j"},
+		Of:     func(j *Job) string { return j.Spec.Name },
+	},
+	{
+		Key: "Account", Member: "account", Option: "account", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Account", Title: "ACCOUNT", Letter: "a"},
+		Of:     func(j *Job) string { return j.Spec.Account },
+	},
+	{
+		Key: "QOS", Member: "qos", Option: "qos", UserText: true, Empty: "(null)",
+		Column: Column{Name: "QOS", Title: "QOS", Letter: "q"},
+		Fields: []Field{{Name: "QOS", Width: 10}, {Name: "QOSREQ", Width: 10}},
+		Of:     func(j *Job) string { return j.Spec.QOS },
+	},
+	{
+		Key: "WCKey", Member: "wckey", UserText: true, Empty: "(null)",
+		Column: Column{Name: "WCKey", Title: "WCKEY", Letter: "w"},
+		Fields: []Field{{Name: "WCKey", Width: 10}},
+		Of:     func(j *Job) string { return j.Spec.On().WCKey },
+	},
+	{
+		Key: "Reservation", Member: "resv_name", Option: "reservation", UserText: true,
+		Empty:  "(null)",
+		Column: Column{Name: "Reservation", Title: "RESERVATION", Letter: "v"},
+		Fields: []Field{{Name: "Reservation", Width: 20}, {Name: "ReqReservation", Width: 20}},
+		Of:     func(j *Job) string { return j.Spec.On().Reservation },
+	},
+	{
+		Key: "Licenses", Member: "licenses", Option: "licenses", Empty: "(null)",
+		Column: Column{Name: "Licenses", Title: "LICENSES", Letter: "W"},
+		Fields: []Field{{Name: "Licenses", Width: 10}},
+		Of:     func(j *Job) string { return string(j.Spec.On().Licenses) },
+	},
+	{
+		Key: "Features", Member: "features", Option: "constraint", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Feature", Title: "FEATURES", Letter: "f"},
+		Fields: []Field{{Name: "Constraints", Width: 19}},
+		Of:     func(j *Job) string { return j.Spec.On().Constraint },
+	},
+	{
+		Key: "Prefer", Member: "prefer", Option: "prefer", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Prefer", Title: "PREFER"},
+		Of:     func(j *Job) string { return j.Spec.On().Prefer },
+	},
+	{
+		Key: "ReqNodeList", Member: "required_nodes", Option: "nodelist",
+		Column: Column{Name: "ReqNodes", Title: "REQ_NODES", Letter: "n"},
+		Of:     func(j *Job) string { return j.Spec.On().NodeList },
+	},
+	{
+		Key: "ExcNodeList", Member: "excluded_nodes", Option: "exclude",
+		Column: Column{Name: "ExcNodes", Title: "EXC_NODES", Letter: "x"},
+		Of:     func(j *Job) string { return j.Spec.On().Exclude },
+	},
+	{
+		Key: "Command", Member: "command", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Command", Title: "COMMAND", Letter: "o"},
+		Of:     func(j *Job) string { return j.Spec.From().Command },
+	},
+	{
+		Key: "WorkDir", Member: "current_working_directory", UserText: true, Empty: "(null)",
+		Column: Column{Name: "WorkDir", Title: "WORK_DIR", Letter: "Z"},
+		Fields: []Field{{Name: "WorkDir", Width: 20}},
+		Of:     func(j *Job) string { return j.Spec.WorkDir },
+	},
+	{
+		Key: "AdminComment", Member: "admin_comment", UserText: true, Empty: "(null)",
+		Column: Column{Name: "admin_comment", Title: "ADMIN_COMMENT"},
+		Fields: []Field{{Name: "AdminComment", Width: 15}},
+		Of:     func(j *Job) string { return j.Spec.On().AdminComment },
+	},
+	{
+		Key: "Comment", Member: "comment", UserText: true, Empty: "(null)",
+		Column: Column{Name: "Comment", Title: "COMMENT", Letter: "k"},
+		Fields: []Field{{Name: "Comment", Width: 14}},
+		Of:     func(j *Job) string { return j.Spec.Comment },
+	},
+	{
+		Key: "Dependency", Member: "dependency", Empty: "(null)",
+		Column: Column{Name: "Dependency", Title: "DEPENDENCY", Letter: "E"},
+		Of:     (*Job).Dependency,
+	},
+	{
+		Key: "SchedNodeList", Member: "scheduled_nodes", Empty: "(null)",
+		Column: Column{Name: "SchedNodes", Title: "SCHEDNODES", Letter: "Y"},
+		Of:     func(j *Job) string { return core.FoldHosts(j.Expected.Nodes) },
+	},
+	{
+		Key: "BatchHost", Member: "batch_host", Empty: "n/a",
+		Column: Column{Name: "BatchHost", Title: "EXEC_HOST", Letter: "B"},
+		Of:     (*Job).BatchHost,
+	},
+	{
+		Key: "HetJobIdSet", Member: "het_job_id_set", Empty: "N/A",
+		Column: Column{Name: "HetJobIDSet", Aliases: []string{"PackJobIDSet"}, Title: "HET_JOB_ID_SET"},
+		Of:     func(j *Job) string { return view.HetIDSet(j.Job) },
+	},
+	{
+		Key: "CpusPerTres", Member: "cpus_per_tres", Empty: "N/A",
+		Column: Column{Name: "cpus-per-tres", Title: "CPUS_PER_TRES"},
+		Of:     func(j *Job) string { return PerGPU(j.Spec.On().CPUsPerGPU) },
+	},
+	{
+		Key: "MemPerTres", Member: "memory_per_tres", Empty: "N/A",
+		Column: Column{Name: "mem-per-tres", Title: "MEM_PER_TRES"},
+		Of:     func(j *Job) string { return PerGPU(j.Spec.On().MemPerGPU) },
+	},
+	{
+		Key: "TresBind", Member: "tres_bind", Empty: "N/A",
+		Column: Column{Name: "tres-bind", Title: "TRES_BIND"},
+		Of:     (*Job).tresBinding,
+	},
+	{
+		Key: "TresPerJob", Member: "tres_per_job", Empty: "N/A",
+		Column: Column{Name: "tres-per-job", Title: "TRES_PER_JOB"},
+		Of:     func(j *Job) string { return GresRequest(j.Spec.On().GresPerJob) },
+	},
+	{
+		Key: "TresPerNode", Member: "tres_per_node", Empty: "N/A",
+		Column: Column{Name: "tres-per-node", Aliases: []string{"gres"}, Title: "TRES_PER_NODE", Letter: "b"},
+		Of:     func(j *Job) string { return GresRequest(j.Spec.Gres) },
+	},
+	{
+		Key: "TresPerTask", Member: "tres_per_task", Empty: "N/A",
+		Column: Column{Name: "tres-per-task", Title: "TRES_PER_TASK"},
+		Of:     (*Job).TRESPerTask,
+	},
 }
 
 // Times has the points in time. Zero is unknown.
 var Times = [...]Attribute[time.Time]{
-	{"SubmitTime", "SubmitTime SUBMIT_TIME V", "submit_time", func(j *Job) time.Time { return j.SubmittedAt }},
-	{"EligibleTime", "EligibleTime ELIGIBLE_TIME", "eligible_time", (*Job).Eligible},
-	{"AccrueTime", "AccrueTime ACCRUE_TIME", "accrue_time", (*Job).AccrueTime},
-	{"LastSchedEval", "LastSchedEval LAST_SCHED_EVAL", "last_sched_evaluation", func(j *Job) time.Time { return cmp.Or(j.StartedAt, j.SubmittedAt) }},
-	{"StartTime", "StartTime START_TIME S", "start_time", (*Job).Start},
-	{"EndTime", "EndTime END_TIME e", "end_time", (*Job).End},
-	{"Deadline", "Deadline DEADLINE", "deadline", func(j *Job) time.Time { return j.Spec.On().End }},
-	{"PreemptTime", "PreemptTime PREEMPT_TIME", "preempt_time", (*Job).Preempted},
+	{
+		Key: "SubmitTime", Member: "submit_time",
+		Column: Column{Name: "SubmitTime", Title: "SUBMIT_TIME", Letter: "V"},
+		Of:     func(j *Job) time.Time { return j.SubmittedAt },
+	},
+	{
+		Key: "EligibleTime", Member: "eligible_time",
+		Column: Column{Name: "EligibleTime", Title: "ELIGIBLE_TIME"},
+		Of:     (*Job).Eligible,
+	},
+	{
+		Key: "AccrueTime", Member: "accrue_time",
+		Column: Column{Name: "AccrueTime", Title: "ACCRUE_TIME"},
+		Of:     (*Job).AccrueTime,
+	},
+	{
+		Key: "LastSchedEval", Member: "last_sched_evaluation",
+		Column: Column{Name: "LastSchedEval", Title: "LAST_SCHED_EVAL"},
+		Of:     func(j *Job) time.Time { return cmp.Or(j.StartedAt, j.SubmittedAt) },
+	},
+	{
+		Key: "StartTime", Member: "start_time",
+		Column: Column{Name: "StartTime", Title: "START_TIME", Letter: "S"},
+		Of:     (*Job).Start,
+	},
+	{
+		Key: "EndTime", Member: "end_time",
+		Column: Column{Name: "EndTime", Title: "END_TIME", Letter: "e"},
+		Of:     (*Job).End,
+	},
+	{
+		Key: "Deadline", Member: "deadline",
+		Column: Column{Name: "Deadline", Title: "DEADLINE"},
+		Of:     func(j *Job) time.Time { return j.Spec.On().End },
+	},
+	{
+		Key: "PreemptTime", Member: "preempt_time",
+		Column: Column{Name: "PreemptTime", Title: "PREEMPT_TIME"},
+		Of:     (*Job).Preempted,
+	},
 }
 
 // Counts has the numbers.
 var Counts = [...]Attribute[uint32]{
-	{"Priority", "PriorityLong PRIORITY Q", "priority", (*Job).SlurmPriority},
-	{"NumTasks", "NumTasks TASKS", "tasks", func(j *Job) uint32 { return j.Spec.Tasks }},
-	{"CPUs/Task", "cpus-per-task,CPUsPerTask CPUS_PER_TASK", "cpus_per_task", func(j *Job) uint32 { return j.Spec.CPUsPerTask }},
-	{"MinCPUsNode", "MinCpus MIN_CPUS c", "minimum_cpus_per_node", (*Job).MinCPUs},
+	{
+		Key: "Priority", Member: "priority",
+		Column: Column{Name: "PriorityLong", Title: "PRIORITY", Letter: "Q"},
+		Of:     (*Job).SlurmPriority,
+	},
+	{
+		Key: "NumTasks", Member: "tasks",
+		Column: Column{Name: "NumTasks", Title: "TASKS"},
+		Of:     func(j *Job) uint32 { return j.Spec.Tasks },
+	},
+	{
+		Key: "CPUs/Task", Member: "cpus_per_task",
+		Column: Column{Name: "cpus-per-task", Aliases: []string{"CPUsPerTask"}, Title: "CPUS_PER_TASK"},
+		Of:     func(j *Job) uint32 { return j.Spec.CPUsPerTask },
+	},
+	{
+		Key: "MinCPUsNode", Member: "minimum_cpus_per_node",
+		Column: Column{Name: "MinCpus", Title: "MIN_CPUS", Letter: "c"},
+		Of:     (*Job).MinCPUs,
+	},
 }
 
 // SubmitLine returns the job's command line, if the caller may read it. That of an imported job is Slurm's.

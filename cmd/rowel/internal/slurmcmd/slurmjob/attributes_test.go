@@ -39,50 +39,50 @@ func TestEachRowShowsItsOwnAttribute(t *testing.T) {
 
 	var got strings.Builder
 	for _, a := range Texts {
-		fmt.Fprintf(&got, "%s|%s|%s|%s|%s|%s|%s\n", a.Key, a.Column, a.Empty, a.Member, a.Fields, a.Option, strings.TrimSpace(a.Of(pending)))
+		fmt.Fprintf(&got, "%s|%s|%s\n", a.Key, a.Option, strings.TrimSpace(a.Of(pending)))
 	}
 	for _, a := range Times {
-		fmt.Fprintf(&got, "%s|%s|%s|%d|%d\n", a.Key, a.Column, a.Member, a.Of(exampleJob()).Hour(), a.Of(running).Hour())
+		fmt.Fprintf(&got, "%s|%d|%d\n", a.Key, a.Of(exampleJob()).Hour(), a.Of(running).Hour())
 	}
 	for _, a := range Counts {
-		fmt.Fprintf(&got, "%s|%s|%s|%d\n", a.Key, a.Column, a.Member, a.Of(pending))
+		fmt.Fprintf(&got, "%s|%d\n", a.Key, a.Of(pending))
 	}
-	const want = `JobName|Name NAME j|free|name|||name
-Account|Account ACCOUNT a|free|account||account|account
-QOS|QOS QOS q|free|qos|QOS:10 QOSREQ:10|qos|qos
-WCKey|WCKey WCKEY w|free|wckey|WCKey:10||wckey
-Reservation|Reservation RESERVATION v|free|resv_name|Reservation:20 ReqReservation:20|reservation|course
-Licenses|Licenses LICENSES W|(null)|licenses|Licenses:10|licenses|matlab:1
-Features|Feature FEATURES f|free|features|Constraints:19|constraint|fast
-Prefer|Prefer PREFER|free|prefer||prefer|new
-ReqNodeList|ReqNodes REQ_NODES n||required_nodes||nodelist|n1
-ExcNodeList|ExcNodes EXC_NODES x||excluded_nodes||exclude|n2
-Command|Command COMMAND o|free|command|||/job.sh
-WorkDir|WorkDir WORK_DIR Z|free|current_working_directory|WorkDir:20||/work
-AdminComment|admin_comment ADMIN_COMMENT|free|admin_comment|AdminComment:15||admin
-Comment|Comment COMMENT k|free|comment|Comment:14||comment
-Dependency|Dependency DEPENDENCY E|(null)|dependency|||afterany:5(unfulfilled)
-SchedNodeList|SchedNodes SCHEDNODES Y|(null)|scheduled_nodes|||n[3-4]
-BatchHost|BatchHost EXEC_HOST B|n/a|batch_host|||
-HetJobIdSet|HetJobIDSet,PackJobIDSet HET_JOB_ID_SET|N/A|het_job_id_set|||
-CpusPerTres|cpus-per-tres CPUS_PER_TRES|N/A|cpus_per_tres|||gres/gpu:3
-MemPerTres|mem-per-tres MEM_PER_TRES|N/A|memory_per_tres|||gres/gpu:4
-TresBind|tres-bind TRES_BIND|N/A|tres_bind|||gres/gpu:per_task:6
-TresPerJob|tres-per-job TRES_PER_JOB|N/A|tres_per_job|||gres/gpu:5
-TresPerNode|tres-per-node,gres TRES_PER_NODE b|N/A|tres_per_node|||gres/nic:1
-TresPerTask|tres-per-task TRES_PER_TASK|N/A|tres_per_task|||cpu=2,gres/gpu=6
-SubmitTime|SubmitTime SUBMIT_TIME V|submit_time|1|1
-EligibleTime|EligibleTime ELIGIBLE_TIME|eligible_time|2|2
-AccrueTime|AccrueTime ACCRUE_TIME|accrue_time|2|2
-LastSchedEval|LastSchedEval LAST_SCHED_EVAL|last_sched_evaluation|1|5
-StartTime|StartTime START_TIME S|start_time|3|5
-EndTime|EndTime END_TIME e|end_time|4|6
-Deadline|Deadline DEADLINE|deadline|9|9
-PreemptTime|PreemptTime PREEMPT_TIME|preempt_time|0|0
-Priority|PriorityLong PRIORITY Q|priority|11
-NumTasks|NumTasks TASKS|tasks|12
-CPUs/Task|cpus-per-task,CPUsPerTask CPUS_PER_TASK|cpus_per_task|2
-MinCPUsNode|MinCpus MIN_CPUS c|minimum_cpus_per_node|14
+	const want = `JobName||name
+Account|account|account
+QOS|qos|qos
+WCKey||wckey
+Reservation|reservation|course
+Licenses|licenses|matlab:1
+Features|constraint|fast
+Prefer|prefer|new
+ReqNodeList|nodelist|n1
+ExcNodeList|exclude|n2
+Command||/job.sh
+WorkDir||/work
+AdminComment||admin
+Comment||comment
+Dependency||afterany:5(unfulfilled)
+SchedNodeList||n[3-4]
+BatchHost||
+HetJobIdSet||
+CpusPerTres||gres/gpu:3
+MemPerTres||gres/gpu:4
+TresBind||gres/gpu:per_task:6
+TresPerJob||gres/gpu:5
+TresPerNode||gres/nic:1
+TresPerTask||cpu=2,gres/gpu=6
+SubmitTime|1|1
+EligibleTime|2|2
+AccrueTime|2|2
+LastSchedEval|1|5
+StartTime|3|5
+EndTime|4|6
+Deadline|9|9
+PreemptTime|0|0
+Priority|11
+NumTasks|12
+CPUs/Task|2
+MinCPUsNode|14
 `
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Error(diff)

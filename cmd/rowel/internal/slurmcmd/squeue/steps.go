@@ -69,34 +69,50 @@ func compareSteps(a, b view.Record) int { return a.Step.Compare(b.Step.StepKey) 
 // StepFields returns the fields of squeue --steps. The cluster's name is read when a value is formatted.
 func StepFields(now time.Time, cluster *string) []columns.Field[view.Record] {
 	type step = view.Record
-	id := field("StepID STEPID i", slurmjob.StepID)
+	id := field(column{Name: "StepID", Title: "STEPID", Letter: "i"}, slurmjob.StepID)
 	id.Compare = compareSteps
 	return slices.Concat([]columns.Field[step]{
 		id,
-		text("StepName,Name NAME j", null, func(r step) string { return r.Step.Name }),
-		field("StepState STATE", func(r step) string { return r.Step.State.String() }),
-		number("JobID JOB_ID", func(r step) core.JobID { return r.Job.ID }),
-		number("ArrayJobID ARRAY_JOB_ID", func(r step) core.JobID { return r.Job.ArrayID }),
-		optional("ArrayTaskID ARRAY_TASK_ID", notAvailable, func(r step) string {
+		text(column{Name: "StepName", Aliases: []string{"Name"}, Title: "NAME", Letter: "j"},
+			null, func(r step) string { return r.Step.Name }),
+		field(column{Name: "StepState", Title: "STATE"}, func(r step) string { return r.Step.State.String() }),
+		number(column{Name: "JobID", Title: "JOB_ID"}, func(r step) core.JobID { return r.Job.ID }),
+		number(column{Name: "ArrayJobID", Title: "ARRAY_JOB_ID"}, func(r step) core.JobID { return r.Job.ArrayID }),
+		optional(column{Name: "ArrayTaskID", Title: "ARRAY_TASK_ID"}, notAvailable, func(r step) string {
 			return (&slurmjob.Job{Job: r.Job}).ArrayTask()
 		}),
-		text("UserName USER u", null, func(r step) string { return r.Job.Spec.User }),
-		number("UserID UID U", func(r step) uint32 { return r.Job.Spec.UID }),
-		field("Partition PARTITION P", func(r step) string { return r.Job.Spec.Partition }),
-		field("Cluster CLUSTER", func(step) string { return *cluster }),
-		field("Nodes NODELIST N", func(r step) string { return r.Step.Nodes }),
-		number("NumTasks TASKS A", func(r step) uint32 { return r.Step.Tasks }),
-		number("NumCPUs NUM_CPUS", func(r step) uint32 { return r.Step.CPUs }),
-		optional("tres-per-step,tres-per-job TRES_PER_STEP b", null, func(r step) string {
-			return slurmjob.GresRequest(slurmfmt.StepGres(r.Step))
-		}),
-		field("tres-alloc TRES_ALLOC", func(r step) string { return slurmjob.StepTRES(r.Step) }),
-		duration("TimeLimit TIME_LIMIT l", func(r step) time.Duration { return cmp.Or(r.Step.TimeLimit, forever) }),
-		duration("TimeUsed TIME M", func(r step) time.Duration { return r.Elapsed(now) }),
-		timestamp("StartTime START_TIME S", now, func(r step) time.Time { return r.Step.StartedAt }),
-	}, constants[step](null, "Container CONTAINER", "ContainerID CONTAINER_ID", "cpus-per-tres CPUS_PER_TRES",
-		"mem-per-tres MEM_PER_TRES", "Network NETWORK", "ResvPort,ResvPorts RESERVED_PORTS", "STDERR STDERR", "STDIN STDIN",
-		"STDOUT STDOUT", "tres-bind TRES_BIND", "tres-freq TRES_FREQ", "tres-per-node TRES_PER_NODE",
-		"tres-per-socket TRES_PER_SOCKET", "tres-per-task TRES_PER_TASK"),
-		constants[step](notAvailable, "CPUFreq CPU_FREQ"))
+		text(column{Name: "UserName", Title: "USER", Letter: "u"}, null, func(r step) string { return r.Job.Spec.User }),
+		number(column{Name: "UserID", Title: "UID", Letter: "U"}, func(r step) uint32 { return r.Job.Spec.UID }),
+		field(column{Name: "Partition", Title: "PARTITION", Letter: "P"}, func(r step) string { return r.Job.Spec.Partition }),
+		field(column{Name: "Cluster", Title: "CLUSTER"}, func(step) string { return *cluster }),
+		field(column{Name: "Nodes", Title: "NODELIST", Letter: "N"}, func(r step) string { return r.Step.Nodes }),
+		number(column{Name: "NumTasks", Title: "TASKS", Letter: "A"}, func(r step) uint32 { return r.Step.Tasks }),
+		number(column{Name: "NumCPUs", Title: "NUM_CPUS"}, func(r step) uint32 { return r.Step.CPUs }),
+		optional(column{Name: "tres-per-step", Aliases: []string{"tres-per-job"}, Title: "TRES_PER_STEP", Letter: "b"},
+			null, func(r step) string {
+				return slurmjob.GresRequest(slurmfmt.StepGres(r.Step))
+			}),
+		field(column{Name: "tres-alloc", Title: "TRES_ALLOC"}, func(r step) string { return slurmjob.StepTRES(r.Step) }),
+		duration(column{Name: "TimeLimit", Title: "TIME_LIMIT", Letter: "l"},
+			func(r step) time.Duration { return cmp.Or(r.Step.TimeLimit, forever) }),
+		duration(column{Name: "TimeUsed", Title: "TIME", Letter: "M"}, func(r step) time.Duration { return r.Elapsed(now) }),
+		timestamp(column{Name: "StartTime", Title: "START_TIME", Letter: "S"},
+			now, func(r step) time.Time { return r.Step.StartedAt }),
+	}, constants[step](null,
+		column{Name: "Container", Title: "CONTAINER"},
+		column{Name: "ContainerID", Title: "CONTAINER_ID"},
+		column{Name: "cpus-per-tres", Title: "CPUS_PER_TRES"},
+		column{Name: "mem-per-tres", Title: "MEM_PER_TRES"},
+		column{Name: "Network", Title: "NETWORK"},
+		column{Name: "ResvPort", Aliases: []string{"ResvPorts"}, Title: "RESERVED_PORTS"},
+		column{Name: "STDERR", Title: "STDERR"},
+		column{Name: "STDIN", Title: "STDIN"},
+		column{Name: "STDOUT", Title: "STDOUT"},
+		column{Name: "tres-bind", Title: "TRES_BIND"},
+		column{Name: "tres-freq", Title: "TRES_FREQ"},
+		column{Name: "tres-per-node", Title: "TRES_PER_NODE"},
+		column{Name: "tres-per-socket", Title: "TRES_PER_SOCKET"},
+		column{Name: "tres-per-task", Title: "TRES_PER_TASK"},
+	),
+		constants[step](notAvailable, column{Name: "CPUFreq", Title: "CPU_FREQ"}))
 }
