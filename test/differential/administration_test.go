@@ -1,8 +1,11 @@
 package differential
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,12 +16,17 @@ import (
 )
 
 // TestAdministration runs sacctmgr and scontrol as the transcripts in testdata/admin do. Their results are Slurm's:
-// with -seeds the test confirms that, and with -record it writes them.
+// with -seeds the test confirms that, and with -record it writes them. NAME.differences lists the lines in which Rowel
+// differs from NAME.txt.
 func TestAdministration(t *testing.T) {
 	testenv.Slow(t)
-	for _, name := range []string{"accounts", "limits", "minutes", "reservations", "scontrol", "shards", "steps"} {
+	for _, name := range []string{
+		"accounts", "attributes-accounting", "attributes-jobs", "attributes-partitions", "limits", "minutes", "reservations",
+		"scontrol", "shards", "steps",
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			testenv.Program(t, "jq", "jq")
 			path, err := filepath.Abs("testdata/admin/" + name + ".txt")
 			must(t, err)
 			if *seeds != "" {
@@ -53,7 +61,36 @@ func administer(t *testing.T, system, path, variable string) {
 	if *record && system == "slurm" {
 		writeFile(t, path, got)
 	}
-	if diff := cmp.Diff(strings.Split(readFile(t, path), "\n"), strings.Split(got, "\n")); diff != "" {
+	want := strings.Split(readFile(t, path), "\n")
+	if system == "rowel" {
+		want = withDifferences(t, want, strings.TrimSuffix(path, ".txt")+".differences")
+	}
+	if diff := cmp.Diff(want, strings.Split(got, "\n")); diff != "" {
 		t.Errorf("-recorded +%s:\n%s\n%s", system, diff, readFile(t, dir+"/messages.log"))
 	}
+}
+
+// withDifferences applies a file of known differences, if there is one, to the lines of a transcript. A line that begins
+// with "-" names one of Slurm's, which the "+" lines after it replace. Other lines give the reasons.
+func withDifferences(t *testing.T, transcript []string, path string) []string {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return transcript
+	}
+	must(t, err)
+	at := 0
+	for line := range strings.SplitSeq(string(text), "\n") {
+		if slurms, removes := strings.CutPrefix(line, "-"); removes {
+			at = slices.Index(transcript, slurms)
+			if at < 0 {
+				t.Fatalf("%s: Slurm has not printed %q", path, slurms)
+			}
+			transcript = slices.Delete(transcript, at, at+1)
+		}
+		if rowels, adds := strings.CutPrefix(line, "+"); adds {
+			transcript = slices.Insert(transcript, at, rowels)
+			at++
+		}
+	}
+	return transcript
 }

@@ -18,6 +18,9 @@ job() {
 	squeue -h -j "$id" -o '%T %P %a %q %l'
 }
 
+# shellcheck source=test/differential/testdata/attributes.sh
+. "$TESTDATA/attributes.sh"
+
 while read -r -u 3 line; do
 	echo "$ $line" | tee -a messages.log
 	out=1

@@ -126,12 +126,12 @@ var Limits = [...]Limit{
 		qos: form{position: 12, member: "max/jobs/per/account"},
 	},
 	{
-		name: "MaxTRESRunMinsPA", dumpKey: "MaxTRESRunMinsPerAccount", Width: 15, scope: perAccount, Measure: Minutes,
+		name: "MaxTRESRunMinsPA", dumpKey: "MaxTRESRunMinsPerAccount", Width: 16, scope: perAccount, Measure: Minutes,
 		qosOnly: true,
 		qos:     form{position: 19, member: "max/tres/minutes/per/account"},
 	},
 	{
-		name: "MaxTRESRunMinsPU", dumpKey: "MaxTRESRunMinsPerUser", Width: 15, scope: perUser, Measure: Minutes, qosOnly: true,
+		name: "MaxTRESRunMinsPU", dumpKey: "MaxTRESRunMinsPerUser", Width: 16, scope: perUser, Measure: Minutes, qosOnly: true,
 		qos: form{position: 20, member: "max/tres/minutes/per/user"},
 	},
 	{
