@@ -74,9 +74,9 @@ func hooks(t *testing.T, m *machine) {
 func backup(t *testing.T, m *machine) {
 	const page = "backup.md"
 	m.configure(t)
-	m.sh(t, "mkdir /backup; "+asUser("sbatch --hold -J kept-job --wrap true"))
-	m.sh(t, block(t, page, "backup inspect")+"cp /backup/*.backup saved; mv saved /backup/rowel-2026-12-01.backup; scancel -n kept-job")
-	m.sh(t, block(t, page, "before.snap")+"squeue", "kept-job")
+	m.sh(t, asUser("sbatch --hold -J kept-job --wrap true"))
+	m.sh(t, block(t, page, "backup inspect")+"scancel -n kept-job")
+	m.sh(t, block(t, page, "before.backup")+"squeue", "kept-job")
 
 	m.sh(t, "systemctl stop rowel-controller\n"+block(t, "backup.md", "raft verify")+"systemctl start rowel-controller; squeue", "kept-job")
 
