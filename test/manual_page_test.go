@@ -171,7 +171,8 @@ func (e manualExample) checkCommands() error {
 	if !executed {
 		return nil
 	}
-	commands := shellComment.ReplaceAllString(e.text, "")
+	withoutConsole := strings.NewReplacer("http://"+consoleAddress, "", "rowel web --listen "+consoleAddress, "")
+	commands := withoutConsole.Replace(shellComment.ReplaceAllString(e.text, ""))
 	if found := outsideTheTest.FindString(commands); found != "" {
 		return fmt.Errorf("%q is outside the test: change the example, or say what it needs", strings.TrimSpace(found))
 	}

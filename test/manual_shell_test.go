@@ -8,11 +8,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -23,19 +25,20 @@ type manualShell struct {
 	input    io.Writer
 	statuses *bufio.Reader // a line for each command that has ended
 	pipe     *os.File      // from which statuses reads
+
+	ownPorts *strings.Replacer // lets several pages and test runs start servers at once
 }
 
 // commandTimeout allows for a command that compiles a plugin on a busy machine.
 const commandTimeout = 10 * time.Minute
 
-var (
-	// besideOtherRuns lets several pages and test runs start a development cluster at once.
-	besideOtherRuns = strings.NewReplacer("rowel dev ", "rowel dev --port 0 ")
-	// onlyReads matches the commands that can be repeated until the cluster has caught up with the page.
-	onlyReads = regexp.MustCompile(`^(cat|grep|sacct|seff|sinfo|sprio|squeue|sreport|sshare|sstat|` +
-		`(sacctmgr|scontrol)( -\S+)* (list|show)|` +
-		`rowel (audit|events|explain|history|limits|logs|nodes|priority|queue|report|shares|status|\w+ (list|show)))\s`)
-)
+// consoleAddress is the default address of "rowel web". A page gets a free port in its place.
+const consoleAddress = "127.0.0.1:6820"
+
+// onlyReads matches the commands that can be repeated until the cluster has caught up with the page.
+var onlyReads = regexp.MustCompile(`^(cat|grep|sacct|seff|sinfo|sprio|squeue|sreport|sshare|sstat|` +
+	`(sacctmgr|scontrol)( -\S+)* (list|show)|` +
+	`rowel (audit|events|explain|history|limits|logs|nodes|priority|queue|report|shares|status|\w+ (list|show)))\s`)
 
 // newManualShell starts a cluster for a page, and a shell in an empty directory.
 func newManualShell(t *testing.T, examples []manualExample) *manualShell {
@@ -44,6 +47,10 @@ func newManualShell(t *testing.T, examples []manualExample) *manualShell {
 		t.Fatal(err)
 	}
 	s := &manualShell{t: t, dir: t.TempDir()}
+	s.ownPorts = strings.NewReplacer("rowel dev ", "rowel dev --port 0 ", consoleAddress, freePorts(t, 1)[0])
+	if slices.ContainsFunc(examples, func(e manualExample) bool { return e.runs() && strings.Contains(e.text, "curl ") }) {
+		testenv.Program(t, "curl", "curl")
+	}
 	work, temporary, bin := t.TempDir(), t.TempDir(), filepath.Join(s.dir, "bin")
 	command(t, rowel, "slurm-links", bin)
 	bash := exec.Command("bash", "-u", "-o", "pipefail")
@@ -51,7 +58,8 @@ func newManualShell(t *testing.T, examples []manualExample) *manualShell {
 	bash.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Dir(rowel)+":"+os.Getenv("PATH"),
 		"ROWEL_ADDR="+newManualCluster(t, examples), "ROWEL_LOGIN="+filepath.Join(s.dir, "login.json"),
 		"ROWEL_CODE_CACHE="+testguest.CodeCache(t), "GOPROXY=off", "GOFLAGS=-trimpath",
-		"TMPDIR="+temporary, "TZ=UTC", "USER=root", "repository="+repository)
+		"TMPDIR="+temporary, "TZ=UTC", "USER=root", "no_proxy=127.0.0.1", "repository="+repository,
+		"build_flags="+os.Getenv("GOFLAGS")) // with which the repository's packages are already compiled
 	if s.input, err = bash.StdinPipe(); err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +171,7 @@ func (s *manualShell) compare(line int, typed, shown string) {
 
 // run types a command and waits for its end.
 func (s *manualShell) run(typed string) (printed string, succeeded bool) {
-	script, output := writeFile(s.t, s.dir, "command", besideOtherRuns.Replace(typed), 0o644), filepath.Join(s.dir, "output")
+	script, output := writeFile(s.t, s.dir, "command", s.ownPorts.Replace(typed), 0o644), filepath.Join(s.dir, "output")
 	_ = os.Remove(output) // a command in the background keeps the old file
 	_, _ = fmt.Fprintf(s.input, "source %q </dev/null >%q 2>&1; echo $? >&9; set +e\n", script, output)
 	_ = s.pipe.SetReadDeadline(time.Now().Add(commandTimeout))

@@ -5,7 +5,7 @@
 . test/tools.sh
 
 # The tests start their own PostgreSQL and PgBouncer.
-install_debian git=git make=make mkfs.ext4=e2fsprogs mount=mount clang=clang wasm-ld=lld npm=npm chromium=chromium \
+install_debian curl=curl git=git make=make mkfs.ext4=e2fsprogs mount=mount clang=clang wasm-ld=lld npm=npm chromium=chromium \
 	systemd-analyze=systemd runc=runc crun=crun shellcheck=shellcheck '/usr/lib/postgresql/*/bin/initdb=postgresql' \
 	/usr/sbin/pgbouncer=pgbouncer /usr/include/wasm32-wasi/stdlib.h={wasi-libc,libclang-rt-dev-wasm32}
 install_debian mksquashfs=squashfs-tools squashfuse=squashfuse fuse-overlayfs=fuse-overlayfs busybox-static mandoc=mandoc
