@@ -195,7 +195,7 @@ policy.`,
 func partitionOfPolicyFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name: "partition", Aliases: []string{"p"},
-		Usage: "`NAME` deactivate this partition's policy (default: the cluster's)",
+		Usage: "act on the policy of the partition `NAME` (default: the cluster's policy)",
 	}
 }
 

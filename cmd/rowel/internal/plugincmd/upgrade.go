@@ -34,7 +34,7 @@ func pluginUpgradeCommand() *cli.Command {
 		Description: command.Manual(`Installs the version that this rowel ships, and activates it with the same settings wherever an
 earlier release's version is active. Where a default or a meaning has changed, it adds the keys that keep the old
 behaviour, and prints them. The old version works until the new one has passed its test, and rowel plugin rollback
-brings it back. rowel status names the outdated plugins. If the cluster requires signatures, install the signed module first.`,
+brings it back. rowel status names the outdated plugins. Shipped modules need no signature.`,
 			"rowel plugin upgrade disk", command.ExitDone, command.ExitRefused, command.ExitUsage,
 			"65 the new version rejects the settings", command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
