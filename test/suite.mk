@@ -64,7 +64,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurmcmd ./cmd/rowel/internal/slurmrest \
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
-LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/administration.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
+LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
 	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
