@@ -75,7 +75,7 @@ func (a *Agent) launch(launch *wire.Launch) {
 			Message: fmt.Sprintf("superseded by attempt %d", attempt.Number),
 		})
 	}
-	host := holds(launch)
+	host := runsOnlyStepHost(launch)
 	if host {
 		launch.Payload.Argv = a.cfg.Host
 	}
@@ -85,10 +85,10 @@ func (a *Agent) launch(launch *wire.Launch) {
 			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
-		a.noteUnkept(attempt, a.spool.KeepLaunch(launch.GetJob()))
+		a.logSpoolFailure(attempt, a.spool.KeepLaunch(launch.GetJob()))
 		order := a.shimRequest(launch, attempt, here)
 		order.Host = host
-		if report, over := a.runInShim(j, order); over {
+		if report, mustReport := a.runInShim(j, order); mustReport {
 			a.finish(attempt, report)
 		}
 	}()
@@ -124,7 +124,7 @@ func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here dem
 
 // runInShim runs a job in a shim, and tries another if that one had already died. It returns false if there is nothing
 // to report: the job was detached, or recoverResult has reported it.
-func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, over bool) {
+func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, mustReport bool) {
 	for range spareShims + 2 { // every spare one may be dead
 		c, err := a.shims.take()
 		if err != nil {

@@ -12,10 +12,10 @@ const recallTimeouts = 6
 // deliver sends the end of an attempt to the leader, and keeps it for a cluster that is rebuilt from a backup.
 func (a *Agent) deliver(report core.JobReport) {
 	a.outbox.add(report)
-	a.noteUnkept(spool.Reported(report), a.spool.KeepResult(report))
+	a.logSpoolFailure(spool.Reported(report), a.spool.KeepResult(report))
 }
 
-func (a *Agent) noteUnkept(attempt spool.Attempt, err error) {
+func (a *Agent) logSpoolFailure(attempt spool.Attempt, err error) {
 	if err != nil {
 		a.logger.Debug("job not kept for a rebuild", "job", attempt.Job, "attempt", attempt.Number, "error", err)
 	}

@@ -77,8 +77,8 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	if a.cfg.Hooks.aroundJobs() {
 		order.WholeJob = wire.FromJob(info)
 	}
-	report, over := a.runInShim(j, order)
-	if !over {
+	report, mustReport := a.runInShim(j, order)
+	if !mustReport {
 		return nil
 	}
 	a.finish(j.attempt, report)
@@ -91,7 +91,7 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	return &report
 }
 
-// holds reports whether a job runs nothing but a host on its first node.
-func holds(launch *wire.Launch) bool {
+// runsOnlyStepHost reports whether a job runs nothing but a step host on its first node.
+func runsOnlyStepHost(launch *wire.Launch) bool {
 	return slices.Equal(launch.GetPayload().GetArgv(), []string{core.HoldCommand}) && len(launch.GetPayload().GetScript()) == 0
 }

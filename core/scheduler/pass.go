@@ -108,7 +108,7 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 			plan, err = s.callPolicy(ctx, p, r, &out)
 		}
 	}
-	err = errors.Join(err, s.apply(ctx, p, r, plan, &out))
+	err = errors.Join(err, s.filterAndCommit(ctx, p, r, plan, &out))
 	if err == nil && ctx.Err() == nil {
 		p.setAnswered(out.Policy != "" && !out.FellBack)
 		if p.gates.Unfinished {
@@ -152,8 +152,8 @@ func (s *Scheduler) callPolicy(ctx context.Context, p *pipeline, r pass, out *Ou
 	return plan, nil
 }
 
-// apply commits a plan, without the starts that must wait for a node. Only a policy's first pass gives reasons and preempts.
-func (s *Scheduler) apply(ctx context.Context, p *pipeline, r pass, plan core.Plan, out *Outcome) error {
+// filterAndCommit commits a plan, without the starts that must wait for a node. Only a policy's first pass gives reasons and preempts.
+func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, plan core.Plan, out *Outcome) error {
 	first, q := r.scope.Sharing.JobsPerCPU == 0, &p.queue
 	if first {
 		p.setBacklogReasons(len(plan.Starts) > 0)
