@@ -16,7 +16,7 @@ func (r *Registry) Take(partition string) (*plugin.Plugin, func()) {
 	if g := r.policyFor(partition); g != nil {
 		return g.plugin, r.acquire(g)
 	}
-	return r.config.Standby[0], func() {}
+	return r.config.Standby[0], func() {} // the first local policy
 }
 
 // policyFor returns the guest that schedules a partition: the partition's own policy, or else the cluster's. Nil means

@@ -54,11 +54,13 @@ func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
 // The agent runs one session at a time. When a session's Receive fails, its goroutine takes an offer in awaitInvitation,
 // stores it in accepted, and returns an error that names the new leader. The agent then calls open with that address.
 // open takes the connection out of accepted and binds it to the new session's context, which closes it from then on.
-// Until that moment the context of the maintain goroutine closes it.
+// Until that moment the context of the maintain goroutine closes it. open also takes an offer that came after the
+// session had stopped waiting.
 //
 // Two things shorten the wait. A waiting session wakes, through redialSoon, the maintain goroutines that have no
-// connection. And if only its own connection may have broken, it dials the old leader again, whose answer is offered in
-// the same way. With connected at zero no offer can come, so the agent does not wait.
+// connection. And if only its own connection may have broken, it dials the old leader again. That connection has no
+// maintain goroutine: a timer's goroutine owns it under the dialer's context, and offers it for one second. With
+// connected at zero, the agent does not wait for an offer, and dials as an agent without standby connections does.
 type standbyDialer struct {
 	dial        agent.Dialer
 	options     rpc.Options
@@ -96,7 +98,8 @@ func (s *standbyDialer) open(ctx context.Context, address string) (stream agent.
 		upgraded.awaitInvitation = func(deposed bool) *invitation {
 			_ = upgraded.CloseResponse() // before the next connection to this controller opens
 
-			mayStillLead := !deposed && upgraded.ElectionWait() > 0 // perhaps only this connection broke
+			timedOut := upgraded.ElectionWait() == 0
+			mayStillLead := !deposed && !timedOut // perhaps only this connection broke
 			if mayStillLead && s.connected.Load() > 0 {
 				defer time.AfterFunc(rand.N(redialSpread), func() { s.redial(address) }).Stop()
 			}

@@ -28,7 +28,7 @@ func (s jobService) buildCommand(
 	if jobs := d.view.SubmittedWith(q.GetRequestKey()); jobs != nil && !q.GetTestOnly() {
 		return command, &wire.SubmitResponse{Ids: rpc.FromJobIDs(jobs), Duplicate: true}, nil // a check below may fail by now
 	}
-	if err := s.server.config.Admit(); err != nil {
+	if err := s.server.config.Admit(); err != nil { // the controller's own condition; d.admit calls the admission rules
 		return command, nil, err
 	}
 	if command, err = d.normalize(q); err != nil {

@@ -107,7 +107,7 @@ func (s *Scheduler) score(ctx context.Context, view *state.View) (cluster.Site, 
 	return s.scorer.Scores, err
 }
 
-// review cuts a plan where a rule that counts no longer agrees with it.
+// review truncates a plan at the first start that a rule which counts running jobs no longer allows.
 func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, plan *core.Plan) {
 	if s.counts.Load() == nil {
 		return

@@ -36,7 +36,8 @@ func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) el
 	return scope
 }
 
-// maxPasses bounds how often one cycle repeats a policy's pass for the rules that count. The next cycle goes on.
+// maxPasses bounds how often one cycle repeats a policy's pass for the rules that count running jobs. The
+// next cycle continues.
 const maxPasses = 64
 
 // scheduleFully repeats a policy's first pass until the rules have accepted a whole plan.

@@ -45,7 +45,7 @@ type Caller struct {
 // Call returns the first plan that passes check, which was the last to be checked. A failed check counts against the
 // policy. An error means that neither policy had a valid plan, or that ctx is done.
 func (c Caller) Call(ctx context.Context, policy Policy, input *abi.Picture, check func(*abi.Plan) error) (r Result, _ error) {
-	if !policy.Open() {
+	if breakerOpen := policy.Open(); !breakerOpen {
 		if err := c.try(ctx, policy, input, check, &r); err == nil || ctx.Err() != nil {
 			return r, err
 		}

@@ -6,8 +6,8 @@
 // verdictLife at most.
 //
 // Before the stage, the Counter sums what the rules count of running jobs, and the Scorer asks for the scores that order
-// the queue. After the policy, Stage.Review lets the rules that count review its starts. Failures keeps a job for which
-// a rule fails from affecting the others.
+// the queue. After the policy, Stage.Review lets the rules that read these sums review its starts. Failures keeps a job
+// for which a rule fails from affecting the others.
 package gate
 
 import (

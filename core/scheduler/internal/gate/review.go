@@ -11,9 +11,9 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// A policy plans all its starts from one order and one set of verdicts, but each start changes what the rules count. So
-// a rule that counts reviews the plan, and the scheduler commits it only as far as the rule would still agree. The next
-// pass, with the new counts, plans the rest.
+// A policy plans all its starts from one order and one set of verdicts, but each start changes the counts of running
+// jobs. So a rule that reads these counts reviews the plan, and the scheduler commits it only as far as the rule would
+// still agree. The next pass, with the new counts, plans the rest.
 
 // reorderShare bounds the passes that a change of scores causes: each commits at least this fraction of its starts.
 const reorderShare = 8

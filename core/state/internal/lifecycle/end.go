@@ -62,8 +62,8 @@ func Replaced(by core.JobState) Ending {
 	return end
 }
 
-// EndAttempt is the only way to end or requeue a staged record. It settles the job's resources, limits and bill. Its
-// dependents, components, events and history follow from the record when the entry commits.
+// EndAttempt is the only way to end or requeue a job; job is the transaction's writable copy. It settles the job's
+// resources, limits and bill. Its dependents, components, events and history follow from the record when the entry commits.
 func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	succeeded := false
 	if j.lostWithCluster(job, end) {

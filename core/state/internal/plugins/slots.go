@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
-// Activate puts a plugin into its slot. That it works, the leader has tried.
+// Activate puts a plugin into its slot. The leader has loaded and tested it before proposing the command.
 func (r *Registry) Activate(c core.ActivatePlugin) (core.Activated, error) {
 	plugin := r.plugin(c.Plugin)
 	if plugin == nil {
