@@ -20,7 +20,8 @@ func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wir
 	access, finished := s.server.jobAccessOf(ctx), job.State.Terminal()
 	// The history outlasts accounts, and a UID may have been given to another user since.
 	owner := access.UID == job.Spec.UID && access.User == job.Spec.User
-	if !access.owns(job) || finished && !owner && access.Role < core.RoleOperator {
+	ofFormerUser := finished && !owner && access.Role < core.RoleOperator
+	if !access.owns(job) || ofFormerUser {
 		return nil, core.Refuse(core.Denied, "script_denied", job.DisplayID())
 	}
 	if config := s.server.config.Imports; finished && config != nil {

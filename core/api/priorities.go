@@ -50,7 +50,12 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 	}
 	in := func(list []string, name string) bool { return len(list) == 0 || slices.Contains(list, name) }
 	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
-		return j.State != core.JobPending || len(q.GetUsers()) > 0 && !access.seesFullRecord(j) || !in(q.GetUsers(), j.Spec.User) || !in(q.GetPartitions(), j.Spec.Partition)
+		if j.State != core.JobPending {
+			return true
+		}
+		wouldRevealUser := len(q.GetUsers()) > 0 && !access.seesFullRecord(j)
+		selected := in(q.GetUsers(), j.Spec.User) && in(q.GetPartitions(), j.Spec.Partition)
+		return wouldRevealUser || !selected
 	})
 	order, unknown := s.server.order(view, q.GetPartitions()...)
 	jobs = withPriorities(order, jobs)

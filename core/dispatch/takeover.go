@@ -22,7 +22,9 @@ func (t *leaderTerm) checkTakeover(newcomer *wire.RegisterNode) error {
 	t.mu.Lock()
 	duplicate, seen := t.duplicates[node.Name]
 	t.mu.Unlock()
-	if seen && duplicate != newcomer.GetAgent() || !seen && time.Since(t.began) > replaceAfterHeartbeats*t.config.Heartbeat {
+	otherIsDuplicate := seen && duplicate != newcomer.GetAgent()
+	ownerIsOverdue := !seen && time.Since(t.began) > replaceAfterHeartbeats*t.config.Heartbeat
+	if otherIsDuplicate || ownerIsOverdue {
 		return nil
 	}
 	return core.Errorf(core.Conflict, "duplicate node name: node %s has jobs under an agent with another spool, at %s, which "+

@@ -81,7 +81,9 @@ func (l *attemptTracker) setLimit(job *core.Job, over time.Duration) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	entry, limit := l.jobs[job.ID], job.Spec.TimeLimit
-	if entry.attempt != job.Attempt || entry.state != launched || entry.hasLimit && entry.limit == limit && entry.over == over {
+	isLaunched := entry.attempt == job.Attempt && entry.state == launched
+	unchanged := entry.hasLimit && entry.limit == limit && entry.over == over
+	if !isLaunched || unchanged {
 		return false
 	}
 	entry.hasLimit, entry.limit, entry.over = true, limit, over

@@ -90,11 +90,12 @@ type position struct {
 	at    time.Time
 }
 
-// findGap compares a view with the one that was followed last. patience is how long the state
-// keeps a job at least.
+// findGap compares a view with the one that was followed last, and marks a gap if the state may have dropped
+// a job or a step in between.
 func (f *writer) findGap(view *state.View) error {
 	recent := view.Time().Sub(f.complete.at) < f.history.retention
-	if view.Index() <= f.complete.index || recent && !view.DroppedStepsSince(f.complete.index) {
+	nothingDropped := recent && !view.DroppedStepsSince(f.complete.index)
+	if view.Index() <= f.complete.index || nothingDropped {
 		return nil
 	}
 	return f.history.markGap(f.complete.index)

@@ -102,7 +102,8 @@ func (a *autopilot) promotable(r *raft.Raft, conf raftstate.Configuration) (raft
 		id := string(s.ID)
 		// A server that is still receiving a snapshot answers heartbeats, and may be only a few large entries behind.
 		caughtUp := a.Contacts.IsReplicating(id) && a.Contacts.Lag(r, id) <= raftstate.MaxLag
-		if s.Suffrage != raft.Voter && !raftstate.IsDemoted(s) && a.Contacts.IsStable(id) && caughtUp && !a.RaftFails(id) {
+		joining := s.Suffrage != raft.Voter && !raftstate.IsDemoted(s)
+		if joining && a.Contacts.IsStable(id) && caughtUp && !a.RaftFails(id) {
 			return s, true
 		}
 	}
