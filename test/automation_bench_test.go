@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// BenchmarkArrayWithAutomations runs arrays of 1,000 short jobs in turns on two clusters, of which one has all shipped
+// BenchmarkArrayWithAutomations runs arrays of 1,000 short jobs in turns on two clusters, of which one has five shipped
 // automations. An array is done when its last job has ended and been exported. xPlain is the ratio of their rates.
 func BenchmarkArrayWithAutomations(b *testing.B) {
 	b.Run("defaults", func(b *testing.B) { benchmarkAutomatedArrays(b, "") })
