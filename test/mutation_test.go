@@ -45,7 +45,7 @@ var mutations = []mutation{
 	{"path-probes", "core/consensus/internal/health/paths.go", "(p *Paths) probe(", "return", "TestTimedReachability/both_ports", "still leads"},
 	{"stranded-agents", "core/internal/reach/agents.go", "(a *Agents) Redirected(", "return", "TestTimedReachability/^agents", "still leads"},
 	{"mass-silence", "core/health/loop.go", "(m *Monitor) silenceLimit(", "return m.config.DownAfter", "TestTimedReachability/nodes_reach", "NODE_FAIL"},
-	{"policy-isolation", "core/controller/policies.go", "(f followed) Cycle(", "mutationLock.Lock(); defer mutationLock.Unlock()", "TestTimedFaultyPolicyStallsNoCommit/loop", "stalled"},
+	{"policy-isolation", "core/controller/policies.go", "(f observedPolicy) Cycle(", "mutationLock.Lock(); defer mutationLock.Unlock()", "TestTimedFaultyPolicyStallsNoCommit/loop", "stalled"},
 	{"policy-isolation", "core/controller/machine.go", "(m machine) Apply(", "mutationLock.Lock(); defer mutationLock.Unlock()", "", ""},
 }
 
