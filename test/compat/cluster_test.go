@@ -61,8 +61,12 @@ func newCluster(t *testing.T, binary, logStore string) *cluster {
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	c := &cluster{t: t, dir: dir, logStore: logStore, binary: binary}
 	c.configure("1s", "")
+	check(t, os.Symlink(testguest.CodeCache(t), c.codeCache()))
 	return c
 }
+
+// codeCache is a link, because a fixture's jobs store their environment, and it should have no path of this machine.
+func (c *cluster) codeCache() string { return filepath.Join(c.dir, "machine-code") }
 
 // configure sets the retention of finished jobs, and further blocks, for the next start of the controller.
 func (c *cluster) configure(retention, blocks string) {
@@ -75,7 +79,7 @@ func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 	command := exec.CommandContext(ctx, c.binary, args...)
 	command.Dir = c.dir
 	command.Env = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "TZ=UTC", "HOME=" + c.dir, "ROWEL_ADDR=" + c.address()}
-	command.Env = append(command.Env, "ROWEL_CODE_CACHE="+testguest.CodeCache(c.t))
+	command.Env = append(command.Env, "ROWEL_CODE_CACHE="+c.codeCache())
 	return command
 }
 
@@ -173,6 +177,10 @@ func releasedPlugin(t *testing.T, release testenv.Version, name string) string {
 // awaitUpgradedSpec requires a release's specification, and beside it only the keys that keep that release's defaults.
 func (c *cluster) awaitUpgradedSpec(release testenv.Version, released string) {
 	c.t.Helper()
+	if release.Level >= 8 { // no default has changed since
+		c.await("^"+regexp.QuoteMeta(released)+"$", "export")
+		return
+	}
 	keys := "private_tmpdir = true forward_interrupt = true kill_after_term = false core_for_each_cpu = true "
 	if release.Name == "0.4.0" {
 		keys += "root_tokens_act_for_others = true "

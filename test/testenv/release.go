@@ -24,6 +24,7 @@ func Releases() []Version {
 		{"0.3.0", "e92d4ba42cb5ed01a004f513e40d33cb7ec146b3", 5},
 		{"0.4.0", "d0dd5938bf6cbf3c3f2c36b0760fb884247a431a", 6},
 		{"0.5.0", "701d224e5aa350cad16949032e14ef30fd326f17", 7},
+		{"0.6.0", "af56a42239a0a18e8796b96e04a2ddbe54fcfb56", 8},
 	}
 }
 

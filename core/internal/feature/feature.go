@@ -86,7 +86,7 @@ const (
 	ShardAllowances  = 7 // shards draw on an allowance of GPUs, by their fraction of a GPU
 )
 
-// The next release.
+// Release 0.6.0.
 const (
 	ChangedDraws       = 8 // a started job's new time limit changes what it has reserved of allowances
 	EndedReservations  = 8 // a release takes a pending job out of the reservations that have ended

@@ -16,7 +16,8 @@ func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {
 		}
 	}
 	abbrevtest.Keeps(t, `show update ping help hold uhold holdu release requeue requeuehold suspend resume top write wait_job
-		completing listpids pidinfo delete version create reconfigure reboot reboot_nodes cancel_reboot power token notify`,
+		completing listpids listjobs liststeps pidinfo delete version create reconfigure reboot reboot_nodes
+		cancel_reboot power token notify`,
 		1, in(requests()))
 	abbrevtest.Keeps(t, `jobs jobid nodes nodename partitions partitionname reservations reservationname steps stepid config
 		configuration hostnames hostlist hostlistsorted licenses topology assoc_mgr cache burstbuffer federations frontendname`,

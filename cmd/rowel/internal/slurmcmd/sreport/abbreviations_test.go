@@ -10,7 +10,9 @@ import (
 
 func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {
 	for kind, released := range map[string]string{
-		"c": "Utilization AccountUtilizationByUser AU UserUtilizationByAccount UA", "u": "TopUsage", "j": "SizesByAccount",
+		"c": "Utilization AccountUtilizationByUser AU UserUtilizationByAccount UA AccountUtilizationByQOS AQ",
+		"u": "TopUsage",
+		"j": "SizesByAccount",
 	} {
 		abbrevtest.Keeps(t, released, 1, func(word string) string {
 			q, err := parseQuery([]string{kind, word}, time.Now())
@@ -22,6 +24,7 @@ func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {
 	}
 	for i, own := range []string{
 		"", "accounts users", "accounts users", "accounts users partitions topcount", "accounts users partitions grouping",
+		"accounts qos",
 	} {
 		abbrevtest.Keeps(t, "start end format clusters "+own, 1, func(word string) string {
 			for option := range strings.FieldsSeq(commonOptions + reports[i].options) {
