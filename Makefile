@@ -33,7 +33,7 @@ LINK_FLAGS = $(if $(FAST),-w) -X main.version=$(VERSION)
 override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(TAGS) $(TOOLS) $(if $(FAST),$(FAST_FLAGS))
 
 .DELETE_ON_ERROR:
-.PHONY: build demo test test-all lint proto proto-api plugins clean help
+.PHONY: build demo test test-all lint lint-style proto proto-api plugins clean help
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
 LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
@@ -75,13 +75,16 @@ test: plugins ## run the quick tests; TESTFLAGS=-v passes flags to go test
 test-all: test ## run the whole suite, and list the tests that lack a requirement
 	@$(MAKE) --no-print-directory test-rest
 
-lint: plugins ## run gofumpt, go vet and staticcheck
+lint: plugins lint-style ## run gofumpt, go vet, staticcheck and lint-style
 	@unformatted=$$(go run $(GOFUMPT) -l .) || exit 1; \
 	if [ -n "$$unformatted" ]; then echo "not formatted; run: go run $(GOFUMPT) -w ."; echo "$$unformatted"; exit 1; fi
 	go vet $(TAGS),compat,install,ecosystem ./...
 	GOGC=400 go run $(STATICCHECK) $(TAGS),compat,install,ecosystem ./...
 	go -C kubernetes/test vet $(TAGS),kubelet ../...
 	cd kubernetes/test && GOGC=400 go run $(STATICCHECK) $(TAGS),kubelet ../...
+
+lint-style: ## report hidden statements in Go code that is new since the last release, or SINCE=COMMIT
+	@go run ./test/internal/stylecheck $(if $(SINCE),-since '$(SINCE)')
 
 proto-api:
 	$(RUN_BUF) generate
