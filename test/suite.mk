@@ -65,7 +65,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
 LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
-	$(patsubst %,test/%/testdata/*.sh,ecosystem differential install/systemd install/release) \
+	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release) \
 	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init

@@ -1,0 +1,46 @@
+//go:build compat
+
+package compat
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+const upgradeAndRebuild = `
+on ctl-1 rowel submit --hold --job-name=saved --chdir=/var/tmp --wrap true
+on ctl-1 rowel backup save released.backup
+checksums() { find ./*/etc/rowel -type f -exec sha256sum {} + | sort; }
+checksums >released.sums
+
+# This version runs on the release's files, and repeating both commands changes none of them.
+use_binary "$CURRENT"
+on ctl-2 systemctl restart rowel-controller
+on ctl-1 systemctl restart rowel-controller
+on n1 systemctl restart rowel-agent
+eventually on ctl-1 timeout 60 rowel submit --wait --chdir=/var/tmp --wrap true
+on ctl-1 rowel init prod --controllers 'ctl-[1-2]' --from rowel-import --metrics --json >again.json
+join_all again.json
+checksums | diff released.sums -
+
+# It rebuilds the cluster from the release's backup and recovery key. The node returns with its old certificate.
+for machine in ctl-2 ctl-1; do
+	on $machine systemctl stop rowel-controller
+	rm -r $machine/etc/rowel/* $machine/var/lib/rowel/*
+done
+jq -r .recovery_key init.json | on ctl-1 rowel init prod --restore released.backup
+[[ $(on ctl-1 rowel squeue --noheader --name=saved --format=%T) == PENDING ]]
+eventually on ctl-1 timeout 60 rowel submit --wait --chdir=/var/tmp --wrap true
+`
+
+// TestMachinesOfTheRelease upgrades machines that a release's "rowel init" and "rowel join" have set up, and then
+// rebuilds their cluster. No stored fixture can do that: it would have private keys, and its certificates would expire.
+func TestMachinesOfTheRelease(t *testing.T) {
+	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		if release.Level >= 8 {
+			onMachines(t, release, setUpByRelease+upgradeAndRebuild)
+		}
+	})
+}
