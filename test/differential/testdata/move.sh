@@ -8,6 +8,7 @@ site=$PWD
 
 mkdir bin # the build's directory may be closed to other users
 for suffix in "" -lite; do
+	[[ -e $ROWEL$suffix ]] || continue # the tests build a release without rowel-lite
 	touch bin/rowel$suffix && mount --bind "$ROWEL$suffix" bin/rowel$suffix
 done
 ln -s "${ROWEL%/*}/../plugins" bin/plugins
