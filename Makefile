@@ -8,9 +8,8 @@ RUN_BUF    ?= go run github.com/bufbuild/buf/cmd/buf@v1.75.0
 
 MODULE = github.com/rowelhq/rowel
 
-# A source archive has no .git; `git archive` has written its version into archive.txt.
-VERSION := $(shell test -e .git && git describe --tags --always --dirty 2>/dev/null || \
-	tr ' ' '\n' <core/buildinfo/archive.txt | grep -m1 -x '[^%][^%]*' || echo dev)
+# The number is in core/buildinfo/version.txt.
+VERSION := $(shell core/buildinfo/version.sh)
 
 # Without the tag, a Markdown library that Rowel does not call is initialised at every start.
 TAGS = -tags=urfave_cli_no_docs

@@ -18,6 +18,9 @@ STATIC := CGO_ENABLED=0 go build -buildvcs=false -ldflags '-s -w -X main.version
 # The CAs that the image trusts; by default the build machine's, at Debian's or Red Hat's path.
 CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt))
 
+# A tag cannot contain a plus sign.
+IMAGE = rowel:$(subst +,_,$(VERSION))
+
 # bin/rowel, from `build`, is for deploy/agent.Containerfile.
 image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=FILE sets its CA certificates
 	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || \
@@ -25,7 +28,7 @@ image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=
 	install -D -m 644 '$(CA_BUNDLE)' bin/static/ca-certificates.crt
 	$(STATIC) -o bin/static/ ./cmd/rowel
 	cd kubernetes && $(STATIC) -o ../bin/static/ ./cmd/rowel-operator
-	buildah build --timestamp 0 --build-arg VERSION=$(VERSION) --file deploy/Containerfile --tag rowel:$(VERSION) .
+	buildah build --timestamp 0 --build-arg VERSION=$(VERSION) --file deploy/Containerfile --tag $(IMAGE) .
 
 COMMIT_TIME     = $(shell test -e .git && git log -1 --format=%ct || stat -c %Y go.mod)
 PACKAGE_VERSION = $(shell deploy/package/version.sh '$(VERSION)' $(COMMIT_TIME))

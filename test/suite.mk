@@ -64,7 +64,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurmcmd ./cmd/rowel/internal/slurmrest \
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
-LINTED_SCRIPTS = .ci/run test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
+LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release) \
 	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
@@ -133,7 +133,7 @@ test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compar
 	$(WITH_SLURM) go test -count=1 -v -parallel 6 -timeout 60m -run '^TestFidelity$$' ./test/differential -fidelity $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
-	kubernetes/test/kubelet/run.sh rowel:$(VERSION) $(TESTFLAGS)
+	kubernetes/test/kubelet/run.sh $(IMAGE) $(TESTFLAGS)
 
 test-release-candidate: ## run every suite of .ci/run and the long ones, or SUITES, with the release's flags; takes several hours
 	FAST= .ci/run $(or $(SUITES),-release)

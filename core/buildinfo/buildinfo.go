@@ -8,42 +8,67 @@ import (
 	"strings"
 )
 
-// archive is filled in by `git archive` (see .gitattributes): the output of `git describe`, if any, and the commit.
+// number is the version of this source: 1.2.0 in the commit of a release, and 1.2.0-dev in those that lead to it.
+//
+//go:embed version.txt
+var number string
+
+// archive is the commit, which `git archive` fills in (see .gitattributes). In a checkout it is a placeholder.
 //
 //go:embed archive.txt
 var archive string
 
-// Version returns the first of these that is known: linked, which `make` sets through the linker; the version of the
-// source archive; the module version or commit that Go recorded; "dev".
-func Version(linked string) string {
-	info, _ := debug.ReadBuildInfo()
-	return resolve(linked, archive, info)
-}
+// shownDigits is the length of a commit in a version. version.sh has the same.
+const shownDigits = 8
 
-func resolve(linked, archive string, info *debug.BuildInfo) string {
+// Version returns linked, which `make` sets through the linker, or else the source's version: "1.2.0" for a release,
+// and "1.2.0-dev+0123abcd" before it. A checkout with changes ends in "+0123abcd.dirty", also that of a release.
+// The part from "+" is absent if the build has not recorded its commit.
+func Version(linked string) string {
 	if linked != "" {
 		return linked
 	}
+	info, _ := debug.ReadBuildInfo()
+	return resolve(strings.TrimSpace(number), strings.TrimSpace(archive), info)
+}
+
+func resolve(number, archive string, info *debug.BuildInfo) string {
+	commit, modified := recordedCommit(info)
 	// The archive comes first: if it was unpacked in another repository, Go records that repository's commit.
-	for _, field := range strings.Fields(archive) {
-		if !strings.Contains(field, "%") { // not a placeholder
-			return field
-		}
+	if isCommit(archive) {
+		commit = archive
+		modified = false
 	}
+	switch {
+	case !isCommit(commit):
+		return number
+	case modified:
+		return number + "+" + commit[:shownDigits] + ".dirty"
+	case strings.HasSuffix(number, "-dev"):
+		return number + "+" + commit[:shownDigits]
+	default:
+		return number
+	}
+}
+
+// recordedCommit returns the commit of the checkout in which Go has built, or else that of a pseudo-version such as
+// v0.0.0-20260131120000-0123abcd4567, which `go install` records.
+func recordedCommit(info *debug.BuildInfo) (commit string, modified bool) {
 	if info == nil {
-		return "dev"
+		return "", false
 	}
-	if version := info.Main.Version; version != "" && version != "(devel)" {
-		return version
-	}
-	version, suffix := "dev", ""
+	commit = info.Main.Version[strings.LastIndex(info.Main.Version, "-")+1:]
 	for _, setting := range info.Settings {
-		switch {
-		case setting.Key == "vcs.revision":
-			version = setting.Value[:min(len(setting.Value), 7)]
-		case setting.Key == "vcs.modified" && setting.Value == "true":
-			suffix = "-dirty"
+		switch setting.Key {
+		case "vcs.revision":
+			commit = setting.Value
+		case "vcs.modified":
+			modified = setting.Value == "true"
 		}
 	}
-	return version + suffix
+	return commit, modified
+}
+
+func isCommit(text string) bool {
+	return len(text) >= shownDigits && strings.Trim(text, "0123456789abcdef") == ""
 }

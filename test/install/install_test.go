@@ -15,7 +15,7 @@ import (
 // The two top-level tests run in sequence, so that the second finds the dependencies in the build cache.
 func TestGoInstall(t *testing.T) {
 	binary := goInstall(t)
-	newMachine(t, binary).want(0, "rowel "+tag+" (", "version")
+	newMachine(t, binary).want(0, "rowel "+version+" (", "version")
 	for name, test := range map[string]func(*testing.T, machine){"with Go": withGo, "without Go": withoutGo} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -75,7 +75,7 @@ func withoutGo(t *testing.T, m machine) {
 
 func TestDebianPackage(t *testing.T) {
 	m := newMachine(t, unpackDeb(t))
-	m.want(0, "rowel "+tag+" (", "version")
+	m.want(0, "rowel "+version+" (", "version")
 	checkManualPages(t, m)
 	checkBashCompletion(t, m)
 	m.startCluster()

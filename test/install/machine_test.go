@@ -100,8 +100,8 @@ func (m machine) runJob(policy, runtime string) {
 		if p := s.Policy; p.Name != policy || p.Runtime != runtime || p.Fallbacks+p.Strikes > 0 || warned != (runtime == "native") {
 			m.t.Fatalf("status is %+v, want policy %s with runtime %s", s, policy, runtime)
 		}
-		if s.Controller.Version != tag {
-			m.t.Fatalf("the controller has version %q, want %q", s.Controller.Version, tag)
+		if s.Controller.Version != version {
+			m.t.Fatalf("the controller has version %q, want %q", s.Controller.Version, version)
 		}
 	}
 }

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	module = "github.com/rowelhq/rowel"
-	tag    = "v0.99.0"
+	module  = "github.com/rowelhq/rowel"
+	version = "0.99.0"
+	tag     = "v" + version
 )
 
 func must(t *testing.T, err error) {
@@ -71,7 +72,8 @@ func offlineShell(t *testing.T) shell {
 		"GOCACHE="+goEnv(t, "GOCACHE"), "GOMODCACHE="+modules, "GOPROXY=file://"+filepath.Join(modules, "cache", "download"))}
 }
 
-// publish returns a git repository with one tagged commit: the files of the working tree that are not ignored.
+// publish returns a git repository with one tagged commit: the files of the working tree that are not ignored, as a
+// release.
 func publish(t *testing.T) string {
 	root, err := testenv.SourceDir()
 	must(t, err)
@@ -79,11 +81,14 @@ func publish(t *testing.T) string {
 	s.run("git", "init", "-q")
 	s.run("git", "config", "core.compression", "0")
 	s.run("git", "--work-tree", root, "add", "-A")
+	number := filepath.Join(s.dir, "core", "buildinfo", "version.txt")
+	must(t, os.MkdirAll(filepath.Dir(number), 0o755))
+	must(t, os.WriteFile(number, []byte(version+"\n"), 0o644))
+	s.run("git", "add", number)
 	// If the working tree is itself a source archive, its version placeholder has been replaced.
 	placeholder := filepath.Join(s.dir, "core", "buildinfo", "archive.txt")
 	if _, err := os.Stat(filepath.Join(root, ".git")); errors.Is(err, fs.ErrNotExist) {
-		must(t, os.MkdirAll(filepath.Dir(placeholder), 0o755))
-		must(t, os.WriteFile(placeholder, []byte("$Format:%(describe:tags) %h$\n"), 0o644))
+		must(t, os.WriteFile(placeholder, []byte("$Format:%H$\n"), 0o644))
 		s.run("git", "add", placeholder)
 	}
 	// Fixed dates give equal trees the same commit, so that Go's build cache applies.
@@ -112,9 +117,9 @@ func unpackDeb(t *testing.T) string {
 	s.run("git", "-C", publish(t), "archive", "-o", filepath.Join(s.dir, "source.tar"), tag)
 	s.run("tar", "-xf", "source.tar")
 	s.run("make", "deb", "GOTOOLCHAIN=local")
-	deb := "bin/rowel_" + tag[1:] + "_" + goEnv(t, "GOARCH") + ".deb"
-	if got := s.run("dpkg-deb", "--field", deb, "Version"); got != tag[1:] {
-		t.Errorf("the package has version %q, want %q", got, tag[1:])
+	deb := "bin/rowel_" + version + "_" + goEnv(t, "GOARCH") + ".deb"
+	if got := s.run("dpkg-deb", "--field", deb, "Version"); got != version {
+		t.Errorf("the package has version %q, want %q", got, version)
 	}
 	s.run("dpkg-deb", "--extract", deb, root)
 	must(t, os.RemoveAll(s.dir))
