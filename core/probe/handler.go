@@ -8,7 +8,7 @@ import (
 // Handler serves /livez and /readyz, for the probe's own port and to be mounted on
 // another one. GET and HEAD answer 200 or 503 with one word as plain text; ?verbose
 // answers with a line for each check.
-func (p *Probe) Handler() http.Handler { return handler(p.answers.Load) }
+func (p *Probe) Handler() http.Handler { return handler(p.current) }
 
 func handler(answers func() *report) http.Handler {
 	mux := http.NewServeMux()

@@ -57,6 +57,7 @@ type Probe struct {
 	mu      sync.Mutex
 	checks  []fact                 // guarded by mu
 	answers atomic.Pointer[report] // replaced under mu, read by anybody
+	source  atomic.Pointer[source] // see Check.Follow; nil: none
 }
 
 // Check is one named fact that readiness needs. Checks made first weigh most: of several
@@ -64,6 +65,12 @@ type Probe struct {
 type Check struct {
 	probe *Probe
 	index int // in probe.checks
+}
+
+// source is a check whose word is read at every answer.
+type source struct {
+	index int // in the checks
+	word  func() Word
 }
 
 // fact is a check's name and word.
@@ -105,11 +112,31 @@ func (c *Check) Set(word Word) {
 	c.probe.update()
 }
 
+// Follow makes every answer call word while the check is OK, so that an OK cannot outlast a goroutine that hangs
+// before it has called Set. word must not block. One check of a probe can do this.
+func (c *Check) Follow(word func() Word) { c.probe.source.Store(&source{index: c.index, word: word}) }
+
 // Live returns the word of /livez: OK or Dead.
-func (p *Probe) Live() Word { return p.answers.Load().live.word }
+func (p *Probe) Live() Word { return p.current().live.word }
 
 // Ready returns the word of /readyz.
-func (p *Probe) Ready() Word { return p.answers.Load().ready.word }
+func (p *Probe) Ready() Word { return p.current().ready.word }
+
+// current returns the answers of this moment. It takes no lock.
+func (p *Probe) current() *report {
+	source := p.source.Load()
+	stored := p.answers.Load()
+	if source == nil || stored.checks[source.index].Word != OK {
+		return stored
+	}
+	word := source.word()
+	if word == OK {
+		return stored
+	}
+	checks := slices.Clone(stored.checks)
+	checks[source.index].Word = word
+	return answersFor(checks)
+}
 
 // update publishes the answers that follow from the checks. The caller holds mu, so that
 // changed hears of transitions in the order in which they happen.

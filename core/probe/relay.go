@@ -24,7 +24,7 @@ const (
 func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 	reports := json.NewEncoder(to)
 	for {
-		if err := reports.Encode(p.answers.Load().checks); err != nil {
+		if err := reports.Encode(p.current().checks); err != nil {
 			return fmt.Errorf("report to the probe server: %w", err)
 		}
 		select {

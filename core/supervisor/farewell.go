@@ -10,11 +10,10 @@ import (
 // its parent waits for it no longer than this.
 const farewellTime = time.Second
 
-// exitFunc returns the child's os.Exit, which says farewell first.
-func exitFunc(pipe *os.File) func(code int) {
+// farewellFunc returns the function with which the child says that.
+func farewellFunc(pipe *os.File) func(code int) {
 	return func(code int) {
 		_, _ = pipe.Write([]byte{byte(code)})
-		os.Exit(code)
 	}
 }
 

@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -22,6 +24,7 @@ const (
 	crashFD    = 3 // the first of exec.Cmd.ExtraFiles
 	farewellFD = 4 // takes one byte: the code with which the child ends
 	reportsFD  = 5 // takes what the child says of itself while it runs
+	logFD      = 6 // the parent's standard error
 )
 
 // Guarded is what Guard made of a process.
@@ -30,6 +33,23 @@ type Guarded struct {
 	Code     int            // the parent's exit code
 	Exit     func(code int) // how the child ends itself, in place of os.Exit
 	Reports  io.Writer      // takes what the child says of itself to the parent
+	Log      io.Writer      // for the child: the parent's standard error
+
+	// Farewell tells the parent with which code the child is about to end by itself, and has Exit's effect there.
+	Farewell func(code int)
+}
+
+// GuardOptions are the arguments of Guard, and further ones.
+type GuardOptions struct {
+	Logger    hclog.Logger
+	CrashCode int
+	Prepare   func(reports io.Reader) error
+
+	// Stderr, if it is set, gets the child's standard error line by line, and must not block. The runtime writes a
+	// crash there, and could otherwise never end the child while the log is blocked.
+	Stderr io.Writer
+	// FrozenAfter, if it is set, is the silence in its reports after which a blocked child is killed as if it had crashed.
+	FrozenAfter time.Duration
 }
 
 // Guard makes a tiny parent of this process, which runs the same command again as its
@@ -58,15 +78,20 @@ type Guarded struct {
 //
 // Call it on the main goroutine, first thing in main.
 func Guard(logger hclog.Logger, crashCode int, prepare func(reports io.Reader) error) (Guarded, error) {
+	return GuardWith(GuardOptions{Logger: logger, CrashCode: crashCode, Prepare: prepare})
+}
+
+// GuardWith is Guard with options.
+func GuardWith(o GuardOptions) (Guarded, error) {
 	if os.Getenv(guardEnv) != "" {
 		return becomeChild()
 	}
-	code, err := watchOver(logger, crashCode, prepare)
+	code, err := watchOver(o)
 	return Guarded{IsParent: true, Code: code}, err
 }
 
 // watchOver starts the child and returns the parent's exit code.
-func watchOver(logger hclog.Logger, crashCode int, prepare func(io.Reader) error) (int, error) {
+func watchOver(o GuardOptions) (int, error) {
 	// The kernel's death signal follows the thread that made the child, not the process.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -80,36 +105,96 @@ func watchOver(logger hclog.Logger, crashCode int, prepare func(io.Reader) error
 		return 0, err
 	}
 	defer reports.Close()
-	if err := prepare(reports); err != nil {
+	counted := &reportCounter{Reader: reports}
+	if err := o.Prepare(counted); err != nil {
 		reporter.Close()
 		return 0, err
 	}
-	child, crash, late, err := startChild(reporter)
+	stderr, awaitStderr, err := relayStderr(o.Stderr)
+	if err != nil {
+		reporter.Close()
+		return 0, err
+	}
+	child, crash, late, err := startChild(reporter, stderr)
+	if stderr != os.Stderr {
+		stderr.Close() // the child alone holds it now
+	}
 	if err != nil {
 		return 0, fmt.Errorf("start the supervised process: %w", err)
 	}
 	takePrecedence() // after the child was made, which shall have none
+
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
+	freeze := freezeDetector{pid: child.Process.Pid, limit: o.FrozenAfter, reports: counted}
+	looks := time.Tick(min(frozenEvery, o.FrozenAfter)) // nil for 0
+	stopping := false
 	for running := true; running; {
 		select {
 		case s := <-signals:
+			stopping = stopping || s == syscall.SIGTERM || s == syscall.SIGINT
 			_ = child.Process.Signal(s) // it has ended: Wait tells
 		case code := <-late:
 			return code, nil
+		case <-looks:
+			if reason := freeze.check(); reason != "" {
+				return o.endFrozen(child.Process, reason, stopping), nil
+			}
 		case err = <-ended:
 			running = false
 		}
 	}
+
+	awaitStderr()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return 0, fmt.Errorf("wait for the supervised process: %w", err)
 	}
 	code, crashed := judge(child.ProcessState.Sys().(syscall.WaitStatus), crash.headline())
 	if crashed != "" {
-		logger.Error(deathMessage, "kind", "crash", "error", crashed)
-		code = crashCode
+		bounded(logTime, func() { o.Logger.Error(deathMessage, "kind", "crash", "error", crashed) })
+		code = o.CrashCode
 	}
 	return code, nil
+}
+
+// endFrozen kills a child that is frozen, and returns the parent's exit code. It does not wait for the child, which the
+// kernel may keep.
+func (o GuardOptions) endFrozen(child *os.Process, reason string, stopping bool) int {
+	_ = child.Kill() // it has just ended
+	if stopping {
+		bounded(logTime, func() { o.Logger.Warn("stopping without waiting for the controller", "reason", reason) })
+		return 0
+	}
+	bounded(logTime, func() { o.Logger.Error(deathMessage, "kind", "frozen", "error", reason) })
+	return o.CrashCode
+}
+
+// relayStderr returns the standard error for a child, and a function that waits until what the child has written there
+// is passed on.
+func relayStderr(to io.Writer) (stderr *os.File, await func(), err error) {
+	if to == nil {
+		return os.Stderr, func() {}, nil
+	}
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, nil, err
+	}
+	relayed := make(chan struct{})
+	go func() {
+		defer close(relayed)
+		defer reader.Close()
+		lines := bufio.NewReader(reader)
+		for {
+			line, err := lines.ReadSlice('\n')
+			if len(line) > 0 {
+				_, _ = to.Write(line) // there is no other place to report that
+			}
+			if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+				return
+			}
+		}
+	}()
+	return writer, func() { bounded(crashWait, func() { <-relayed }) }, nil
 }
 
 // becomeChild makes the runtime write a crash to the parent's pipe as well as to
@@ -132,12 +217,20 @@ func becomeChild() (Guarded, error) {
 	}
 	syscall.CloseOnExec(farewellFD)
 	syscall.CloseOnExec(reportsFD)
-	return Guarded{Exit: exitFunc(os.NewFile(farewellFD, "farewell")), Reports: os.NewFile(reportsFD, "reports")}, nil
+	syscall.CloseOnExec(logFD)
+	farewell := farewellFunc(os.NewFile(farewellFD, "farewell"))
+	exit := func(code int) {
+		farewell(code)
+		os.Exit(code)
+	}
+	return Guarded{
+		Exit: exit, Farewell: farewell, Reports: os.NewFile(reportsFD, "reports"), Log: os.NewFile(logFD, "standard error"),
+	}, nil
 }
 
 // startChild runs this very executable again, even if its file has been replaced. It
 // takes reporter over: the child alone holds it then.
-func startChild(reporter *os.File) (*exec.Cmd, *crashReader, <-chan int, error) {
+func startChild(reporter, stderr *os.File) (*exec.Cmd, *crashReader, <-chan int, error) {
 	defer reporter.Close()
 	reader, writer, err := os.Pipe()
 	if err != nil {
@@ -156,8 +249,8 @@ func startChild(reporter *os.File) (*exec.Cmd, *crashReader, <-chan int, error) 
 		Env:         append(os.Environ(), guardEnv+"=1"),
 		Stdin:       os.Stdin,
 		Stdout:      os.Stdout,
-		Stderr:      os.Stderr,
-		ExtraFiles:  []*os.File{writer, farewellWriter, reporter},
+		Stderr:      stderr,
+		ExtraFiles:  []*os.File{writer, farewellWriter, reporter, os.Stderr},
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
 	}
 	if err := child.Start(); err != nil {

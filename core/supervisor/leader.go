@@ -7,7 +7,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // Restarts of a failing leader task wait between these, doubling, with jitter.
@@ -18,6 +20,9 @@ const (
 
 // LeaderTasks runs a set of tasks while this replica leads, and only then.
 type LeaderTasks struct {
+	// Loops supervises the tasks that are added afterwards. It may be nil.
+	Loops *watchdog.Watchdog
+
 	logger hclog.Logger
 	tasks  []leaderTask
 }
@@ -25,6 +30,7 @@ type LeaderTasks struct {
 type leaderTask struct {
 	name string
 	run  func(ctx context.Context) error
+	loop *watchdog.Loop
 }
 
 // NewLeaderTasks makes an empty set.
@@ -33,78 +39,65 @@ func NewLeaderTasks(logger hclog.Logger) *LeaderTasks {
 }
 
 // Add adds a task, before Run. Its ctx ends with the leadership, and it must return soon
-// after: the next leadership waits for it. A task that returns an error is started again
-// after a wait; one that returns nil is done until the next leadership.
+// after: it is not started again before that, while the other tasks are. A task that returns an
+// error is started again after a wait; one that returns nil is done until the next leadership.
 func (l *LeaderTasks) Add(name string, run func(ctx context.Context) error) {
-	l.tasks = append(l.tasks, leaderTask{name, run})
+	l.tasks = append(l.tasks, leaderTask{name: name, run: run, loop: l.Loops.Loop(name, watchdog.Leading)})
 }
 
 // Run follows the leadership channel until ctx is done or the channel is closed; true
 // means that this replica leads. It returns when no task runs any more. It never stops
 // receiving, also while tasks take long to end, so that it cannot hold up the sender.
 func (l *LeaderTasks) Run(ctx context.Context, leadership <-chan bool) error {
-	var (
-		leads bool
-		term  *term // the tasks that run, also while they end; nil when none does
-	)
-	defer func() {
-		if term != nil {
-			term.cancel()
-			<-term.ended
-		}
-	}()
-	for {
-		var ended <-chan struct{}
-		if term != nil {
-			ended = term.ended
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case now, open := <-leadership:
-			if !open {
-				return nil
-			}
-			leads = now
-		case <-ended:
-			term = nil
-		}
-		switch {
-		case leads && term == nil:
-			term = l.begin(ctx)
-		case !leads && term != nil:
-			term.cancel()
-		}
-	}
-}
-
-// term is one run of every task, from a leadership gained to the last task's return.
-type term struct {
-	cancel context.CancelFunc
-	ended  <-chan struct{} // closes when cancel was called and no task runs
-}
-
-func (l *LeaderTasks) begin(ctx context.Context) *term {
-	ctx, cancel := context.WithCancel(ctx)
+	// Each task has one goroutine, which takes the newest term from its channel whenever the task is not running.
 	var running sync.WaitGroup
-	for _, task := range l.tasks {
-		running.Go(func() { l.keepRunning(ctx, task) })
+	defer running.Wait()
+	terms := make([]chan context.Context, len(l.tasks))
+	for i, task := range l.tasks {
+		terms[i] = make(chan context.Context, 1)
+		defer close(terms[i])
+		running.Go(func() {
+			for term := range terms[i] {
+				l.keepRunning(term, task)
+			}
+		})
 	}
-	ended := make(chan struct{})
-	go func() {
-		<-ctx.Done()
-		running.Wait()
-		close(ended)
-	}()
-	return &term{cancel: cancel, ended: ended}
+
+	var endTerm context.CancelFunc // nil while this replica does not lead
+	for leads := range chans.Values(ctx, leadership) {
+		switch {
+		case leads && endTerm == nil:
+			endTerm = beginTerm(ctx, terms)
+		case !leads && endTerm != nil:
+			endTerm()
+			endTerm = nil
+		}
+	}
+	if endTerm != nil {
+		endTerm()
+	}
+	return nil
+}
+
+// beginTerm offers every task a new term, in place of one that it has not taken yet.
+func beginTerm(ctx context.Context, terms []chan context.Context) (end context.CancelFunc) {
+	term, end := context.WithCancel(ctx)
+	for _, next := range terms {
+		select {
+		case <-next:
+		default:
+		}
+		next <- term
+	}
+	return end
 }
 
 // keepRunning restarts a task that fails until it is done or the leadership is lost.
 func (l *LeaderTasks) keepRunning(ctx context.Context, task leaderTask) {
 	backoff := retry.New(minRestartWait, maxRestartWait, retry.HalfJitter)
-	for attempt := 1; ; attempt++ {
+	for attempt := 1; ctx.Err() == nil; attempt++ {
 		began := time.Now()
-		err := task.run(ctx)
+		err := task.loop.Run(ctx, task.run)
 		if err == nil || ctx.Err() != nil {
 			return
 		}

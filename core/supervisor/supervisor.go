@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // defaultStopTimeout is how long a part may take to stop before it is left behind.
@@ -28,6 +30,12 @@ type Part interface {
 type Supervisor struct {
 	// StopTimeout bounds the stop of each part. New sets 10 s.
 	StopTimeout time.Duration
+	// TaskGrace, if it is set, replaces StopTimeout for tasks, in a process that ends after Run. A task that takes longer
+	// is left behind with a warning and no error, and the remaining ones get a tenth of the time: they often hang on
+	// the same thing.
+	TaskGrace time.Duration
+	// Loops supervises the tasks that are added afterwards. It may be nil.
+	Loops *watchdog.Watchdog
 
 	logger  hclog.Logger
 	entries []entry
@@ -55,7 +63,8 @@ func (s *Supervisor) Add(name string, part Part) {
 // error, ends the process: a loop that is gone while the process lives on is the worst
 // of both.
 func (s *Supervisor) AddTask(name string, run func(ctx context.Context) error) {
-	s.Add(name, &task{run: run})
+	loop := s.Loops.Loop(name, watchdog.Background)
+	s.Add(name, &task{run: func(ctx context.Context) error { return loop.Run(ctx, run) }})
 }
 
 // Run starts the parts and blocks until ctx is done or a part fails, then stops what it
@@ -106,9 +115,20 @@ func (s *Supervisor) start(ctx context.Context, failed chan<- error) (started in
 // stop stops the first started parts, last first.
 func (s *Supervisor) stop(ctx context.Context, started int) error {
 	var problems []error
+	grace := s.TaskGrace
 	for i := started - 1; i >= 0; i-- {
 		e := s.entries[i]
-		if err := s.stopOne(context.WithoutCancel(ctx), e); err != nil {
+		_, isTask := e.part.(*task)
+		mayAbandon := isTask && grace > 0
+		limit := s.StopTimeout
+		if mayAbandon {
+			limit = grace
+		}
+		switch err := stopOne(context.WithoutCancel(ctx), e, limit); {
+		case mayAbandon && errors.Is(err, errStillRunning):
+			s.logger.Warn("stopping without waiting for a task", "task", e.name, "duration", limit)
+			grace = s.TaskGrace / 10
+		case err != nil:
 			problems = append(problems, fmt.Errorf("stop %s: %w", e.name, err))
 		}
 		e.cancel()
@@ -118,8 +138,8 @@ func (s *Supervisor) stop(ctx context.Context, started int) error {
 }
 
 // stopOne gives up on a Stop that ignores its ctx.
-func (s *Supervisor) stopOne(ctx context.Context, e entry) error {
-	ctx, cancel := context.WithTimeout(ctx, s.StopTimeout)
+func stopOne(ctx context.Context, e entry, limit time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	stopped := make(chan error, 1)
 	go func() { stopped <- e.part.Stop(ctx) }()
@@ -132,12 +152,15 @@ func (s *Supervisor) stopOne(ctx context.Context, e entry) error {
 	select {
 	case err := <-stopped:
 		return err
-	case <-time.After(s.StopTimeout / 10):
-		return fmt.Errorf("still running after %v", s.StopTimeout)
+	case <-time.After(limit / 10):
+		return fmt.Errorf("%w after %v", errStillRunning, limit)
 	}
 }
 
-var errEndedEarly = errors.New("exited unexpectedly")
+var (
+	errEndedEarly   = errors.New("exited unexpectedly")
+	errStillRunning = errors.New("still running")
+)
 
 // task makes a Part of a function.
 type task struct {
@@ -175,6 +198,6 @@ func (t *task) Stop(ctx context.Context) error {
 	case err := <-t.ended:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("still running: %w", ctx.Err())
+		return fmt.Errorf("%w: %w", errStillRunning, ctx.Err())
 	}
 }
