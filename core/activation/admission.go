@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -50,7 +51,9 @@ func (r *Registry) admit(ctx context.Context, job *core.Submission, describe fun
 	rules, view, err := r.acquireRules()
 	if errors.Is(err, ErrLoading) {
 		wait, cancel := context.WithTimeout(ctx, ruleWait)
+		resume := watchdog.Pause(ctx) // the loop that loads them is watched
 		r.Await(wait, core.PluginAdmission)
+		resume()
 		cancel()
 		rules, view, err = r.acquireRules()
 	}
@@ -89,6 +92,17 @@ func (r *Registry) admit(ctx context.Context, job *core.Submission, describe fun
 		r.offerToShadow(shadow, c)
 	}
 	return notes, nil
+}
+
+// ReadsGroups reports whether an active admission rule reads the groups of a job's user, or may once it has loaded.
+func (r *Registry) ReadsGroups() bool {
+	r.reconcile()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.ruleSlots, func(slot *core.PluginSlot) bool {
+		s := r.slots[slotKey{slot.Kind, slot.Name}]
+		return s == nil || s.guest == nil || slices.Contains(s.guest.plugin.Manifest().Inputs, abi.InputGroups)
+	})
 }
 
 // acquireRules returns the rules in their order, or an Unavailable error if one is not loaded. on_failure applies only

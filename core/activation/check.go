@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
@@ -22,8 +23,8 @@ func (r *Registry) testAgentCheck(ctx context.Context, view *state.View, a *core
 	if !chans.Await(ctx, r.loadToken) {
 		return context.Cause(ctx)
 	}
-	defer func() { r.loadToken <- struct{}{} }()
 	check, err := r.compile(ctx, view, a)
+	r.loadToken <- struct{}{} // the test reads the granted paths, which are often on a file server
 	if err != nil {
 		return err
 	}
@@ -37,7 +38,8 @@ func (r *Registry) testAgentCheck(ctx context.Context, view *state.View, a *core
 	if err := requireCommands(check, a); err != nil {
 		return err
 	}
-	if !grantedPathsExist(a.Grants) {
+	exist, _ := bounded.Call(ctx, &r.grantedPaths, func() (bool, error) { return grantedPathsExist(a.Grants), nil })
+	if !exist { // also if they hang: that may be why the check is being activated
 		return nil
 	}
 	if err := check.Configure(ctx, settingsOf(a)); err != nil {
@@ -63,7 +65,10 @@ func requireCommands(check *plugin.Plugin, a *core.Activation) error {
 func grantedPathsExist(grants []string) bool {
 	for _, grant := range grants {
 		path, isPath := strings.CutPrefix(grant, abi.GrantReadPrefix)
-		if _, err := os.Stat(path); isPath && err != nil {
+		if !isPath {
+			continue
+		}
+		if _, err := os.Stat(path); err != nil {
 			return false
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -49,7 +50,10 @@ type proposal struct {
 // loadAndTest provides a tested spare for an activation. It blocks while another plugin is being loaded. A proposed
 // activation must also pass the trial jobs.
 func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
-	if !chans.Await(ctx, r.loadToken) {
+	resume := watchdog.Pause(ctx) // a request may be compiling, which takes minutes under a CPU quota
+	hasToken := chans.Await(ctx, r.loadToken)
+	resume()
+	if !hasToken {
 		return context.Cause(ctx)
 	}
 	defer func() { r.loadToken <- struct{}{} }()

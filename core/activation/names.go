@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os/user"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 const (
@@ -210,7 +210,7 @@ func expandLists(lists []string) (hosts []string) {
 func hasBrackets(name string) bool { return strings.ContainsAny(name, "[]") }
 
 func isLocalUser(name string) bool {
-	_, err := user.Lookup(name)
+	_, err := nameservice.System().User(name)
 	return err == nil
 }
 

@@ -4,13 +4,16 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"aead.dev/minisign"
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -53,6 +56,9 @@ type Registry struct {
 	log       hclog.Logger
 	loadToken chan struct{} // holds a token while no plugin is being loaded or tested, which takes a core
 
+	behind       atomic.Bool // see IsBehind
+	grantedPaths bounded.Gate
+
 	mu              sync.Mutex
 	slots           map[slotKey]*slotState // guarded by mu
 	spares          []*guest               // guarded by mu; loaded but in no slot, the most recently used first
@@ -90,6 +96,7 @@ func New(config Config) *Registry {
 		findings: map[core.PluginKind]*core.ShadowFindings{}, clock: time.Now,
 	}
 	r.shadowed = make(chan *candidate, maxShadowed)
+	r.grantedPaths = bounded.Gate{Resource: "a granted path", Limit: 3 * time.Second}
 	r.loadToken <- struct{}{}
 	return r
 }
@@ -100,12 +107,14 @@ func (r *Registry) Run(ctx context.Context) error {
 	defer shadow.Wait()
 	shadow.Go(func() { r.runShadowRule(ctx) })
 	for ctx.Err() == nil {
+		watchdog.Busy(ctx)
 		view, missing := r.reconcile()
 		if len(missing) > 0 {
 			next := slices.MinFunc(missing, func(a, b *core.PluginSlot) int { return loadOrder(a) - loadOrder(b) })
 			r.prepareSlot(ctx, view, next)
 			continue
 		}
+		watchdog.Idle(ctx)
 		select {
 		case <-view.Changed():
 		case <-time.After(retry.UntilTick(firstRetry)):
@@ -131,6 +140,19 @@ func (r *Registry) prepareSlot(ctx context.Context, view *state.View, slot *core
 		r.log.Error("plugin activation failed, the previous version stays active",
 			"plugin", a.Name, "plugin_version", a.Version, "index", a.Index, "error", err)
 	}
+}
+
+// IsBehind reports whether a slot lacked its plugin when that was last checked. It takes no lock.
+func (r *Registry) IsBehind() bool { return r.behind.Load() }
+
+// LocalModules returns the SHA-256 of each policy of Config.Standby.
+func (r *Registry) LocalModules() (sums []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, policy := range r.config.Standby {
+		sums = append(sums, policy.SHA256())
+	}
+	return sums
 }
 
 // Changed returns a channel that closes when a slot gets another guest, or its plugin fails to load.

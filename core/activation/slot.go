@@ -96,6 +96,7 @@ func (r *Registry) reconcile() (view *state.View, missing []*core.PluginSlot) {
 		idle = append(idle, r.deactivate(s)...)
 		delete(r.slots, at)
 	}
+	r.behind.Store(!r.upToDate)
 	if moved {
 		r.notifyChanged()
 	}

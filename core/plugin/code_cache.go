@@ -68,8 +68,8 @@ func (c codeCache) store(ctx context.Context, metered []byte) (*engine, error) {
 }
 
 // lock waits while another process compiles the same module, and returns the function that ends this one's turn. It only
-// saves work, so it gives up on an error or after 20 seconds.
-func (c codeCache) lock(ctx context.Context) (unlock func()) {
+// saves work, so it gives up on an error or after 20 seconds. waiting is told when it sleeps, and when it stops.
+func (c codeCache) lock(ctx context.Context, waiting func(bool)) (unlock func()) {
 	file, err := os.Create(filepath.Join(filepath.Dir(c.dir), strings.Replace(buildPattern, "*", filepath.Base(c.dir), 1)))
 	if err != nil {
 		return func() {}
@@ -78,7 +78,9 @@ func (c codeCache) lock(ctx context.Context) (unlock func()) {
 		if ctx.Err() != nil || unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) != unix.EWOULDBLOCK {
 			break
 		}
+		waiting(true)
 		_, _ = unix.Poll(nil, 20) // 20 ms of real time, also under a test's virtual clock
+		waiting(false)
 	}
 	return func() { _, _ = os.Remove(file.Name()), file.Close() }
 }

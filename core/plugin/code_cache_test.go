@@ -151,10 +151,10 @@ func must(t *testing.T, err error) {
 
 func TestOneProcessAtATimeCompilesAModule(t *testing.T) {
 	root := t.TempDir()
-	unlock := openCodeCache(root, "a").lock(t.Context())
-	openCodeCache(root, "b").lock(t.Context())()
+	unlock := openCodeCache(root, "a").lock(t.Context(), func(bool) {})
+	openCodeCache(root, "b").lock(t.Context(), func(bool) {})()
 	second := make(chan func())
-	go func() { second <- openCodeCache(root, "a").lock(t.Context()) }()
+	go func() { second <- openCodeCache(root, "a").lock(t.Context(), func(bool) {}) }()
 	select {
 	case <-second:
 		t.Fatal("two hold the lock")

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -82,7 +81,7 @@ func instrument(ctx context.Context, module []byte) ([]byte, error) {
 
 // buildInChild has a child process fill the cache, and loads the result. The child outlives ctx, so that a caller that
 // has timed out finds the code at its next attempt. It ends with this process.
-func (h *Host) buildInChild(ctx context.Context, module []byte, sha string) (*engine, error) {
+func (h *Host) buildInChild(ctx context.Context, module []byte, sha string, progress *buildProgress) (*engine, error) {
 	began := time.Now()
 	var output bytes.Buffer
 	child := &exec.Cmd{
@@ -92,7 +91,7 @@ func (h *Host) buildInChild(ctx context.Context, module []byte, sha string) (*en
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
 	}
 	h.log.Info("compiling plugin", "sha256", sha)
-	err := h.runThrottled(child)
+	err := h.runThrottled(child, progress)
 	switch state := child.ProcessState; {
 	case state != nil && state.ExitCode() == exitInvalidModule:
 		return nil, errors.New(output.String())
@@ -110,12 +109,13 @@ func (h *Host) buildInChild(ctx context.Context, module []byte, sha string) (*en
 	return e, nil
 }
 
-func (h *Host) runThrottled(child *exec.Cmd) error {
-	runtime.LockOSThread() // the death signal follows the thread that started the child
-	defer runtime.UnlockOSThread()
+// runThrottled must be called on a locked thread, because the death signal follows the thread that started the child.
+func (h *Host) runThrottled(child *exec.Cmd, progress *buildProgress) error {
 	if err := child.Start(); err != nil {
 		return err
 	}
+	progress.child.Store(child.Process)
+	defer progress.child.Store(nil)
 	running, ended := context.WithCancel(context.Background())
 	var throttle sync.WaitGroup
 	throttle.Go(func() { h.pacer.Throttle(running, child.Process) })

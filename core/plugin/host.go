@@ -9,10 +9,12 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/plugin/internal/pace"
 )
 
@@ -73,6 +75,9 @@ type Host struct {
 	pacer    *pace.Pacer // nil without ShareCPU
 	compiler *[]string   // see CompileInChild; a pointer keeps Host comparable
 	shared   *sharedCode
+
+	hungBuilds atomic.Int32  // that watchBuild has left behind
+	notes      *bounded.Gate // for the files that Verify reads and writes
 }
 
 // Open returns a host and makes its cache directory.
@@ -87,6 +92,7 @@ func Open(_ context.Context, cfg Config) (*Host, error) {
 		log = hclog.NewNullLogger()
 	}
 	h := &Host{cacheDir: cfg.CacheDir, log: log, shared: &sharedCode{keeps: cfg.KeepSharedCode}}
+	h.notes = &bounded.Gate{Resource: "the plugin cache", Limit: cacheWait}
 	if cfg.ShareCPU {
 		h.pacer = pace.New()
 	}
@@ -172,27 +178,18 @@ func (h *Host) awaitBuild(ctx context.Context, module []byte, sha string) (*engi
 }
 
 // build compiles the module with a fuel counter in it, or loads it from the cache. A cache that cannot be read or
-// written only makes this slower.
+// written, or that hangs, only makes this slower.
 func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, error) {
 	h.compile.Lock()
 	defer h.compile.Unlock()
-	cache := openCodeCache(h.cacheDir, sha)
-	if h.cacheDir != "" {
-		if len(cache.files()) == 0 && ctx.Err() == nil {
-			defer cache.lock(ctx)()
+	if h.cacheDir != "" && !h.CacheHangs() {
+		e, err := h.watchBuild(ctx, func(ctx context.Context, progress *buildProgress) (*engine, error) {
+			return h.buildWithCache(ctx, module, sha, progress)
+		})
+		if !errors.Is(err, errCacheHangs) {
+			return e, err
 		}
-		if h.compiler == nil || cache.fitsHost() { // otherwise loading may compile
-			if e, err := cache.load(ctx); err == nil {
-				return e, nil
-			}
-		}
-		if h.compiler != nil && ctx.Err() == nil {
-			e, err := h.buildInChild(ctx, module, sha)
-			if !errors.Is(err, errCompilerUnavailable) || ctx.Err() != nil {
-				return e, err
-			}
-			h.log.Warn("compiling a plugin in this process", "sha256", sha, "error", err)
-		}
+		h.log.Warn("compiling without the plugin cache", "sha256", sha, "path", h.cacheDir, "error", err)
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -201,12 +198,37 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 	if err != nil {
 		return nil, err
 	}
-	if h.cacheDir != "" {
-		e, err := cache.store(ctx, metered)
-		if err == nil || ctx.Err() != nil {
+	return newEngine(ctx, metered, nil)
+}
+
+func (h *Host) buildWithCache(ctx context.Context, module []byte, sha string, progress *buildProgress) (*engine, error) {
+	cache := openCodeCache(h.cacheDir, sha)
+	if len(cache.files()) == 0 && ctx.Err() == nil {
+		defer cache.lock(ctx, progress.waiting.Store)()
+	}
+	if h.compiler == nil || cache.fitsHost() { // otherwise loading may compile
+		if e, err := cache.load(ctx); err == nil {
+			return e, nil
+		}
+	}
+	if h.compiler != nil && ctx.Err() == nil {
+		e, err := h.buildInChild(ctx, module, sha, progress)
+		if !errors.Is(err, errCompilerUnavailable) || ctx.Err() != nil {
 			return e, err
 		}
-		h.log.Debug("compiling without the plugin cache", "sha256", sha, "error", err)
+		h.log.Warn("compiling a plugin in this process", "sha256", sha, "error", err)
 	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	metered, err := instrument(ctx, module)
+	if err != nil {
+		return nil, err
+	}
+	e, err := cache.store(ctx, metered)
+	if err == nil || ctx.Err() != nil {
+		return e, err
+	}
+	h.log.Debug("compiling without the plugin cache", "sha256", sha, "error", err)
 	return newEngine(ctx, metered, nil)
 }

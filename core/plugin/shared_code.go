@@ -6,10 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
@@ -62,6 +66,7 @@ func withoutStamp(code []byte) ([]byte, stamp) {
 type sharedCode struct {
 	mu      sync.Mutex
 	engines map[[sha256.Size]byte]*sharedEngine // guarded by mu
+	builtAt map[string]time.Time                // guarded by mu; the recent builds, by their name in the cache
 
 	keeps bool                              // see Config.KeepSharedCode
 	kept  atomic.Pointer[[sha256.Size]byte] // the key of which it is a user itself
@@ -82,7 +87,9 @@ func (h *Host) engineFor(ctx context.Context, module, code []byte, sha string) (
 	}
 	shared := h.shared.use(ctx, key, nil)
 	if shared == nil {
+		h.shared.noteBuild(sha)
 		built, err := h.awaitBuild(ctx, code, sha)
+		h.shared.noteBuild(sha)
 		if err == nil {
 			err = linkWASI(ctx, built.runtime)
 			if err != nil {
@@ -106,6 +113,27 @@ func (h *Host) engineFor(ctx context.Context, module, code []byte, sha string) (
 		h.shared.leave(ctx, key)
 	}
 	return own, shared.symbols, nil
+}
+
+func (c *sharedCode) noteBuild(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.builtAt, func(_ string, at time.Time) bool { return time.Since(at) >= recentUse })
+	lazymap.Set(&c.builtAt, name, time.Now())
+}
+
+// needs reports whether a name in the cache is that of a recent build, or of code that loaded scripts share.
+func (c *sharedCode) needs(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if digits, isShared := strings.CutPrefix(name, SharedCodePrefix); isShared {
+		for key := range c.engines {
+			if hex.EncodeToString(key[:]) == digits {
+				return true
+			}
+		}
+	}
+	return time.Since(c.builtAt[name]) < recentUse
 }
 
 // use adds a user to the engine of a key. If there is none, that is built, which may be nil.

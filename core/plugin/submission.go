@@ -1,13 +1,11 @@
 package plugin
 
 import (
-	"os/user"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/usergroups"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -59,14 +57,12 @@ func AdmissionContext(spec *core.JobSpec, inputs []string, now time.Time) *abi.A
 // groupNames returns the job's group and then the user's other groups on this machine. A group without a name is
 // listed by its number.
 func groupNames(uid, gid uint32) []string {
-	groups := []string{strconv.FormatUint(uint64(gid), 10)}
-	if account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10)); err == nil {
-		others, _ := usergroups.IDs(account) // on failure, the job's group is all that is known
-		groups = append(groups, slices.DeleteFunc(others, func(id string) bool { return id == groups[0] })...)
-	}
-	for i, id := range groups {
-		if group, err := user.LookupGroupId(id); err == nil {
-			groups[i] = group.Name
+	names := nameservice.System()
+	groups := []string{names.GroupName(gid)}
+	others, _ := names.GroupIDs(uid) // on failure, the last known ones
+	for _, other := range others {
+		if other != gid {
+			groups = append(groups, names.GroupName(other))
 		}
 	}
 	return groups

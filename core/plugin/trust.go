@@ -13,6 +13,7 @@ import (
 	"aead.dev/minisign"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 )
 
 // Trust is the keys that verify minisign signatures. Without any, no signature is required.
@@ -54,17 +55,30 @@ func (h *Host) Verify(ctx context.Context, trust Trust, module []byte, signature
 		return refusal
 	}
 	sum := fmt.Sprintf("%x", sha256.Sum256(module))
+	built, _ := fs.ReadFile(embedded, "embedded/SHA256SUMS") // absent without make
+	listed := bytes.Contains(built, []byte(sum+"  bin/plugins/"))
+	shipped, err := bounded.Call(ctx, h.notes, func() (bool, error) { return h.isShipped(ctx, module, sum, listed), nil })
+	switch {
+	case listed, shipped:
+		return nil
+	case err != nil:
+		return err
+	}
+	return refusal
+}
+
+// isShipped looks for a module among the noted and the cached ones, unless it is listed in this binary, and notes it.
+func (h *Host) isShipped(ctx context.Context, module []byte, sum string, listed bool) bool {
 	note := filepath.Join(h.cacheDir, sum+".shipped")
 	if _, err := os.Stat(note); err == nil && h.cacheDir != "" {
-		return nil
+		return true
 	}
-	built, _ := fs.ReadFile(embedded, "embedded/SHA256SUMS") // absent without make
 	isCached := func(name string) bool { return len(module) > 0 && bytes.Equal(Shipped{}.Cached(ctx, name), module) }
-	if !bytes.Contains(built, []byte(sum+"  bin/plugins/")) && !slices.ContainsFunc(ShippedNames(), isCached) {
-		return refusal
+	if !listed && !slices.ContainsFunc(ShippedNames(), isCached) {
+		return false
 	}
 	if h.cacheDir != "" {
 		_ = os.WriteFile(note, nil, 0o600) // without it, the module needs "rowel plugin upgrade" after an upgrade
 	}
-	return nil
+	return true
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"github.com/rowelhq/rowel/core/internal/cputime"
 )
 
 var tenth = Quota{10 * time.Millisecond, 100 * time.Millisecond}
@@ -99,7 +101,7 @@ func TestThrottleStopsAndContinuesAChild(t *testing.T) {
 			if err != nil || time.Now().After(deadline) {
 				t.Fatalf("waiting for stopped=%v: %s (%v)", stopped, stat, err)
 			}
-			if bytes.Contains(stat, []byte(") T ")) == stopped && cpuTime(child.Process.Pid) > 0 {
+			if bytes.Contains(stat, []byte(") T ")) == stopped && cputime.Process(child.Process.Pid) > 0 {
 				break
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/internal/cputime"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -17,23 +18,15 @@ func (p *Pacer) Throttle(ctx context.Context, child *os.Process) {
 		quota, small := p.quota(time.Now())
 		if !small {
 			retry.Sleep(ctx, rereadAfter)
-			charged = cpuTime(child.Pid)
+			charged = cputime.Process(child.Pid)
 			continue
 		}
 		retry.Sleep(ctx, quota.Time/4)
 		_ = child.Signal(unix.SIGSTOP)     // signals fail only after its end
 		retry.Sleep(ctx, quota.Period/100) // the kernel updates a thread's CPU time when it stops
-		used := max(charged, cpuTime(child.Pid))
+		used := max(charged, cputime.Process(child.Pid))
 		retry.Sleep(ctx, p.Charge(time.Now(), used-charged))
 		charged = used
 		_ = child.Signal(unix.SIGCONT)
 	}
-}
-
-// cpuTime returns the CPU time of a process, or 0 if it has ended.
-func cpuTime(pid int) time.Duration {
-	const schedulerClock = 2 // see clock_getcpuclockid(3)
-	var used unix.Timespec
-	_ = unix.ClockGettime(int32(^pid<<3|schedulerClock), &used)
-	return time.Duration(used.Nano())
 }

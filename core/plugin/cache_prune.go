@@ -1,0 +1,52 @@
+package plugin
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"sync"
+	"time"
+)
+
+const (
+	// recentUse covers the time between the compilation of a module and the log entry that installs it.
+	recentUse = 15 * time.Second
+	// sharedCacheLife is how long code stays in a cache that is a symbolic link, which other processes may use.
+	sharedCacheLife = 7 * 24 * time.Hour
+)
+
+var codeName = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(` + SharedCodePrefix + `)?[0-9a-f]{64}$`)
+})
+
+// PruneCache deletes the machine code of all modules but those whose SHA-256 keep accepts, and returns how many it has
+// deleted. It spares the code that loaded scripts share, and what was loaded in the last seconds.
+func (h *Host) PruneCache(keep func(sha256 string) bool) (deleted int, err error) {
+	if h.cacheDir == "" {
+		return 0, nil
+	}
+	entries, err := os.ReadDir(h.cacheDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, nil
+	}
+	link, _ := os.Lstat(h.cacheDir) // ReadDir has the error
+	isShared := link != nil && link.Mode()&fs.ModeSymlink != 0
+	for _, entry := range entries {
+		name := entry.Name()
+		if !codeName().MatchString(name) || keep(name) || h.shared.needs(name) {
+			continue
+		}
+		if info, gone := entry.Info(); gone != nil || (isShared && time.Since(info.ModTime()) < sharedCacheLife) {
+			continue
+		}
+		if failed := os.RemoveAll(filepath.Join(h.cacheDir, name)); failed != nil {
+			err = errors.Join(err, failed)
+			continue
+		}
+		deleted++
+	}
+	removeAbandonedBuilds(h.cacheDir)
+	return deleted, err
+}
