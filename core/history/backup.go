@@ -28,7 +28,7 @@ func (h *History) AwaitComplete(ctx context.Context, index uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
 	for h.completeIndex() < index {
-		if err := h.Err(); err != nil {
+		if err := h.db.err(); err != nil {
 			return err
 		}
 		if !retry.Sleep(ctx, commitInterval/5) {

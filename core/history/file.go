@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -8,12 +9,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 )
 
 const remedy = "with the controller stopped, move it away; the controller creates a new file " +
@@ -29,10 +32,12 @@ type file struct {
 
 	// A panic can leave bbolt's own locks held, so callers wait on these instead.
 	writing, beginning sync.Mutex
+
+	readers bounded.Gate // requests must not pile up behind a file system that hangs
 }
 
 func openFile(path string, logger hclog.Logger) (*file, error) {
-	f := &file{logger: logger}
+	f := &file{logger: logger, readers: bounded.Gate{Resource: "the job history file", Limit: 10 * time.Second}}
 	err := verify(path)
 	if err == nil {
 		f.DB, err = bolt.Open(path, 0o600, &bolt.Options{
@@ -86,7 +91,7 @@ func (f *file) Close() error {
 func (f *file) transact(writable bool, do func(*bolt.Tx) error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer f.recoverCorruption(&err)
-	tx, err := f.begin(writable)
+	tx, err := f.awaitTurn(writable)
 	if err != nil {
 		return err
 	}
@@ -94,7 +99,17 @@ func (f *file) transact(writable bool, do func(*bolt.Tx) error) (err error) {
 	return do(tx)
 }
 
+// awaitTurn begins a transaction. A writer waits for as long as that takes, since the watchdog reports its loop.
+func (f *file) awaitTurn(writable bool) (*bolt.Tx, error) {
+	if writable {
+		return f.begin(true)
+	}
+	begin := func() (*bolt.Tx, error) { return f.begin(false) }
+	return bounded.Open(context.Background(), &f.readers, begin, func(tx *bolt.Tx) { _ = tx.Rollback() })
+}
+
 func (f *file) begin(writable bool) (tx *bolt.Tx, err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	f.beginning.Lock()
 	defer f.beginning.Unlock()
 	defer f.recoverCorruption(&err)

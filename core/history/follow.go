@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -65,7 +66,10 @@ type writer struct {
 func (f *writer) catchUp(ctx context.Context, view *state.View) error {
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
+		watchdog.Busy(ctx)
+		_ = f.history.Err() // finds a truncated file for WriteErr, also while no job ends
 		err := f.write(view, maxCommit)
+		watchdog.Idle(ctx)
 		if err == nil {
 			f.history.failed.Store(nil)
 			return nil

@@ -39,7 +39,9 @@ const (
 type gap struct {
 	found chan struct{} // has something once there is one; room for one
 
-	mu    sync.Mutex // guards all below
+	storing sync.Mutex // held while the fields and the file are changed, which can take as long as the disk hangs
+
+	mu    sync.Mutex // guards all below; a change needs both locks
 	open  bool
 	after uint64 // the index behind which it begins
 	torn  uint64 // how often something was found missing
@@ -53,8 +55,8 @@ func (h *gap) get() (after uint64, open bool, torn uint64) {
 
 // markGap notes that records may be missing behind an index.
 func (h *History) markGap(after uint64) error {
-	h.hole.mu.Lock()
-	defer h.hole.mu.Unlock()
+	h.hole.storing.Lock()
+	defer h.hole.storing.Unlock()
 	if h.hole.open {
 		after = min(after, h.hole.after)
 	}
@@ -64,6 +66,8 @@ func (h *History) markGap(after uint64) error {
 	if err != nil {
 		return fmt.Errorf("record a gap in the job history: %w", err)
 	}
+	h.hole.mu.Lock()
+	defer h.hole.mu.Unlock()
 	h.hole.open, h.hole.after = true, after
 	h.hole.torn++
 	chans.Notify(h.hole.found)
@@ -72,13 +76,15 @@ func (h *History) markGap(after uint64) error {
 
 // closeGap undoes tear unless something more was found missing since.
 func (h *History) closeGap(torn uint64) error {
-	h.hole.mu.Lock()
-	defer h.hole.mu.Unlock()
+	h.hole.storing.Lock()
+	defer h.hole.storing.Unlock()
 	if h.hole.torn != torn {
 		return nil
 	}
 	err := h.db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bucketMeta).Delete(keyHole) })
 	if err == nil {
+		h.hole.mu.Lock()
+		defer h.hole.mu.Unlock()
 		h.hole.open = false
 	}
 	return err

@@ -95,9 +95,10 @@ func (h *History) Close() error { return h.db.Close() }
 // read or written from then on, and Index stops before the next finished job.
 func (h *History) Err() error { return h.db.check() }
 
-// WriteErr returns why finished jobs are not being written: Err, or the failure of the last attempt.
+// WriteErr returns why finished jobs are not being written: Err as Run has last seen it, or the failure of the last
+// attempt. It reads memory only.
 func (h *History) WriteErr() error {
-	if err := h.Err(); err != nil {
+	if err := h.db.err(); err != nil {
 		return err
 	}
 	if err := h.failed.Load(); err != nil {

@@ -22,6 +22,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // Config is what an Archive is made of.
@@ -38,11 +40,14 @@ type Archive struct {
 	cluster string
 	logger  hclog.Logger
 	trouble atomic.Pointer[string] // why Run is behind; nil: it is not
+	readers chan struct{}          // holds a token for each running query
 }
 
 const (
 	maxConnections = 4
+	maxReaders     = maxConnections - 1 // so that queries cannot keep Run from copying
 	connectTimeout = 5 * time.Second
+	queryTimeout   = 10 * time.Minute // a report may read years of jobs
 )
 
 // Open returns the archive. It connects when it is first used, so that a database that is
@@ -54,6 +59,7 @@ func Open(c Config) (*Archive, error) {
 	}
 	config.MaxConns, config.MinConns = maxConnections, 0
 	config.ConnConfig.ConnectTimeout = connectTimeout
+	config.ConnConfig.LookupFunc = nameservice.Host
 	config.ConnConfig.RuntimeParams["application_name"] = "rowel"
 	// Named prepared statements, pgx's default, belong to a server connection, which a pooler such as PgBouncer changes
 	// between transactions. This mode sends the same binary parameters with unnamed statements.
@@ -64,7 +70,20 @@ func Open(c Config) (*Archive, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "accounting.postgres: %w", err)
 	}
-	return &Archive{pool: pool, cluster: c.Cluster, logger: c.Logger}, nil
+	return &Archive{pool: pool, cluster: c.Cluster, logger: c.Logger, readers: make(chan struct{}, maxReaders)}, nil
+}
+
+// beginQuery waits for a query's turn, and returns the context that bounds it. The caller calls end.
+func (a *Archive) beginQuery(ctx context.Context) (_ context.Context, end func(), _ error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	if !chans.Send(ctx, a.readers, struct{}{}) {
+		cancel()
+		return nil, nil, core.Errorf(core.Unavailable, "wait for other queries of the database: %w", context.Cause(ctx))
+	}
+	return ctx, func() {
+		cancel()
+		<-a.readers
+	}, nil
 }
 
 // Close drops the connections. Run must have returned.

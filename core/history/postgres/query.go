@@ -34,6 +34,11 @@ func (a *Archive) Each(ctx context.Context, filter history.Filter, each func(*co
 }
 
 func (a *Archive) read(ctx context.Context, filter history.Filter, limit string, each func(*core.Job)) error {
+	ctx, end, err := a.beginQuery(ctx)
+	if err != nil {
+		return err
+	}
+	defer end()
 	components, err := a.componentsOf(ctx, filter.IDs)
 	if err != nil {
 		return core.Errorf(core.Unavailable, "query the database for components: %w", err)

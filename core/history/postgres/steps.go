@@ -99,6 +99,11 @@ func (a *Archive) queueSteps(rows *pgx.Batch, steps []core.Step) error {
 func (a *Archive) Steps(
 	ctx context.Context, jobs []core.JobID, from core.StepKey, limit int,
 ) (steps []core.Step, more bool, err error) {
+	ctx, end, err := a.beginQuery(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	defer end()
 	rows, _ := a.pool.Query(ctx, `SELECT DISTINCT ON (job, attempt, step) record FROM rowel_steps
 		WHERE cluster = $1 AND job = ANY ($2) AND (job, attempt, step) >= ($3, $4, $5)
 		ORDER BY job, attempt, step, submitted_at DESC LIMIT $6`,
