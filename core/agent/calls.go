@@ -48,7 +48,7 @@ func (r *commandRuns) start(ctx context.Context, command program.Command, call *
 	run := &commandRun{done: make(chan struct{})}
 	r.byID[call.ID] = run
 	go func() { // bounded by the command's time-out
-		run.outcome = command.RunCall(context.WithoutCancel(ctx), call)
+		run.outcome, _ = command.RunCall(context.WithoutCancel(ctx), call) // a hang on a node is a finding about that node
 		if call.Retry && run.outcome.Error != "" {
 			r.forget(call.ID)
 		} else {

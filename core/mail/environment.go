@@ -3,12 +3,11 @@ package mail
 import (
 	"context"
 	"math"
-	"os/user"
-	"strconv"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/program"
 )
 
@@ -23,11 +22,7 @@ func (o *Office) environment(ctx context.Context, l letter) []string {
 	}
 	if job := l.job; job != nil {
 		variables.Set("CLUSTER_NAME", o.view().Rules().Spec().Slurm.ClusterName) // if it is set, jobs have it too
-		name := strconv.FormatUint(uint64(job.Spec.GID), 10)
-		if group, err := user.LookupGroupId(name); err == nil {
-			name = group.Name
-		}
-		variables.Set("JOB_GROUP", name)
+		variables.Set("JOB_GROUP", nameservice.System().GroupName(job.Spec.GID))
 		o.setComponentNodes(&variables, job)
 	}
 	if l.final {

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -77,6 +78,7 @@ func (o *Office) Run(ctx context.Context) error {
 func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 	seen, last := o.view(), time.Now()
 	for retry.Tick(ctx, o.every) {
+		watchdog.Busy(ctx)
 		view, now := o.view(), time.Now()
 		dropped := 0
 		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
@@ -93,6 +95,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 			o.log.Warn("mail dropped: the mail program is too slow", "letters", dropped)
 		}
 		seen, last = view, now
+		watchdog.Idle(ctx)
 	}
 }
 
@@ -116,6 +119,9 @@ func (o *Office) send(ctx context.Context, l letter) error {
 		cmd.Env = o.environment(ctx, l)
 		return nil
 	}})
+	if result.Delayed {
+		return core.Errorf(core.Unavailable, "%s", result.Failure())
+	}
 	if result.ExitCode != 0 {
 		return errors.New(result.Failure())
 	}

@@ -37,6 +37,9 @@ func (r *Runner) draft(ctx context.Context, command *core.ApplyActions, given []
 		r.refuseJoined(command, given, now)
 		return func() {}, nil
 	}
+	if r.PrepareAdmission != nil {
+		r.PrepareAdmission(ctx, r.jobsOf(command.Actions, given))
+	}
 	for {
 		var admission Admission = admitAll{}
 		if r.BeginAdmission != nil {
@@ -55,6 +58,22 @@ func (r *Runner) draft(ctx context.Context, command *core.ApplyActions, given []
 			return nil, err
 		}
 	}
+}
+
+// jobsOf returns the jobs that actions update or copy. For a new job it returns only the user.
+func (r *Runner) jobsOf(actions []core.Action, given []abi.Action) (jobs []*core.JobSpec) {
+	view := r.View()
+	for i, a := range actions {
+		if !needsDraft(a) {
+			continue
+		}
+		if job := view.Job(a.Job); job != nil {
+			jobs = append(jobs, job.Spec)
+		} else if a.Job == 0 {
+			jobs = append(jobs, &core.JobSpec{User: given[i].User, UID: core.DelegatedUID})
+		}
+	}
+	return jobs
 }
 
 // draftEach drafts each action on the state that those before it leave, so that a job can be requeued and then

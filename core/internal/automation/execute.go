@@ -16,8 +16,8 @@ import (
 // reconnectWait is how long a call waits for the agent of a node that is not down, as after a failover.
 const reconnectWait = 2 * time.Minute
 
-// execute runs a call once.
-func (x *Executor) execute(ctx context.Context, call *core.CommandCall) core.CommandOutcome {
+// execute runs a call once. delayed means that an outage has kept it from starting, so that it must be tried again.
+func (x *Executor) execute(ctx context.Context, call *core.CommandCall) (_ core.CommandOutcome, delayed bool) {
 	outcome, err := core.CommandOutcome{ID: call.ID}, error(nil)
 	if call.Power != "" {
 		call = x.beginStep(ctx, call)
@@ -27,18 +27,19 @@ func (x *Executor) execute(ctx context.Context, call *core.CommandCall) core.Com
 	case call.Command == core.MailCommand:
 		if job := x.View().Job(call.Job); job != nil {
 			err = x.Mail(ctx, job, call.Stdin)
+			delayed = core.KindOf(err) == core.Unavailable
 		}
 	case call.Command == core.SignalCommand:
 		err = x.signal(ctx, call)
 	case call.OnNode:
 		outcome, err = x.onNode(ctx, call)
 	default:
-		outcome, err = x.locally(ctx, call)
+		outcome, delayed, err = x.locally(ctx, call)
 	}
 	if err != nil {
-		return core.CommandOutcome{ID: call.ID, ExitCode: -1, Error: wire.ValidText(err.Error())}
+		return core.CommandOutcome{ID: call.ID, ExitCode: -1, Error: wire.ValidText(err.Error())}, delayed
 	}
-	return outcome
+	return outcome, delayed
 }
 
 // beginStep returns the command of a power step or a reboot for those nodes that are still in that step, or nil if
@@ -74,22 +75,26 @@ func (x *Executor) signal(ctx context.Context, call *core.CommandCall) error {
 			return core.Refuse(core.Conflict, "job_not_running", call.Job)
 		}
 		err := x.Signal(job, call.Signal, scopes[call.Stdin])
-		if core.KindOf(err) != core.Unavailable || time.Now().After(late) || !retry.Sleep(ctx, pace) {
+		kind := core.KindOf(err)
+		isTemporary := kind == core.Unavailable || kind == core.NotLeader // a new leader's dispatch may not have started yet
+		if !isTemporary || time.Now().After(late) || !retry.Sleep(ctx, pace) {
 			return err
 		}
 	}
 }
 
-func (x *Executor) locally(ctx context.Context, call *core.CommandCall) (core.CommandOutcome, error) {
+func (x *Executor) locally(ctx context.Context, call *core.CommandCall) (outcome core.CommandOutcome, delayed bool, _ error) {
 	at := slices.IndexFunc(x.Commands, func(c program.Command) bool { return c.Name == call.Command })
 	if at < 0 {
-		return core.CommandOutcome{}, core.Errorf(core.NotFound,
+		return outcome, false, core.Errorf(core.NotFound,
 			"undefined command %s: add a command block to the configuration of every controller", call.Command)
 	}
 	if call.Power == core.PoweringUp {
-		return x.Commands[at].RunCallWithFile(ctx, call, "SLURM_RESUME_FILE", resumeFile(x.View(), call.Nodes)), nil
+		outcome, delayed = x.Commands[at].RunCallWithFile(ctx, call, "SLURM_RESUME_FILE", resumeFile(x.View(), call.Nodes))
+	} else {
+		outcome, delayed = x.Commands[at].RunCall(ctx, call)
 	}
-	return x.Commands[at].RunCall(ctx, call), nil
+	return outcome, delayed, nil
 }
 
 // onNode runs a call on its node. A reboot that the agent cannot do falls back to the controller's command.
@@ -100,7 +105,9 @@ func (x *Executor) onNode(ctx context.Context, call *core.CommandCall) (core.Com
 		if reboot && (node == nil || node.Power.State != core.Rebooting || node.Agent != call.Agent) {
 			return core.CommandOutcome{ID: call.ID}, nil
 		}
+		began := time.Now()
 		outcome, err := x.RunOnNode(ctx, call)
+		late = late.Add(time.Since(began)) // the time in which the command ran is no wait for its agent
 		switch kind := core.KindOf(err); {
 		case err == nil && reboot && strings.HasPrefix(outcome.Error, "killed by"), kind == core.Unknown && reboot:
 			return core.CommandOutcome{ID: call.ID}, nil // by the shutdown
@@ -113,7 +120,7 @@ func (x *Executor) onNode(ctx context.Context, call *core.CommandCall) (core.Com
 		}
 		remote := *call
 		remote.OnNode = false
-		if outcome, missing := x.locally(ctx, &remote); missing == nil {
+		if outcome, _, missing := x.locally(ctx, &remote); missing == nil {
 			return outcome, nil
 		}
 		if core.KindOf(err) == core.Unavailable && !node.Down { // an earlier leader may have rebooted it

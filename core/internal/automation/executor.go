@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -116,19 +117,22 @@ func (x *Executor) Run(ctx context.Context) error {
 		r.cancel = cancel
 		group.Go(func() {
 			if call.Command == core.CheckCommand {
-				x.record(running, r, x.check(running, ctx, call))
+				x.record(running, r, x.check(running, ctx, call), false)
 			} else {
-				x.record(running, r, x.execute(running, call))
+				outcome, delayed := x.execute(running, call)
+				x.record(running, r, outcome, delayed)
 			}
 			chans.Notify(finished)
 		})
 	}
 	for {
+		watchdog.Busy(ctx)
 		view := x.View()
 		commands, count := x.step(view, launch)
 		for _, command := range commands {
 			x.propose(ctx, command)
 		}
+		watchdog.Idle(ctx)
 		if !wait(ctx, view, finished, count) {
 			return nil
 		}
@@ -278,8 +282,9 @@ func (x *Executor) launchInOrder(ready []*run, launch func(*run)) {
 	}
 }
 
-// record notes how one attempt of a run has ended. It has no effect if the run was stopped.
-func (x *Executor) record(ctx context.Context, r *run, outcome core.CommandOutcome) {
+// record notes how one attempt of a run has ended. It has no effect if the run was stopped. One that was delayed is
+// repeated even if its action has not asked for that, since its program has not run.
+func (x *Executor) record(ctx context.Context, r *run, outcome core.CommandOutcome, delayed bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	stopped := ctx.Err() != nil
@@ -292,7 +297,7 @@ func (x *Executor) record(ctx context.Context, r *run, outcome core.CommandOutco
 	if outcome.Error != "" {
 		x.Logger.Warn("command failed", "command", call.Command, "plugin", call.Slot, "nodes", call.Nodes, "run", call.ID, "error", outcome.Error)
 	}
-	if outcome.Error != "" && call.Retry {
+	if outcome.Error != "" && (call.Retry || delayed) {
 		// A long queue is repeated more slowly, at about ten runs a second.
 		delay := max(r.backoff.Next(), time.Duration(min(r.failures, 1))*time.Duration(len(x.runs))*pace)
 		r.failures, r.last, r.due = r.failures+1, outcome, x.Clock().Add(delay)

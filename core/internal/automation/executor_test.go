@@ -55,7 +55,7 @@ func (m *machine) pass(d time.Duration) (begun []string) {
 				call = m.beginStep(m.s.t.Context(), call)
 			}
 			if call == nil {
-				m.record(m.s.t.Context(), r, core.CommandOutcome{ID: r.call.ID})
+				m.record(m.s.t.Context(), r, core.CommandOutcome{ID: r.call.ID}, false)
 				continue
 			}
 			m.active[r], begun = call, append(begun, strings.TrimSpace(call.Command+" "+call.Nodes))
@@ -84,7 +84,7 @@ func (m *machine) exit(status func(*core.CommandCall) int32) {
 			outcome.Error = fmt.Sprint("exit status ", outcome.ExitCode)
 		}
 		if outcome.ExitCode >= 0 {
-			m.record(m.s.t.Context(), r, outcome)
+			m.record(m.s.t.Context(), r, outcome, false)
 			delete(m.active, r)
 		}
 	}
@@ -103,7 +103,7 @@ func (m *machine) inState(state core.RunState) (ids []string) {
 
 func TestCommandGetsItsInput(t *testing.T) {
 	x := &Executor{Commands: []program.Command{{Name: "x", Argv: []string{"/bin/sh", "-c", `echo "$ROWEL_IDEMPOTENCY_KEY $0 $(cat)"`}}}}
-	outcome := x.execute(t.Context(), &core.CommandCall{ID: "7", Command: "x", Nodes: "n[1-2]", Stdin: "$HOME"})
+	outcome, _ := x.execute(t.Context(), &core.CommandCall{ID: "7", Command: "x", Nodes: "n[1-2]", Stdin: "$HOME"})
 	if outcome != (core.CommandOutcome{ID: "7", Output: "7 n[1-2] $HOME\n"}) {
 		t.Errorf("outcome %+v", outcome)
 	}
@@ -116,15 +116,15 @@ func TestRebootFallsBackToTheController(t *testing.T) {
 	x.RunOnNode = func(context.Context, *core.CommandCall) (core.CommandOutcome, error) {
 		return core.CommandOutcome{}, core.Errorf(core.NotFound, "the agent lacks it")
 	}
-	if outcome := x.execute(t.Context(), call); outcome.Error != "the agent lacks it" {
+	if outcome, _ := x.execute(t.Context(), call); outcome.Error != "the agent lacks it" {
 		t.Errorf("without any command: %+v", outcome)
 	}
 	x.Commands = []program.Command{{Name: core.RebootCommand, Argv: []string{"/bin/echo"}}}
-	if outcome := x.execute(t.Context(), call); outcome.Output != "n0\n" {
+	if outcome, _ := x.execute(t.Context(), call); outcome.Output != "n0\n" {
 		t.Errorf("with the controller's command: %+v", outcome)
 	}
 	s.boot("n0")
-	if outcome := x.execute(t.Context(), call); outcome.Output != "" || s.node("n0").DrainReason != "kernel" {
+	if outcome, _ := x.execute(t.Context(), call); outcome.Output != "" || s.node("n0").DrainReason != "kernel" {
 		t.Errorf("after the reboot: %+v, node %+v", outcome, s.node("n0"))
 	}
 }
@@ -162,7 +162,7 @@ func TestResumeCommandLearnsItsJobs(t *testing.T) {
 	s.pass(0)
 	x := s.executor()
 	x.Commands = []program.Command{{Name: "resume", Argv: []string{"/bin/sh", "-c", `echo "$SLURM_RESUME_FILE"; cat "$SLURM_RESUME_FILE"`}}}
-	outcome := x.execute(t.Context(), slices.Collect(s.store.View().CommandCalls())[0])
+	outcome, _ := x.execute(t.Context(), slices.Collect(s.store.View().CommandCalls())[0])
 	path, text, _ := strings.Cut(outcome.Output, "\n")
 	var file struct {
 		All  string `json:"all_nodes_resume"`

@@ -75,6 +75,8 @@ type Runner struct {
 	PerMinute    int          // actions on jobs and nodes; 0: no limit
 
 	BeginAdmission func(context.Context) (Admission, error) // nil: there are no admission rules
+	// PrepareAdmission looks up the owners of jobs before BeginAdmission takes a lock. It may be nil.
+	PrepareAdmission func(context.Context, []*core.JobSpec)
 
 	// Shadow, if set, is told of the actions instead of the cluster. The plugin's state is then kept in memory.
 	Shadow func(core.ShadowFinding)

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -27,6 +28,7 @@ const (
 	proposeTimeout = 10 * time.Second
 	lostWarning    = time.Hour // for how long status tells of lost events
 	skippedWarning = 24 * time.Hour
+	waitWarning    = 5 * time.Second // after which status tells of actions that wait
 )
 
 // Plugins supplies the loaded automations.
@@ -51,12 +53,20 @@ type Supervisor struct {
 	PerMinute    int
 	Logger       hclog.Logger
 
-	BeginAdmission func(context.Context) (Admission, error)
+	BeginAdmission   func(context.Context) (Admission, error)
+	PrepareAdmission func(context.Context, []*core.JobSpec)
 
 	mu      sync.Mutex
 	actions map[[2]string]uint64  // guarded by mu; by slot and kind
 	lost    map[string]time.Time  // guarded by mu; by slot
 	skipped map[string]skippedJob // guarded by mu; by slot: the last
+	waiting map[string]retrying   // guarded by mu; by slot: those whose last actions met a temporary error
+}
+
+// retrying is why an automation's call is being repeated.
+type retrying struct {
+	cause error
+	since time.Time
 }
 
 // skippedJob is a job for which an automation fails.
@@ -99,6 +109,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 		}
 	}()
 	for ctx.Err() == nil {
+		watchdog.Busy(ctx)
 		changed, view := s.Plugins.Changed(), s.View()
 		slots := slices.Collect(maps.Keys(all)) // a restore can remove one
 		for _, slot := range view.PluginSlots(core.PluginAutomation) {
@@ -119,6 +130,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 			}
 			all[slot] = running{guest, activation.Index, s.start(ctx, slot, activation, guest, release)}
 		}
+		watchdog.Idle(ctx)
 		select {
 		case <-changed:
 		case <-time.After(minTimer): // a plugin that is activated again stays loaded
@@ -133,6 +145,7 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 		Slot: slot, Activation: a, Inputs: guest.Manifest().Inputs, View: s.View, Proposer: s, Measurements: s.Measurements,
 		Listener: s.Listener, PerMinute: s.PerMinute, Actions: func(kind string) { s.count(slot, kind) },
 		Runs: s.Runs, BeginAdmission: s.BeginAdmission, Isolation: isolation{Supervisor: s, slot: slot, guest: guest},
+		PrepareAdmission: s.PrepareAdmission,
 	}
 	r.React = func(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
 		answer, fault, err = s.React(ctx, guest, request)
@@ -152,7 +165,8 @@ func (s *Supervisor) start(ctx context.Context, slot string, a core.Activation, 
 	go func() {
 		defer close(done)
 		defer release()
-		s.drive(ctx, r)
+		defer s.noteWait(slot, nil)
+		watchdog.Beside(ctx, "automation "+slot, func(ctx context.Context) { s.drive(ctx, r) })
 	}()
 	return func() { cancel(); <-done }
 }
@@ -167,9 +181,17 @@ func (s *Supervisor) drive(ctx context.Context, r *Runner) {
 			r.restartDeadlines(now)
 		}
 		before = now
+		watchdog.Busy(ctx)
+		isDue := !now.Before(r.notBefore)
 		again, err := r.Step(ctx, now)
-		if err != nil && ctx.Err() == nil && core.KindOf(err) != core.Conflict {
-			s.Logger.Warn("actions not committed, retrying", "plugin", r.Activation.Name, "error", err)
+		watchdog.Idle(ctx)
+		switch {
+		case err != nil && ctx.Err() == nil && core.KindOf(err) != core.Conflict:
+			if s.noteWait(r.Slot, err) {
+				s.Logger.Warn("actions not committed, retrying", "plugin", r.Activation.Name, "error", err)
+			}
+		case isDue:
+			s.noteWait(r.Slot, nil)
 		}
 		if r.Lost > lost {
 			s.noteLost(r.Slot)
@@ -203,6 +225,23 @@ func (s *Supervisor) count(slot, kind string) {
 	lazymap.Set(&s.actions, [2]string{slot, kind}, s.actions[[2]string{slot, kind}]+1)
 }
 
+// noteWait records why an automation's actions wait, or with nil that they do not. It reports whether the cause is new.
+func (s *Supervisor) noteWait(slot string, cause error) (isNew bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before, waited := s.waiting[slot]
+	switch {
+	case cause == nil:
+		delete(s.waiting, slot)
+		return false
+	case !waited:
+		lazymap.Set(&s.waiting, slot, retrying{cause: cause, since: s.Clock()})
+		return true
+	}
+	s.waiting[slot] = retrying{cause: cause, since: before.since}
+	return core.CodeOf(cause) != core.CodeOf(before.cause) || core.KindOf(cause) != core.KindOf(before.cause)
+}
+
 func (s *Supervisor) noteLost(slot string) {
 	s.Logger.Warn("automation has lost events", "plugin", slot)
 	s.mu.Lock()
@@ -227,6 +266,11 @@ func (s *Supervisor) Warnings() (warnings []string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for _, slot := range slices.Sorted(maps.Keys(s.waiting)) {
+		if w := s.waiting[slot]; s.Clock().Sub(w.since) >= waitWarning {
+			warnings = append(warnings, fmt.Sprintf("automation %s waits, and its actions are retried: %v", slot, w.cause))
+		}
+	}
 	for _, slot := range slices.Sorted(maps.Keys(s.skipped)) {
 		if last := s.skipped[slot]; s.Clock().Sub(last.at) < skippedWarning {
 			warnings = append(warnings, fmt.Sprintf("automation %s fails for job %d, and has skipped its events: %v", slot, last.job, last.cause))

@@ -157,7 +157,10 @@ func TestAutomationActsLikeAnOperator(t *testing.T) {
 	s.wants(job, core.JobRunning)
 	do(abi.Action{Kind: abi.ActionUpdate, Set: &abi.Amendment{TimeSeconds: new(uint64(7200))}})
 	do(abi.Action{Kind: abi.ActionSignal, Signal: 10, Scope: abi.ScopeScript})
-	m.exit(func(call *core.CommandCall) int32 { return m.execute(t.Context(), call).ExitCode })
+	m.exit(func(call *core.CommandCall) int32 {
+		outcome, _ := m.execute(t.Context(), call)
+		return outcome.ExitCode
+	})
 	if want := fmt.Sprint(job, 10, wire.SignalScope_SIGNAL_SCOPE_SCRIPT); s.job(job).Spec.TimeLimit != 2*time.Hour || !slices.Equal(signals, []string{want}) {
 		t.Errorf("limit %v, signals %q", s.job(job).Spec.TimeLimit, signals)
 	}

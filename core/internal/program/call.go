@@ -10,13 +10,15 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// RunCall runs the command for a call of an automation or for a reboot.
-func (c *Command) RunCall(ctx context.Context, call *core.CommandCall) core.CommandOutcome {
+// RunCall runs the command for a call of an automation or for a reboot. For delayed, see Result.
+func (c *Command) RunCall(ctx context.Context, call *core.CommandCall) (_ core.CommandOutcome, delayed bool) {
 	return c.runCall(ctx, call, Call{})
 }
 
 // RunCallWithFile is RunCall with a variable that names a temporary file, which only the command's user can read.
-func (c *Command) RunCallWithFile(ctx context.Context, call *core.CommandCall, variable string, content []byte) core.CommandOutcome {
+func (c *Command) RunCallWithFile(
+	ctx context.Context, call *core.CommandCall, variable string, content []byte,
+) (_ core.CommandOutcome, delayed bool) {
 	var path string
 	return c.runCall(ctx, call, Call{
 		Prepare: func(cmd *exec.Cmd) error {
@@ -36,7 +38,7 @@ func (c *Command) RunCallWithFile(ctx context.Context, call *core.CommandCall, v
 	})
 }
 
-func (c *Command) runCall(ctx context.Context, call *core.CommandCall, run Call) core.CommandOutcome {
+func (c *Command) runCall(ctx context.Context, call *core.CommandCall, run Call) (_ core.CommandOutcome, delayed bool) {
 	run.Stdin, run.Detach = call.Stdin, true
 	run.Env = []string{"ROWEL_IDEMPOTENCY_KEY=" + call.ID, "ROWEL_NODES=" + call.Nodes, "ROWEL_AUTOMATION=" + call.Slot}
 	if call.OnNode {
@@ -46,5 +48,5 @@ func (c *Command) runCall(ctx context.Context, call *core.CommandCall, run Call)
 	}
 	result := c.Run(ctx, run)
 	output := strings.ToValidUTF8(result.Stdout[:min(len(result.Stdout), core.MaxCommandOutputBytes)], "")
-	return core.CommandOutcome{ID: call.ID, ExitCode: int32(result.ExitCode), Error: result.Failure(), Output: output}
+	return core.CommandOutcome{ID: call.ID, ExitCode: int32(result.ExitCode), Error: result.Failure(), Output: output}, result.Delayed
 }

@@ -1,20 +1,20 @@
 package program
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
-	"os/user"
 	"runtime"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/usergroups"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // runGroup runs cmd and kills its process group when ctx is done, and unless detach is set also when it exits.
@@ -45,36 +45,49 @@ func runGroup(ctx context.Context, cmd *exec.Cmd, detach bool) (killed bool, _ e
 	return killed, nil
 }
 
-// lookupUser finds a user by name or uid. The credential is nil for the daemon's own user.
-func lookupUser(name string) (*user.User, *syscall.Credential, error) {
+// lookupUser finds a user by name or uid. The credential is nil for the daemon's own user. During an outage of the name
+// service it returns the last known account.
+func lookupUser(name string) (nameservice.User, *syscall.Credential, error) {
+	names := nameservice.System()
 	if name == "" {
-		account, _ := user.Current() // a container's uid may have no name
-		return cmp.Or(account, &user.User{HomeDir: "/"}), nil, nil
+		account, _ := names.UserByID(uint32(os.Getuid())) // a container's uid may have no name
+		if account.Name == "" {
+			account.Home = "/"
+		}
+		return account, nil, nil
 	}
-	lookup := user.Lookup
-	if _, err := strconv.Atoi(name); err == nil {
-		lookup = user.LookupId
+	account, err := findUser(names, name)
+	switch {
+	case account.Name == "":
+		return account, nil, err
+	case int(account.UID) == os.Geteuid():
+		return account, nil, nil
+	case os.Geteuid() != 0:
+		return account, nil, fmt.Errorf("running as user %s requires a daemon that runs as root", name)
 	}
-	account, err := lookup(name)
-	if err != nil || account.Uid == strconv.Itoa(os.Geteuid()) {
+	groups, err := names.GroupIDs(account.UID)
+	if groups == nil && err != nil {
 		return account, nil, err
 	}
-	if os.Geteuid() != 0 {
-		return nil, nil, fmt.Errorf("running as user %s requires a daemon that runs as root", name)
+	return account, &syscall.Credential{Uid: account.UID, Gid: account.GID, Groups: groups}, nil
+}
+
+func findUser(names *nameservice.Resolver, name string) (nameservice.User, error) {
+	if uid, err := strconv.ParseUint(name, 10, 32); err == nil {
+		return names.UserByID(uint32(uid))
 	}
-	groups, err := usergroups.IDs(account)
-	if err != nil {
-		return nil, nil, err
-	}
-	var ids []uint32
-	for _, text := range append([]string{account.Uid, account.Gid}, groups...) {
-		id, err := strconv.ParseUint(text, 10, 32)
-		if err != nil {
-			return nil, nil, fmt.Errorf("user %s: %w", name, err)
-		}
-		ids = append(ids, uint32(id))
-	}
-	return account, &syscall.Credential{Uid: ids[0], Gid: ids[1], Groups: ids[2:]}, nil
+	return names.User(name)
+}
+
+// abandonedRuns counts, by program, the runs that Run has left behind because they hang. Each holds a thread, and Go
+// ends a process that has 10,000.
+var abandonedRuns sync.Map
+
+const maxAbandonedRuns = 64
+
+func abandonedRunsOf(program string) *atomic.Int32 {
+	count, _ := abandonedRuns.LoadOrStore(program, new(atomic.Int32))
+	return count.(*atomic.Int32)
 }
 
 // limitedBuffer keeps the first bytes of a stream and calls overflow if there are more. It then keeps only an

@@ -5,9 +5,11 @@ package program
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unicode/utf8"
@@ -15,6 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
 // Command is a program of the configuration.
@@ -60,10 +64,18 @@ type Result struct {
 	Error          string // why it did not exit by itself
 	Stdout, Stderr string // valid UTF-8
 	InvalidUTF8    bool   // some bytes of those were replaced
+
+	// Delayed means that the program was not started because something hangs. Another attempt is safe, and may succeed.
+	Delayed bool
 }
 
 // Failed returns the result of a command that did not exit by itself.
 func Failed(reason string) Result { return Result{ExitCode: -1, Error: reason} }
+
+// delayed returns the result of a command that something has kept from starting.
+func delayed(reason string) Result {
+	return Result{ExitCode: -1, Error: "cannot start: " + reason, Delayed: true}
+}
 
 // Failure describes a run that did not exit with 0, and is empty for one that did.
 func (r *Result) Failure() string {
@@ -79,12 +91,14 @@ func (r *Result) Failure() string {
 func (c *Command) Run(ctx context.Context, call Call) Result {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.Limit(), fmt.Errorf("timed out after %v", c.Limit()))
 	defer cancel()
+	abandoned := abandonedRunsOf(c.Argv[0])
+	if abandoned.Load() >= maxAbandonedRuns {
+		return delayed("too many earlier runs of " + c.Argv[0] + " hang; check its file system")
+	}
+	var prepared atomic.Bool
 	done := make(chan Result, 1)
 	go func() {
-		result, err := c.execute(ctx, &call)
-		if err != nil {
-			result = Failed("cannot start: " + err.Error())
-		}
+		result := c.prepareAndExecute(ctx, &call, &prepared)
 		if call.Finally != nil {
 			call.Finally()
 		}
@@ -99,16 +113,43 @@ func (c *Command) Run(ctx context.Context, call Call) Result {
 	case result := <-done:
 		return result
 	case <-time.After(KillWait):
-		return Failed(context.Cause(ctx).Error() + " and cannot be killed")
 	}
+	abandoned.Add(1)
+	go func() {
+		<-done
+		abandoned.Add(-1)
+	}()
+	if !prepared.Load() { // it cannot start any more, because ctx is done
+		return delayed(context.Cause(ctx).Error() + "; check the file system of " + c.Argv[0])
+	}
+	return Failed(context.Cause(ctx).Error() + " and cannot be killed")
+}
+
+// prepareAndExecute sets prepared before it starts the process.
+func (c *Command) prepareAndExecute(ctx context.Context, call *Call, prepared *atomic.Bool) Result {
+	cmd, err := c.prepare(call)
+	for errors.Is(err, nameservice.ErrNoAnswer) {
+		if !retry.Sleep(ctx, time.Second) {
+			return delayed("user " + c.User + ": " + err.Error())
+		}
+		cmd, err = c.prepare(call)
+	}
+	if err != nil {
+		return Failed("cannot start: " + err.Error())
+	}
+	prepared.Store(true)
+	if ctx.Err() != nil {
+		return delayed(context.Cause(ctx).Error())
+	}
+	result, err := c.execute(ctx, cmd, call)
+	if err != nil {
+		return Failed("cannot start: " + err.Error())
+	}
+	return result
 }
 
 // execute runs the command until it exits or ctx is done. An error means that it did not start.
-func (c *Command) execute(ctx context.Context, call *Call) (result Result, _ error) {
-	cmd, err := c.prepare(call)
-	if err != nil {
-		return result, err
-	}
+func (c *Command) execute(ctx context.Context, cmd *exec.Cmd, call *Call) (result Result, _ error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	limit := cmp.Or(c.MaxOutput, 2<<20)
@@ -148,7 +189,7 @@ func (c *Command) prepare(call *Call) (*exec.Cmd, error) {
 	if call.Stdin != "" {
 		cmd.Stdin = strings.NewReader(call.Stdin)
 	}
-	cmd.Env = append([]string{"HOME=" + account.HomeDir, "USER=" + account.Username, "PATH=" + c.Path()}, call.Env...)
+	cmd.Env = append([]string{"HOME=" + account.Home, "USER=" + account.Name, "PATH=" + c.Path()}, call.Env...)
 	cmd.Env = append(cmd.Env, environ.List(c.Env)...)
 	if call.Prepare != nil {
 		err = call.Prepare(cmd)
