@@ -17,11 +17,12 @@ import (
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // lookupTimeout bounds the name lookups for the default listen address.
-const lookupTimeout = 2 * time.Second
+const lookupTimeout = 12 * time.Second
 
 // linkEndpoint is this agent's side of direct links.
 type linkEndpoint struct {
@@ -85,7 +86,7 @@ func sourceAddress(ctx context.Context, controllers []string) net.IP {
 		if strings.HasPrefix(controller, "unix:") {
 			continue
 		}
-		conn, err := (&net.Dialer{}).DialContext(ctx, "udp", strings.TrimPrefix(controller, "http://"))
+		conn, err := new(nameservice.Dialer).DialContext(ctx, "udp", strings.TrimPrefix(controller, "http://"))
 		if err != nil {
 			source = nil
 			continue

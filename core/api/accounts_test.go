@@ -6,91 +6,79 @@ import (
 	"io/fs"
 	"net/http"
 	"os/user"
+	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-func TestCachedLookupsExpire(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var cache expiring[int, int]
-		lookups := 0
-		get := func(key int) int {
-			value, _ := cache.get(key, time.Second, func() (int, error) { lookups++; return lookups, nil })
-			return value
-		}
-		if got := [...]int{get(1), get(2), get(1)}; got != [...]int{1, 2, 1} {
-			t.Errorf("within a second: %v", got)
-		}
-		if time.Sleep(time.Second); get(1) != 3 {
-			t.Error("an expired value was used")
-		}
-		for key := range 2 * maxAccounts {
-			get(key)
-		}
-		if len(cache.known) > maxAccounts {
-			t.Errorf("the cache has %d entries", len(cache.known))
-		}
-	})
+// fakeNames is the machine's name service, with the answers that a test has set in place of its own.
+type fakeNames struct {
+	system     *nameservice.Resolver
+	byName     answers[string, nameservice.User]
+	byUID      answers[uint32, nameservice.User]
+	gids       answers[string, nameservice.Group]
+	groupNames answers[uint32, nameservice.Group]
+	groups     answers[uint32, []uint32]
 }
 
-func TestFailedLookupsAreRepeatedAndKeepTheLastValue(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var cache expiring[int, int]
-		errDown := errors.New("down")
-		expect := func(when string, lookup func() (int, error), want int, wantErr error) {
-			if got, err := cache.get(1, time.Minute, lookup); got != want || !errors.Is(err, wantErr) {
-				t.Errorf("%s: got %d, %v, want %d, %v", when, got, err, want, wantErr)
-			}
-		}
-		fails := func() (int, error) { return 0, errDown }
-		expect("at first", fails, 0, errDown)
-		time.Sleep(failureLife)
-		expect("after the outage", func() (int, error) { return 7, nil }, 7, nil)
-		time.Sleep(time.Minute)
-		expect("in the next outage", fails, 7, errDown)
-		time.Sleep(lastKnownLife)
-		expect("much later", fails, 0, errDown)
+func newFakeNames() *fakeNames { return &fakeNames{system: nameservice.New(nameservice.Wait)} }
 
-		time.Sleep(failureLife)
-		began := time.Now()
-		expect("while it hangs", func() (int, error) { time.Sleep(3 * lookupWait); return 8, nil }, 0, errLookupSlow)
-		expect("for the next caller", fails, 0, errLookupSlow)
-		if waited := time.Since(began); waited != lookupWait {
-			t.Errorf("two callers waited %v", waited)
-		}
-		time.Sleep(3 * lookupWait)
-		expect("after its late answer", fails, 8, nil)
-	})
+func (s *Server) fakeNames() *fakeNames { return s.config.Names.(*fakeNames) }
+
+type answers[K comparable, V any] struct{ byKey sync.Map }
+
+// set makes the name service give a result for the rest of the test. With an error, value is the last known one.
+func (a *answers[K, V]) set(key K, value V, err error) {
+	a.byKey.Store(key, func() (V, error) { return value, err })
 }
 
-// remember makes a cache give a result for the rest of the test.
-func remember[K comparable, V any](c *expiring[K, V], key K, value V, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.known == nil {
-		c.known = map[K]*cached[V]{}
+func (a *answers[K, V]) get(key K, otherwise func(K) (V, error)) (V, error) {
+	if answer, isSet := a.byKey.Load(key); isSet {
+		return answer.(func() (V, error))()
 	}
-	waited := make(chan struct{})
-	close(waited)
-	c.known[key] = &cached[V]{value: value, err: err, foundAt: time.Now(), until: time.Now().Add(time.Hour), waited: waited}
+	return otherwise(key)
 }
 
-func (a *accounts) add(name string, uid uint32) {
-	remember(&a.byName, name, account{name: name, uid: uid, gid: uid}, nil)
-	remember(&a.byUID, uid, account{name: name, uid: uid, gid: uid}, nil)
-	remember(&a.groups, uid, []string{decimal(uid)}, nil)
+func (n *fakeNames) User(name string) (nameservice.User, error) {
+	return n.byName.get(name, n.system.User)
+}
+
+func (n *fakeNames) UserByID(uid uint32) (nameservice.User, error) {
+	return n.byUID.get(uid, n.system.UserByID)
+}
+
+func (n *fakeNames) Group(name string) (nameservice.Group, error) {
+	return n.gids.get(name, n.system.Group)
+}
+
+func (n *fakeNames) GroupByID(gid uint32) (nameservice.Group, error) {
+	return n.groupNames.get(gid, n.system.GroupByID)
+}
+
+func (n *fakeNames) GroupIDs(uid uint32) ([]uint32, error) {
+	return n.groups.get(uid, n.system.GroupIDs)
+}
+
+func (a account) user() nameservice.User {
+	return nameservice.User{Name: a.name, UID: a.uid, GID: a.gid}
+}
+
+func labGroup(gid uint32) nameservice.Group { return nameservice.Group{Name: "lab", GID: gid} }
+
+func (n *fakeNames) add(name string, uid uint32) {
+	n.fail(name, uid, account{name: name, uid: uid, gid: uid}, nil)
+	n.groups.set(uid, []uint32{uid}, nil)
 }
 
 // fail makes the lookups of a user fail. The last known account may be zero.
-func (a *accounts) fail(name string, uid uint32, last account, err error) {
-	remember(&a.byName, name, last, err)
-	remember(&a.byUID, uid, last, err)
-	remember(&a.groups, uid, nil, err)
+func (n *fakeNames) fail(name string, uid uint32, last account, err error) {
+	n.byName.set(name, last.user(), err)
+	n.byUID.set(uid, last.user(), err)
+	n.groups.set(uid, nil, err)
 }
 
 var errNoSuchUser = user.UnknownUserError("alice")
@@ -104,9 +92,9 @@ func TestOwnersSeeAndCancelTheirJobsDuringAnOutage(t *testing.T) {
 		"the socket":                 func(*replica) (*connection, http.Header) { return onSocket(ownerUID).conn, http.Header{} },
 		"a certificate":              func(r *replica) (*connection, http.Header) { return r.certified(pki.User, "alice"), http.Header{} },
 	} {
-		for _, failure := range []error{errNoSuchUser, errLookupSlow} {
+		for _, failure := range []error{errNoSuchUser, nameservice.ErrNoAnswer} {
 			r, job := withNodes(t, credentials, core.OthersHidden)
-			r.server.accounts.fail("alice", ownerUID, account{}, failure)
+			r.server.fakeNames().fail("alice", ownerUID, account{}, failure)
 			conn, header := way(r)
 			for _, call := range []string{wireconnect.JobServiceGetProcedure, wireconnect.JobServiceCancelProcedure} {
 				if answer := r.callWith(t, conn, header, methodOf(t, call), job); answer.Code != http.StatusOK {
@@ -148,7 +136,7 @@ func TestJobsGiveNoAccountThatIsNotTheUsers(t *testing.T) {
 
 func TestLastKnownAccountSubmitsUnlessGroupsMatter(t *testing.T) {
 	r, _ := withNodes(t, newSite(t).credentials("ctl-1"), "")
-	r.server.accounts.fail("bob", otherUID, account{name: "bob", uid: otherUID, gid: otherUID}, errNoSuchUser)
+	r.server.fakeNames().fail("bob", otherUID, account{name: "bob", uid: otherUID, gid: otherUID}, errNoSuchUser)
 	id := r.server.userIdentity("bob")
 	job := core.JobSpec{GID: otherUID}
 	if err := errors.Join(r.server.authorize(wireconnect.JobServiceSubmitProcedure, id), r.server.setJobOwner(id, &job),
@@ -179,8 +167,8 @@ func TestPendingJobsKeepTheirGroupsDuringAnOutage(t *testing.T) {
 		job := sleepJob(ownerUID)
 		job.Spec.Terms = &core.Terms{Groups: "lab"}
 		id := r.must(core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{job}}).(core.Submitted).Jobs[0]
-		remember(&r.server.accounts.groups, ownerUID, nil, tc.userErr)
-		remember(&r.server.accounts.gids, "lab", "500", tc.groupErr)
+		r.server.fakeNames().groups.set(ownerUID, nil, tc.userErr)
+		r.server.fakeNames().gids.set("lab", labGroup(500), tc.groupErr)
 		err := r.server.updateGroups(t.Context(), r.store.View())
 		if got := r.store.View().Job(id).Spec.On().Groups; got != tc.want || err != nil {
 			t.Errorf("%s: the job has the groups %q: %v", fmt.Sprint(tc), got, err)
@@ -193,20 +181,10 @@ func TestAccountFromJobsCountsOnlyWhileItsUIDIsTheUsers(t *testing.T) {
 	f.pending()
 	f.pending(func(s *core.JobSpec) { s.User, s.UID = "7050", 7050 })
 	f.pending(func(s *core.JobSpec) { s.User, s.UID = "tenant", nobodyID })
-	remember(&f.server.accounts.byName, "alice", account{}, errNoSuchUser)
+	f.server.fakeNames().byName.set("alice", account{}.user(), errNoSuchUser)
 	same(t, "the UID still has that name", f.server.accountNamed("alice").uid, ownerUID)
-	f.server.accounts.fail("7050", 7050, account{}, fs.ErrNotExist)
+	f.server.fakeNames().fail("7050", 7050, account{}, fs.ErrNotExist)
 	same(t, "a job named after its UID", f.server.accountOf(7050), account{name: "7050", uid: 7050, gid: noID})
-	f.server.accounts.fail("tenant", nobodyID, account{}, errNoSuchUser)
+	f.server.fakeNames().fail("tenant", nobodyID, account{}, errNoSuchUser)
 	same(t, "a job that ran as nobody", f.server.accountNamed("tenant").uid, noID)
-}
-
-func TestLastKnownValueServesForExactlyAnHour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var cache expiring[int, int]
-		valueOf(cache.get(1, time.Second, func() (int, error) { return 7, nil }))
-		time.Sleep(lastKnownLife)
-		got, _ := cache.get(1, time.Second, func() (int, error) { return 0, errInjected })
-		same(t, "the value", got, 7)
-	})
 }

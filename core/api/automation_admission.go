@@ -1,9 +1,7 @@
 package api
 
 import (
-	"cmp"
 	"context"
-	"errors"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -16,6 +14,22 @@ type ActionAdmission struct {
 	transaction *activation.Transaction
 	server      *Server
 	admit       func(view *state.View, id identity, a *core.Action) error
+}
+
+// PrepareAdmission looks up the owners of the jobs that an automation's actions name, before BeginAdmission takes the
+// lock of updates. A new job has the UID core.DelegatedUID.
+func (s *Server) PrepareAdmission(ctx context.Context, jobs []*core.JobSpec) {
+	var owned []*core.JobSpec
+	for _, job := range jobs {
+		if job.UID == core.DelegatedUID && ctx.Err() == nil {
+			found := s.accountNamed(job.User)
+			job = &core.JobSpec{User: job.User, UID: found.uid, GID: found.gid}
+		}
+		if job.UID != noID {
+			owned = append(owned, job)
+		}
+	}
+	s.lookUpOwners(ctx, s.config.View(), owned, s.checkGroupsOfAction)
 }
 
 // BeginAdmission starts an ActionAdmission, which lasts at most as long as ctx.
@@ -32,10 +46,10 @@ func (s *Server) BeginAdmission(ctx context.Context) (*ActionAdmission, error) {
 	}}, nil
 }
 
-// Admit validates and amends a.Update or a.Submit. An error means that the rules cannot be called yet.
+// Admit validates and amends a.Update or a.Submit. An error is temporary, and the action must be tried again.
 func (m *ActionAdmission) Admit(view *state.View, user string, a *core.Action) (refusal, err error) {
 	refusal = m.admit(view, identity{User: user, UID: noID, GID: noID, Role: core.RoleAdmin}, a)
-	if errors.Is(refusal, activation.ErrLoading) {
+	if kind := core.KindOf(refusal); kind == core.Unavailable || kind == core.NotLeader || kind == core.Unknown {
 		return nil, refusal
 	}
 	return refusal, nil
@@ -53,14 +67,17 @@ func (m *ActionAdmission) End() {
 func (d commandBuilder) admitSubmitAction(ctx context.Context, job *core.Submission) error {
 	s := d.server
 	if job.Spec.UID == core.DelegatedUID {
-		if found := s.accountNamed(job.Spec.User); found.uid == noID && !found.unverified {
-			return core.Refuse(core.Denied, "user_unknown", job.Spec.User, s.config.Name)
+		if err := s.checkUserOfAction(d.view, job.Spec.User); err != nil {
+			return err
 		}
 		if err := s.setDelegatedOwner(d.caller, &job.Spec); err != nil {
 			return err
 		}
 	}
-	if err := cmp.Or(s.config.Admit(), s.checkGroups(d.view, &job.Spec)); err != nil {
+	if err := s.config.Admit(); err != nil { // a full disk is an outage, and no fault of the action
+		return core.Errorf(core.Unavailable, "%v", err)
+	}
+	if err := s.checkGroupsOfAction(d.view, &job.Spec); err != nil {
 		return err
 	}
 	d.normalizeJob(job)
@@ -73,13 +90,28 @@ func (d commandBuilder) admitSubmitAction(ctx context.Context, job *core.Submiss
 	return s.config.CheckQueue(d.view, job)
 }
 
+// checkUserOfAction returns an error unless an automation's new job has a user with an account. For a user whom the
+// cluster knows, that is temporary at first.
+func (s *Server) checkUserOfAction(view *state.View, name string) error {
+	found := s.accountNamed(name)
+	if found.uid != noID && !found.unverified {
+		return nil
+	}
+	_, err := s.config.Names.User(name)
+	mayExist := found.unverified || view.Rules().User(name) != nil
+	if mayExist && mayRecover(err) {
+		return s.accountUnavailable(name)
+	}
+	return core.Refuse(core.Denied, "user_unknown", name, s.config.Name)
+}
+
 func (s *Server) admitUpdateAction(ctx context.Context, id identity, view *state.View, update *core.UpdateJobs) error {
 	resolveNames(view.Rules(), &update.Changes)
 	previews, err := view.PreviewUpdate(*update)
 	if err != nil {
 		return err
 	}
-	if *update, _, err = s.admitUpdate(ctx, id, view, *update, &previews[0]); err != nil {
+	if *update, _, err = s.admitUpdate(ctx, id, view, *update, &previews[0], s.checkGroupsOfAction); err != nil {
 		return err
 	}
 	_, err = s.checkRunning(view, update, &previews[0])

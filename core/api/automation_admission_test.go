@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -45,7 +46,7 @@ func TestSubmissionsOfAutomationsPassEveryCheck(t *testing.T) {
 		"for a user": {jobWith(forUser("bob")), func(*fixture) {}, ""},
 		"for root":   {jobWith(forUser("root")), func(*fixture) {}, "submit_for_superuser"},
 		"during an outage": {
-			jobWith(forUser("dan")), func(f *fixture) { f.server.accounts.fail("dan", 7050, account{}, errLookupSlow) },
+			jobWith(forUser("dan")), func(f *fixture) { f.server.fakeNames().fail("dan", 7050, account{}, nameservice.ErrNoAnswer) },
 			"account_unavailable",
 		},
 		"on a full disk":  {jobWith(), func(f *fixture) { f.full = errInjected }, injected},

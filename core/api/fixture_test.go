@@ -51,7 +51,7 @@ func newFixture(t *testing.T) *fixture {
 		return with(leader(), func(l *Leader) { l.Changed = nil })
 	}
 	for name, uid := range map[string]uint32{"root": 0, "rowel": 990, "alice": ownerUID, "bob": otherUID} {
-		f.server.accounts.add(name, uid)
+		f.server.fakeNames().add(name, uid)
 	}
 	f.must(core.ReplaceSpec{
 		By:   "root",

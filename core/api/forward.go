@@ -43,7 +43,7 @@ func leaderConn(s *Server, header http.Header) (*rpc.Conn, error) {
 	case leader.APIAddress == "":
 		return nil, core.Refuse(core.Unavailable, "leader_address_unknown", leader.Name)
 	}
-	link, err := s.peers.To(leader.APIAddress, s.config.Credentials)
+	link, err := s.peers.To(rpc.Peer{Name: leader.Name, Address: leader.APIAddress}, s.config.Credentials)
 	if err != nil {
 		return nil, err
 	}

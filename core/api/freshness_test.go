@@ -64,7 +64,7 @@ func leaderless(t *testing.T, synced time.Time) (*replica, map[string]credential
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.config.Credentials, r.server.self = newSite(t).credentials("ctl-1"), 990
 	r.must(core.ReplaceSpec{Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann"}, AdminNodes: "n1"}}})
-	r.server.accounts.add("ann", 7001)
+	r.server.fakeNames().add("ann", 7001)
 	token := r.issueToken("ann").String()
 	r.leads.Store(false)
 	r.server.config.SyncedAt = func() time.Time { return synced }

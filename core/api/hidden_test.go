@@ -8,7 +8,7 @@ import (
 
 func TestJobIsHiddenOnlyIfAllItsPartitionsAre(t *testing.T) {
 	f := newFixture(t)
-	remember(&f.server.accounts.gids, "lab", decimal(ownerUID), nil)
+	f.server.fakeNames().gids.set("lab", labGroup(ownerUID), nil)
 	f.respecify(func(s *core.ClusterSpec) {
 		s.Partitions = append(s.Partitions, core.Partition{Name: "lab", Allow: core.Access{Groups: []string{"lab"}}})
 	})

@@ -24,8 +24,20 @@ type historyPeer struct {
 // HistoryPeer returns the imported jobs and stored scripts of the controller at an address. One that is too old has none.
 func (s *Server) HistoryPeer(address string) history.Peer { return historyPeer{s, address} }
 
+// peerAt names the member that has an API address, if there is one.
+func (s *Server) peerAt(address string) rpc.Peer {
+	if s.config.Members != nil {
+		for _, member := range s.config.Members.Members() {
+			if member.GetApiAddress() == address {
+				return rpc.Peer{Name: member.GetName(), Address: address}
+			}
+		}
+	}
+	return rpc.Peer{Address: address}
+}
+
 func askPeer[Q, A any](ctx context.Context, p historyPeer, call method[wireconnect.HistoryServiceClient, Q, A], q *Q) (*A, error) {
-	link, err := p.server.peers.To(p.address, p.server.config.Credentials)
+	link, err := p.server.peers.To(p.server.peerAt(p.address), p.server.config.Credentials)
 	if err != nil {
 		return nil, err
 	}

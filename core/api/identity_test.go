@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -15,9 +16,9 @@ import (
 func TestSignOnNeedsAnAccountOrARole(t *testing.T) {
 	r, _ := withNodes(t, newSite(t).credentials("ctl-1"), "")
 	r.server.config.IDToken = func(_ context.Context, token string) (string, error) { return token, nil }
-	r.server.accounts.add("rowel", 990)
-	r.server.accounts.fail("alice", ownerUID, account{}, errNoSuchUser)
-	r.server.accounts.fail("carol", 7040, account{}, errLookupSlow)
+	r.server.fakeNames().add("rowel", 990)
+	r.server.fakeNames().fail("alice", ownerUID, account{}, errNoSuchUser)
+	r.server.fakeNames().fail("carol", 7040, account{}, nameservice.ErrNoAnswer)
 	_, seen := r.store.View().Spec()
 	r.must(core.ReplaceSpec{By: "root", Seen: seen, Spec: core.ClusterSpec{Rights: core.Rights{
 		Admins: []string{"rowel"}, Operators: []string{"remote-operator"}, Viewers: []string{"remote-viewer"},
@@ -90,16 +91,16 @@ func TestRootsTokenIsAnAdminsOnlyWithoutTLS(t *testing.T) {
 	same(t, "a join token acts for", f.view().Token(join.Token.Id).ActsFor, "")
 	coded(t, "a malformed one", errOf(f.server.apiTokenIdentity("x")), core.CodeOf(errOf(rpc.ParseToken("x"))))
 	coded(t, "a coordinator without an account", errOf(f.server.idTokenIdentity(t.Context(), "carol")), "")
-	remember(&f.server.accounts.byName, "root", account{name: "root", uid: 7050}, nil)
+	f.server.fakeNames().byName.set("root", account{name: "root", uid: 7050}.user(), nil)
 	coded(t, "root with another UID", errOf(f.server.idTokenIdentity(t.Context(), "root")), "id_token_root")
 	coded(t, "a job for that root", f.server.setDelegatedOwner(asAdmin, &core.JobSpec{User: "root"}), "submit_for_superuser")
-	remember(&f.server.accounts.byName, "toor", account{name: "toor"}, nil)
+	f.server.fakeNames().byName.set("toor", account{name: "toor"}.user(), nil)
 	coded(t, "for UID 0 under another name", f.server.setDelegatedOwner(asAdmin, &core.JobSpec{User: "toor"}), "submit_for_superuser")
 }
 
 func TestJobKeepsAGroupOfItsUserAndRootKeepsAny(t *testing.T) {
 	f := newFixture(t)
-	remember(&f.server.accounts.groups, ownerUID, []string{"500"}, nil)
+	f.server.fakeNames().groups.set(ownerUID, []uint32{500}, nil)
 	root := identity{User: "root", SubmitsForAnyone: true}
 	for name, c := range map[string]struct {
 		caller identity

@@ -17,7 +17,7 @@ import (
 
 func TestOnlyServiceTokensActForUsers(t *testing.T) {
 	r, _ := withNodes(t, nil, "")
-	r.server.accounts.add("rowel", 990)
+	r.server.fakeNames().add("rowel", 990)
 	const denied, unknown = "impersonation_denied", "user_unknown_on_controller"
 	for _, tc := range []struct{ owner, most, user, want string }{
 		{"root", "", "alice", fmt.Sprint("user ", ownerUID)},
@@ -61,7 +61,7 @@ func TestOnlyServiceTokensActForUsers(t *testing.T) {
 
 func TestTokensActOnlyForWhomTheyAsked(t *testing.T) {
 	r, _ := withNodes(t, nil, "")
-	r.server.accounts.add("rowel", 990)
+	r.server.fakeNames().add("rowel", 990)
 	admin := identity{User: "eve", Role: core.RoleAdmin}
 	create := func(by identity, q *wire.CreateTokenRequest) (*wire.CreateTokenResponse, error) {
 		return accessService{r.server}.createToken(t.Context(), by, q)
@@ -115,7 +115,7 @@ func TestTokensActOnlyForWhomTheyAsked(t *testing.T) {
 
 func TestOlderTokensOfRootAreShownAndWarnedOf(t *testing.T) {
 	r, _ := withNodes(t, nil, "")
-	r.server.accounts.add("rowel", 990)
+	r.server.fakeNames().add("rowel", 990)
 	var ofRoot string
 	for _, tc := range []struct{ owner, most, want string }{
 		{"root", "viewer", core.ActsForSelf}, {"alice", "", core.ActsForSelf}, {"rowel", "", core.ActsForUsers}, {"root", "user", core.ActsForRoot},
@@ -151,7 +151,7 @@ func TestActingForOthersNeedsAStoredTokenAndEndsWithIt(t *testing.T) {
 		f, token := newFixture(t), rpc.NewToken(rpc.NoPin+rpc.NoPin)
 		f.storeToken("root", token)
 		coded(t, "an ID token", errOf(f.server.impersonate(identity{User: "root"}, "alice")), "impersonation_denied")
-		remember(&f.server.accounts.byName, "toor", account{name: "toor"}, nil)
+		f.server.fakeNames().byName.set("toor", account{name: "toor"}.user(), nil)
 		coded(t, "root's token for UID 0", errOf(f.server.impersonate(identity{User: "root", TokenID: token.ID}, "toor")), "")
 		same(t, "a read-only token acts for", f.server.formerRight(&core.Token{Role: "user", Name: "rowel", Most: "viewer"}),
 			core.ActsForSelf)

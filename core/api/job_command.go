@@ -77,6 +77,8 @@ func (d commandBuilder) callAdmissionRules(ctx context.Context, job *core.Submis
 	if job.Spec.UID == d.caller.UID {
 		user = d.caller.User // whatever the job says
 	}
+	ctx, finish := d.server.admissionLoop.Request(ctx)
+	defer finish()
 	return d.server.config.Plugins.Admit(ctx, user, job)
 }
 

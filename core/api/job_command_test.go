@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -51,7 +52,7 @@ func TestSubmissionIsRefusedByTheFirstCheckThatFails(t *testing.T) {
 	same(t, "one of two refused jobs is named", position(submit(submitting(refused, refused))) == "in_request", true)
 	same(t, "a single one is", position(submit(submitting(refused))) == "in_request", false)
 	f.activate(core.PluginAdmission, "rule")
-	remember(&f.server.accounts.groups, ownerUID, nil, errLookupSlow)
+	f.server.fakeNames().groups.set(ownerUID, nil, nameservice.ErrNoAnswer)
 	coded(t, "groups that rules may need", submit(submitting(jobWith())), "account_unavailable")
 }
 

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -9,19 +10,22 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
 // inOwnGroup reports whether a job's user is a member of the job's group. The error is Unavailable if the user's groups
 // cannot be listed, unless the user has had no account here.
 func (s *Server) inOwnGroup(job *core.JobSpec) (bool, error) {
-	groups, err := s.accounts.lookupGroupsOf(job.UID)
+	groups, err := s.config.Names.GroupIDs(job.UID)
 	if err == nil {
-		return slices.Contains(groups, decimal(job.GID)), nil
+		return slices.Contains(groups, job.GID), nil
 	}
-	byName, _ := s.accounts.lookupName(job.User) // these are the last known accounts
-	byUID, _ := s.accounts.lookupUID(job.UID)
-	if isNotFound(err) && byUID.name == "" && (byName.name == "" || byName.uid != job.UID) {
+	byName, _ := s.config.Names.User(job.User) // these are the last known accounts
+	byUID, _ := s.config.Names.UserByID(job.UID)
+	hadAccount := byUID.Name != "" || (byName.Name != "" && byName.UID == job.UID)
+	if nameservice.IsNotFound(err) && !hadAccount {
 		return false, nil
 	}
 	return false, s.accountUnavailable(job.User)
@@ -34,21 +38,96 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 		return nil
 	}
 	for _, name := range named {
-		if _, err := s.accounts.lookupGroup(name); err != nil && !isNotFound(err) {
+		if _, err := s.config.Names.Group(name); err != nil && !nameservice.IsNotFound(err) {
 			return s.accountUnavailable(job.User)
 		}
 	}
-	_, err := s.inOwnGroup(job)
-	return err
+	if _, err := s.inOwnGroup(job); err != nil {
+		return err
+	}
+	return s.checkGroupNames(job)
+}
+
+// checkGroupNames returns Unavailable if an admission rule would see a group's number because its name is not known now.
+func (s *Server) checkGroupNames(job *core.JobSpec) error {
+	if !s.rulesReadGroups() {
+		return nil
+	}
+	others, _ := s.config.Names.GroupIDs(job.UID) // the caller has handled a failure
+	for _, gid := range append([]uint32{job.GID}, others...) {
+		if group, err := s.config.Names.GroupByID(gid); group.Name == "" && !nameservice.IsNotFound(err) {
+			return s.accountUnavailable(job.User)
+		}
+	}
+	return nil
+}
+
+// groupReader is implemented by Plugins whose admission rules can read a user's groups.
+type groupReader interface{ ReadsGroups() bool }
+
+func (s *Server) rulesReadGroups() bool {
+	rules, ok := s.config.Plugins.(groupReader)
+	return ok && rules.ReadsGroups()
+}
+
+// outageLimit is for how long "no such user" may be an outage of the name service when an automation acts for that user.
+// The automation waits meanwhile, so a user who was deleted must not count as one for longer.
+const outageLimit = 2 * time.Minute
+
+// mayRecover reports whether an automation should wait for a lookup that has failed.
+func mayRecover(err error) bool {
+	return err != nil && (!nameservice.IsNotFound(err) || nameservice.FailingFor(err) < outageLimit)
+}
+
+// checkGroupsOfAction is checkGroups for an automation's action. All its actions would wait with this one, so the
+// last known groups suffice.
+func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error {
+	named := view.Rules().Groups()
+	if len(named) == 0 && !s.rulesReadGroups() {
+		return nil
+	}
+	for _, name := range named {
+		if group, err := s.config.Names.Group(name); group.Name == "" && !nameservice.IsNotFound(err) {
+			return s.accountUnavailable(job.User)
+		}
+	}
+	if groups, err := s.config.Names.GroupIDs(job.UID); groups == nil && mayRecover(err) {
+		return s.accountUnavailable(job.User)
+	}
+	return s.checkGroupNames(job)
+}
+
+// groupCheck is checkGroups or checkGroupsOfAction.
+type groupCheck func(view *state.View, job *core.JobSpec) error
+
+// lookUpOwners fills the resolver's cache for some jobs, so that the holder of the lock of updates waits for no
+// lookup. It stops at one that times out: the others would too, and the resolver then waits only briefly.
+func (s *Server) lookUpOwners(ctx context.Context, view *state.View, jobs []*core.JobSpec, check groupCheck) {
+	seen := map[uint32]bool{}
+	for _, job := range jobs {
+		if seen[job.UID] || ctx.Err() != nil {
+			continue
+		}
+		seen[job.UID] = true
+		watchdog.Advance(ctx)
+		if check(view, job) == nil {
+			continue
+		}
+		if _, err := s.config.Names.GroupIDs(job.UID); errors.Is(err, nameservice.ErrNoAnswer) {
+			return
+		}
+	}
 }
 
 // groupsOf returns the value of core.Terms.Groups for a job. Where a lookup fails, the job keeps the groups that it has.
 func (s *Server) groupsOf(view *state.View, job *core.JobSpec) string {
 	var joined []string
 	for _, name := range view.Rules().Groups() {
-		gid, groupErr := s.accounts.lookupGroup(name)
-		groups, userErr := s.accounts.lookupGroupsOf(job.UID)
-		if gid == decimal(job.GID) || slices.Contains(groups, gid) || (groupErr != nil || userErr != nil) && job.InGroup([]string{name}) {
+		group, groupErr := s.config.Names.Group(name)
+		groups, userErr := s.config.Names.GroupIDs(job.UID)
+		isMember := group.Name != "" && (group.GID == job.GID || slices.Contains(groups, group.GID))
+		wasMember := (groupErr != nil || userErr != nil) && job.InGroup([]string{name})
+		if isMember || wasMember {
 			joined = append(joined, name)
 		}
 	}
@@ -82,9 +161,11 @@ func (s *Server) WatchGroups(ctx context.Context) error {
 		view := s.config.View()
 		if view.Rules() != checked {
 			checked = view.Rules()
+			watchdog.Busy(ctx)
 			if err := s.updateGroups(ctx, view); err != nil && ctx.Err() == nil {
 				s.log.Warn("updating the groups of pending jobs failed, retrying", "error", err)
 			}
+			watchdog.Idle(ctx)
 		}
 		select {
 		case <-ctx.Done():
@@ -111,7 +192,13 @@ func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
 	present, stale := map[membership]string{}, map[string][]core.JobRef{}
 	for job := range view.Pending() {
 		owner := membership{job.Spec.UID, job.Spec.GID, job.Spec.On().Groups}
-		groups := lazymap.Get(&present, owner, func() string { return s.groupsOf(view, job.Spec) })
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		groups := lazymap.Get(&present, owner, func() string {
+			watchdog.Advance(ctx)
+			return s.groupsOf(view, job.Spec)
+		})
 		if groups != job.Spec.On().Groups && slices.ContainsFunc(job.Spec.Partitions(), namesGroups) {
 			stale[groups] = append(stale[groups], core.JobRef{ID: job.ID})
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -127,18 +128,18 @@ func TestGroupsAreUnavailableUnlessTheUserNeverHadAnAccount(t *testing.T) {
 		"the name has another UID": {account{name: "alice", uid: otherUID}, account{}, errNoSuchUser, ""},
 		"the name was known":       {known, account{}, errNoSuchUser, "account_unavailable"},
 		"the UID was known":        {account{}, known, errNoSuchUser, "account_unavailable"},
-		"a slow name service":      {account{}, account{}, errLookupSlow, "account_unavailable"},
+		"a slow name service":      {account{}, account{}, nameservice.ErrNoAnswer, "account_unavailable"},
 	} {
 		s := newFixture(t).server
-		s.accounts.fail("alice", ownerUID, c.byUID, c.err)
-		remember(&s.accounts.byName, "alice", c.byName, c.err)
+		s.fakeNames().fail("alice", ownerUID, c.byUID, c.err)
+		s.fakeNames().byName.set("alice", c.byName.user(), c.err)
 		coded(t, name, errOf(s.inOwnGroup(new(jobWith().Spec))), c.want)
 	}
 }
 
 // withLab adds a partition for the group lab, whose ID is 500.
 func (f *fixture) withLab() {
-	remember(&f.server.accounts.gids, "lab", "500", nil)
+	f.server.fakeNames().gids.set("lab", labGroup(500), nil)
 	f.respecify(func(s *core.ClusterSpec) {
 		s.Partitions = append(s.Partitions, core.Partition{Name: "lab", Allow: core.Access{Groups: []string{"lab"}}})
 	})
@@ -147,14 +148,14 @@ func (f *fixture) withLab() {
 func TestJobIsInItsOwnGroupAndInThoseOfItsUser(t *testing.T) {
 	f := newFixture(t)
 	f.withLab()
-	remember(&f.server.accounts.groups, otherUID, []string{"500"}, nil)
+	f.server.fakeNames().groups.set(otherUID, []uint32{500}, nil)
 	for _, c := range []struct {
 		uid, gid uint32
 		want     string
 	}{{ownerUID, 1, ""}, {ownerUID, 500, "lab"}, {otherUID, 1, "lab"}} {
 		same(t, fmt.Sprint(c), f.server.groupsOf(f.view(), &core.JobSpec{UID: c.uid, GID: c.gid}), c.want)
 	}
-	remember(&f.server.accounts.gids, "lab", "", errLookupSlow)
+	f.server.fakeNames().gids.set("lab", nameservice.Group{}, nameservice.ErrNoAnswer)
 	coded(t, "a group that cannot be looked up", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
 }
 

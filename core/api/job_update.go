@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -25,10 +26,13 @@ type updateBatch struct {
 // update calls the admission rules for each job as the update would leave it, and applies what they accept. Updates run
 // one at a time: two that pass separately, a longer time and another partition, may not pass together.
 func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs) (*wire.ControlResponse, error) {
+	s.prepareUpdate(ctx, asked)
 	if err := s.lockUpdates(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { <-s.updates }()
+	ctx, finish := s.updatesLoop.Request(ctx)
+	defer finish()
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
 	}
@@ -53,7 +57,8 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	defer transaction.End()
 	for i := range previews {
 		var command core.UpdateJobs
-		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, id, view, asked, &previews[i])
+		watchdog.Advance(ctx)
+		command, notes[i], done.Errors[i] = s.admitUpdate(ctx, id, view, asked, &previews[i], s.checkGroups)
 		if done.Errors[i] == nil {
 			var more []string
 			more, done.Errors[i] = s.checkRunning(view, &command, &previews[i])
@@ -82,6 +87,22 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 	}
 	done.Notes = slices.Compact(slices.Sorted(slices.Values(done.Notes)))
 	return s.controlResponse(ctx, done), nil
+}
+
+// prepareUpdate does the lookups of an update, before it takes the lock.
+func (s *Server) prepareUpdate(ctx context.Context, asked core.UpdateJobs) {
+	view := s.config.View()
+	if len(view.Rules().Groups()) == 0 && len(view.ActiveSlots(core.PluginAdmission)) == 0 {
+		return
+	}
+	previews, _ := view.PreviewUpdate(asked) // update reports the error
+	var jobs []*core.JobSpec
+	for i := range previews {
+		if len(previews[i].Jobs) > 0 { // an array's elements have one owner
+			jobs = append(jobs, previews[i].Jobs[0].Spec)
+		}
+	}
+	s.lookUpOwners(ctx, view, jobs, s.checkGroups)
 }
 
 func (s *Server) lockUpdates(ctx context.Context) error {
@@ -133,7 +154,9 @@ func sameChanges(a, b *core.UpdateJobs) bool {
 }
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
-func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview) (command core.UpdateJobs, notes []string, err error) {
+func (s *Server) admitUpdate(
+	ctx context.Context, id identity, view *state.View, asked core.UpdateJobs, preview *state.UpdatePreview, checkGroups groupCheck,
+) (command core.UpdateJobs, notes []string, err error) {
 	asked.Changes.Groups = nil // not the client's to set
 	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority, AdminComment: asked.Changes.AdminComment}) {
 		return asked, nil, preview.Err // neither is part of the request
@@ -144,7 +167,7 @@ func (s *Server) admitUpdate(ctx context.Context, id identity, view *state.View,
 		if payload := view.Payload(job.PayloadID()); payload != nil {
 			submission.Payload = *payload
 		}
-		if err := s.checkGroups(view, job.Spec); err != nil {
+		if err := checkGroups(view, job.Spec); err != nil {
 			return asked, nil, err
 		}
 		update := activation.Update{Old: view.Job(job.ID), Changes: asked.Changes, User: id.User, UID: id.UID, Role: id.Role}

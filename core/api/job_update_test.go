@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -67,7 +68,7 @@ func TestWholeUpdateFailsOnlyIfItCannotBeJudged(t *testing.T) {
 	f.config.Agents = checkingAgents{err: errInjected}
 	coded(t, "a node that is unavailable", errOf(f.change(asOperator, core.JobChanges{TimeLimit: new(time.Hour)}, f.running())), injected)
 	f.activate(core.PluginAdmission, "rule")
-	remember(&f.server.accounts.groups, ownerUID, nil, errLookupSlow)
+	f.server.fakeNames().groups.set(ownerUID, nil, nameservice.ErrNoAnswer)
 	coded(t, "groups that are", errOf(f.change(asAlice, core.JobChanges{Name: new("x")}, id)), "account_unavailable")
 }
 
@@ -109,7 +110,7 @@ func TestElementsOfAnArrayMustBeAmendedAlike(t *testing.T) {
 	admit := func(amend func(*core.Job, *core.Submission)) error {
 		f.config.Plugins = updateRule{amend: amend}
 		_, _, err := f.server.admitUpdate(t.Context(), asAlice, f.view(),
-			core.UpdateJobs{Changes: core.JobChanges{Nice: new(uint32(1))}}, preview)
+			core.UpdateJobs{Changes: core.JobChanges{Nice: new(uint32(1))}}, preview, f.server.checkGroups)
 		return err
 	}
 	resize := func(_ *core.Job, job *core.Submission) { job.Spec.Tasks = 2 }

@@ -29,9 +29,9 @@ func withNodes(t testing.TB, credentials *pki.Credentials, others string) (*repl
 	r := unserved(t, "ctl-1", state.New(), &sync.Mutex{}, false)
 	r.server.self, r.server.config.Cycles, r.server.config.Credentials = 990, noCycles{}, credentials
 	for name, id := range map[string]uint32{"alice": ownerUID, "bob": otherUID, "eve": adminUID} {
-		r.server.accounts.add(name, id)
+		r.server.fakeNames().add(name, id)
 	}
-	remember(&r.server.accounts.byName, "toor", account{name: "toor"}, nil)
+	r.server.fakeNames().byName.set("toor", account{name: "toor"}.user(), nil)
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{
 		Admins: []string{"eve", "root"}, LoginNodes: "login[1-2]", AdminNodes: "mgmt", OthersJobs: others,
 	}}})

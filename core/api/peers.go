@@ -5,11 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // A controller answers a POST to echoPath with the same body, and its name in echoHeader.
@@ -22,7 +23,8 @@ const (
 // ProbePeer checks that the named controller's API accepts new connections, and that a number of bytes passes in both
 // directions on the connection that forwards requests to it.
 func (s *Server) ProbePeer(ctx context.Context, name, address string, bytes int) error {
-	conn, err := s.peers.To(address, s.config.Credentials)
+	peer := rpc.Peer{Name: name, Address: address}
+	conn, err := s.peers.To(peer, s.config.Credentials)
 	if err != nil {
 		return err
 	}
@@ -39,10 +41,11 @@ func (s *Server) ProbePeer(ctx context.Context, name, address string, bytes int)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s: %.200s", response.Status, strings.TrimSpace(string(body)))
 	case answered != name:
-		return fmt.Errorf("the controller at this address is %.80q", answered)
+		s.peers.Forget(peer) // without TLS, only this shows that the address has moved
+		return rpc.WrongController(answered)
 	}
 	// A firewall may refuse new connections and keep established ones. A TLS handshake would also fail under overload.
-	fresh, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	fresh, err := nameservice.Dial(ctx, address)
 	if err != nil {
 		return err
 	}

@@ -12,8 +12,9 @@ func TestPeerConnectionIsSharedUntilTheCertificateChanges(t *testing.T) {
 	defer peers.Close()
 	s := newSite(t)
 	old, renewed := s.credentials("ctl-1"), s.credentials("ctl-1")
-	first := valueOf(peers.To("ctl-2:1", old))
-	sameList(t, "shared", []bool{valueOf(peers.To("ctl-2:1", old)) == first, valueOf(peers.To("ctl-2:1", renewed)) == first}, true,
+	peer := rpc.Peer{Name: "ctl-2", Address: "ctl-2:1"}
+	first := valueOf(peers.To(peer, old))
+	sameList(t, "shared", []bool{valueOf(peers.To(peer, old)) == first, valueOf(peers.To(peer, renewed)) == first}, true,
 		false)
 }
 

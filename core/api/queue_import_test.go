@@ -42,7 +42,7 @@ func TestMoveIsCheckedBeforeItIsProposed(t *testing.T) {
 	f := newFixture(t)
 	s := queueImportService{server: f.server}
 	f.refuse = refusing[core.MoveJobs]
-	remember(&f.server.accounts.groups, ownerUID, []string{"500"}, nil)
+	f.server.fakeNames().groups.set(ownerUID, []uint32{500}, nil)
 	reports := func(n int) *wire.MoveJobsRequest {
 		return &wire.MoveJobsRequest{Jobs: wire.FromMoveJobs(core.MoveJobs{Report: make([]core.ExternalJob, n)})}
 	}

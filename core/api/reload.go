@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -92,7 +93,11 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 // slurmConfOf asks a controller for its copy. One of an earlier release names none.
 func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wire.SlurmConfCopy {
 	if member.GetName() == s.config.Name {
-		return s.slurmConf().Describe()
+		own, err := s.describeSlurmConf(ctx)
+		if err != nil {
+			return &wire.SlurmConfCopy{Unreachable: true}
+		}
+		return own
 	}
 	peer, err := s.slurmConfPeer(member)
 	if err != nil {
@@ -108,7 +113,7 @@ func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wi
 }
 
 func (s *Server) slurmConfPeer(member *wire.MemberStatus) (wireconnect.SlurmConfServiceClient, error) {
-	link, err := s.peers.To(member.GetApiAddress(), s.config.Credentials)
+	link, err := s.peers.To(rpc.Peer{Name: member.GetName(), Address: member.GetApiAddress()}, s.config.Credentials)
 	if err != nil {
 		return nil, err
 	}
@@ -116,11 +121,16 @@ func (s *Server) slurmConfPeer(member *wire.MemberStatus) (wireconnect.SlurmConf
 }
 
 // getSlurmConf describes this controller's copy of slurm.conf.
-func (s slurmConfService) getSlurmConf(context.Context, *wire.GetSlurmConfRequest) (*wire.SlurmConfCopy, error) {
-	if own := s.server.slurmConf(); own != nil {
-		return own.Describe(), nil
+func (s slurmConfService) getSlurmConf(ctx context.Context, _ *wire.GetSlurmConfRequest) (*wire.SlurmConfCopy, error) {
+	return s.server.describeSlurmConf(ctx)
+}
+
+func (s *Server) describeSlurmConf(ctx context.Context) (*wire.SlurmConfCopy, error) {
+	own := s.slurmConf()
+	if own == nil {
+		return &wire.SlurmConfCopy{}, nil
 	}
-	return &wire.SlurmConfCopy{}, nil
+	return bounded.Call(ctx, &s.slurmConfFiles, func() (*wire.SlurmConfCopy, error) { return own.Describe(), nil })
 }
 
 // applySlurmConf applies this controller's copy of slurm.conf.

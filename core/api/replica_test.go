@@ -61,7 +61,7 @@ func unserved(t testing.TB, name string, store *state.Store, apply *sync.Mutex, 
 	r := &replica{t: t, store: store, apply: apply}
 	r.leads.Store(true)
 	r.server = NewServer(Config{
-		Name: name, Insecure: insecure, MaxScriptBytes: 1 << 20,
+		Names: newFakeNames(), Name: name, Insecure: insecure, MaxScriptBytes: 1 << 20,
 		Replica: r, View: store.View, Agents: &r.agents, Plugins: fakePlugins{}, Members: &r.members, Snapshots: r, Cycles: fakeCycles{name},
 		Leader: func() Leader {
 			if r.leads.Load() {

@@ -21,10 +21,13 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/internal/loglimit"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/reach"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/shadow"
 	"github.com/rowelhq/rowel/core/state"
@@ -69,6 +72,11 @@ type Past interface {
 
 // Config configures a Server. A field is required unless its comment says what nil means.
 type Config struct {
+	// Names looks up this machine's users and groups. nil: the server has a resolver of its own.
+	Names names
+	// Loops supervises admission and updates. It may be nil.
+	Loops *watchdog.Watchdog
+
 	Name     string // of this controller
 	Insecure bool   // trust the identity that clients on TCP claim
 
@@ -178,12 +186,16 @@ type Server struct {
 	submissions ratelimit.Budget
 	quota       ratelimit.Quota
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
-	accounts    accounts
-	descriptors fdlimit.Budget
-	installs    chan struct{}             // a token for each module that is being uploaded
-	updates     chan struct{}             // a token for the job update that is being validated and applied
-	restores    chan struct{}             // a token for the snapshot that is being uploaded
-	rebuiltAt   atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
+	owners      ownerIndex
+
+	admissionLoop, updatesLoop *watchdog.Loop
+
+	joinFiles, slurmConfFiles bounded.Gate
+	descriptors               fdlimit.Budget
+	installs                  chan struct{}             // a token for each module that is being uploaded
+	updates                   chan struct{}             // a token for the job update that is being validated and applied
+	restores                  chan struct{}             // a token for the snapshot that is being uploaded
+	rebuiltAt                 atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
 }
 
 // NewServer returns a server; Serve runs it.
@@ -192,6 +204,9 @@ func NewServer(config Config) *Server {
 	config.Replica = auditingReplica{replica}
 	if config.SyncedAt == nil {
 		config.SyncedAt = time.Now
+	}
+	if config.Names == nil {
+		config.Names = nameservice.New(nameservice.Wait)
 	}
 	if config.AgentPaths == nil {
 		config.AgentPaths = new(reach.Agents)
@@ -212,6 +227,12 @@ func NewServer(config Config) *Server {
 		installs:    make(chan struct{}, core.MaxUploads),
 		restores:    make(chan struct{}, 1),
 		updates:     make(chan struct{}, 1),
+
+		admissionLoop: config.Loops.Loop("admission", watchdog.Leading),
+		updatesLoop:   config.Loops.Loop("updates", watchdog.Leading),
+
+		joinFiles:      bounded.Gate{Resource: "a file for joining machines on controller " + config.Name, Limit: 10 * time.Second},
+		slurmConfFiles: bounded.Gate{Resource: "slurm.conf on controller " + config.Name, Limit: slurmConfTimeout},
 	}
 }
 

@@ -12,12 +12,17 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // getSetup tells an enrolled machine how to configure itself. The settings name programs that run as root, so they come from
 // the controller's own files and not from the state.
-func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (_ *wire.GetSetupResponse, err error) {
+func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (*wire.GetSetupResponse, error) {
+	return bounded.Call(ctx, &s.server.joinFiles, func() (*wire.GetSetupResponse, error) { return s.readSetup(ctx) })
+}
+
+func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, error) {
 	id, fleet, view := callerOf(ctx), s.server.config.Fleet, s.server.config.View()
 	answer := &wire.GetSetupResponse{Time: wire.FromTime(time.Now()), Uids: ordinaryUsers(), Files: map[string][]byte{}}
 	answer.ApiAddresses, answer.RaftAddresses = s.server.memberAddresses()

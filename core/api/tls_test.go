@@ -226,7 +226,7 @@ func TestClientRefusesAControllerThatIsNone(t *testing.T) {
 func TestIDTokensStandForTheirUsersButNotForRoot(t *testing.T) {
 	s := newSite(t)
 	r := s.secured("ctl-1", state.New(), &sync.Mutex{})
-	r.server.accounts.add("bob", otherUID)
+	r.server.fakeNames().add("bob", otherUID)
 	r.server.config.IDToken = func(_ context.Context, token string) (string, error) {
 		if name, ok := strings.CutPrefix(token, "good."); ok {
 			return name, nil

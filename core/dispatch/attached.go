@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -93,9 +94,11 @@ func (c *clients) count(id core.JobID, change int) <-chan string {
 
 func (c *clients) run(ctx context.Context) {
 	for retry.Sleep(ctx, clientCheckInterval) {
+		watchdog.Busy(ctx)
 		view := c.term.view()
 		c.findJobs(view)
 		c.endJobs(ctx, c.abandoned(view))
+		watchdog.Idle(ctx)
 		if len(c.absent) == 0 {
 			chans.Await(ctx, view.Changed())
 		}

@@ -12,13 +12,15 @@ package dispatch
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -62,6 +64,8 @@ type Config struct {
 	History   History       // nil: the state cannot drop steps to make room for newer ones
 	Members   Members       // nil: agents discover no controllers
 	Records   Records       // nil: after a rebuild, the nodes are not asked for the results that they have kept
+
+	Names *nameservice.Resolver // nil: it has a resolver of its own
 }
 
 // Records knows which results the job history has.
@@ -94,6 +98,9 @@ func New(config Config, view func() *state.View, proposer Proposer, heart Heart,
 	if config.Heartbeat == 0 {
 		config.Heartbeat = DefaultHeartbeat
 	}
+	if config.Names == nil {
+		config.Names = nameservice.New(nameservice.Wait)
+	}
 	return &Dispatch{config: config, view: view, proposer: proposer, heartbeats: heart, logger: logger}
 }
 
@@ -106,11 +113,12 @@ func (d *Dispatch) Run(ctx context.Context) error {
 		return core.Errorf(core.Conflict, "dispatch is already running")
 	}
 	defer d.term.Store(nil)
-	var group errgroup.Group
-	group.Go(func() error { newRouter(t).run(ctx); return nil })
-	group.Go(func() error { t.reports.run(ctx); return nil })
-	group.Go(func() error { t.clients.run(ctx); return nil })
-	return group.Wait()
+	var others sync.WaitGroup
+	others.Go(func() { watchdog.Beside(ctx, "job reports", t.reports.run) })
+	others.Go(func() { watchdog.Beside(ctx, "attached clients", t.clients.run) })
+	newRouter(t).run(ctx)
+	others.Wait()
+	return nil
 }
 
 // Serve runs one agent's session, and returns why it ended: nil if the agent closed the stream, a NotLeader error if

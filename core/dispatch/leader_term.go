@@ -62,6 +62,7 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 		reports:    newReportBatcher(d.proposer, func() int { return int(d.view().Counts().Of(core.JobRunning)) }, d.logger),
 		progress:   newRouterProgress(),
 		sessions:   make(map[string]*session),
+		users:      users{names: d.config.Names},
 		began:      time.Now(),
 		evenOnly:   make(map[string]bool),
 		duplicates: make(map[string]string),

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -119,10 +120,12 @@ func (r *reportBatcher) take() []queuedReport {
 func (r *reportBatcher) run(ctx context.Context) {
 	var last time.Time
 	for {
+		watchdog.Idle(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-r.steps.due.C:
+			watchdog.Busy(ctx)
 			r.recordSteps(ctx)
 			continue
 		case <-r.ready:
@@ -130,6 +133,7 @@ func (r *reportBatcher) run(ctx context.Context) {
 		if rest := batchInterval - time.Since(last); rest > 0 && r.othersRunning() {
 			time.Sleep(rest)
 		}
+		watchdog.Busy(ctx)
 		last = time.Now()
 		if batch := r.take(); len(batch) > 0 {
 			r.recordSteps(ctx)
@@ -166,9 +170,11 @@ func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 		}
 		delay := backoff.Next()
 		r.logger.Warn("job reports not replicated yet", "error", err, "jobs", len(batch), "duration", delay)
+		watchdog.Idle(ctx)
 		if !retry.Sleep(ctx, delay) {
 			return
 		}
+		watchdog.Busy(ctx)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/topology"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -43,13 +44,16 @@ func (r *router) run(ctx context.Context) {
 	view := r.term.view() // no session has joined yet, so there is nothing to send
 	r.index, r.restored = view.Index(), view.Restored()
 	for {
+		watchdog.Busy(ctx)
 		view := r.term.view()
 		r.syncView(view)
 		r.followControllers()
+		watchdog.Idle(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case join := <-r.term.joins:
+			watchdog.Busy(ctx)
 			r.reconcileSession(join)
 		case <-view.Changed():
 		}

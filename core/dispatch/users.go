@@ -1,21 +1,18 @@
 package dispatch
 
 import (
-	"errors"
-	"os/user"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 )
 
 const (
-	lookupTimeout = time.Second      // for the leader's own NSS
-	lookupLife    = 10 * time.Second // for which its answer is reused
-	maxUsers      = 1 << 16
+	maxUsers = 1 << 16
 
 	// outageStarts of a job do not count as failed while the leader cannot find its user either. With the default delays
 	// between requeues they take about an hour.
@@ -25,15 +22,14 @@ const (
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
 // answers "no such user" during most outages too.
 type users struct {
+	names *nameservice.Resolver
+
 	mu    sync.Mutex
 	byUID map[uint32]*userFacts // guarded by mu, the values too
 }
 
 type userFacts struct {
 	ran bool // a job of the user's has run during this leadership
-
-	exists  func() bool // on the leader's machine, as of askedAt
-	askedAt time.Time
 
 	drained   string // the one node that was drained on weak evidence
 	drainedAt time.Time
@@ -48,9 +44,9 @@ func (u *users) facts(uid uint32) *userFacts {
 }
 
 // classify learns from a node's report on a job, and turns an unknown user into a node fault where
-// the user evidently exists. It blocks for at most lookupTimeout.
+// the user evidently exists. It blocks for at most one lookup.
 func (u *users) classify(view *state.View, node string, job *core.Job, report core.JobReport) core.JobReport {
-	exists := report.UnknownUser && u.lookup(job.Spec.UID)()
+	exists := report.UnknownUser && u.mayExist(job.Spec.UID)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	facts := u.facts(job.Spec.UID)
@@ -83,28 +79,8 @@ func (f *userFacts) claimDrain(view *state.View, node string) bool {
 	return true
 }
 
-// lookup returns a function that reports whether this machine knows a user. Callers share its answer.
-func (u *users) lookup(uid uint32) func() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	facts := u.facts(uid)
-	if time.Since(facts.askedAt) > lookupLife {
-		facts.askedAt, facts.exists = time.Now(), sync.OnceValue(func() bool { return mayExist(uid) })
-	}
-	return facts.exists
-}
-
-// mayExist is false only if NSS answers that there is no such user.
-func mayExist(uid uint32) bool {
-	answer := make(chan error, 1)
-	go func() {
-		_, err := user.LookupId(strconv.FormatUint(uint64(uid), 10))
-		answer <- err
-	}()
-	select {
-	case err := <-answer:
-		return !errors.As(err, new(user.UnknownUserIdError))
-	case <-time.After(lookupTimeout):
-		return true
-	}
+// mayExist is false only if this machine's name service answers that there is no such user.
+func (u *users) mayExist(uid uint32) bool {
+	_, err := u.names.UserByID(uid)
+	return !nameservice.IsNotFound(err)
 }

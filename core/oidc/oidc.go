@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // fetchTimeout bounds one request to the provider.
@@ -40,7 +41,7 @@ type Provider struct {
 	config    Config
 	client    *http.Client
 	requests  *limited // the client's transport
-	users     userMap
+	users     *userMap
 	userInfos *lru.Cache // userInfo by the hash of the tokens, which every request carries
 	outages   *lru.Cache // outage by subject
 	now       func() time.Time
@@ -57,8 +58,8 @@ func New(c Config) *Provider {
 	// Any token with a wrong signature makes go-oidc look for new keys: unauthenticated clients must not flood the provider.
 	requests := &limited{pace: rate.NewLimiter(rate.Every(5*time.Second), 10)}
 	return &Provider{
-		config: c, client: &http.Client{Timeout: fetchTimeout, Transport: requests}, requests: requests,
-		users: userMap{path: c.UserMapFile}, userInfos: userInfos, outages: outages, now: time.Now,
+		config: c, client: &http.Client{Transport: requests}, requests: requests,
+		users: newUserMap(c.UserMapFile), userInfos: userInfos, outages: outages, now: time.Now,
 	}
 }
 
@@ -142,7 +143,7 @@ func (l *limited) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !l.pace.Allow() {
 		return nil, core.Errorf(core.Exhausted, "rate limit exceeded for requests to the provider: try again in a few seconds")
 	}
-	response, err := http.DefaultTransport.RoundTrip(r)
+	response, err := nameservice.TimedTransport(fetchTimeout).RoundTrip(r)
 	l.failing.Store(err != nil || response.StatusCode >= http.StatusBadRequest)
 	return response, err
 }

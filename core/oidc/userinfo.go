@@ -13,6 +13,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // Providers limit the calls of UserInfo for each user, and count the failed ones too.
@@ -65,7 +66,7 @@ func (p *Provider) askUnlessPaused(ctx context.Context, accessToken string, clai
 		return nil, last.err
 	}
 	transport := &userInfoTransport{}
-	merged, err := p.askUserInfo(oidc.ClientContext(ctx, &http.Client{Timeout: fetchTimeout, Transport: transport}), accessToken, claims)
+	merged, err := p.askUserInfo(oidc.ClientContext(ctx, &http.Client{Transport: transport}), accessToken, claims)
 	if core.KindOf(err) != core.Unavailable {
 		p.outages.Remove(subject)
 		return merged, err
@@ -109,7 +110,7 @@ type userInfoTransport struct{ retryAfter string }
 
 // RoundTrip implements http.RoundTripper.
 func (t *userInfoTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := http.DefaultTransport.RoundTrip(r)
+	response, err := nameservice.TimedTransport(fetchTimeout).RoundTrip(r)
 	if err != nil {
 		return nil, err
 	}

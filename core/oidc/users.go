@@ -1,13 +1,16 @@
 package oidc
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 )
 
 // maxUserMapBytes is enough for 200,000 users.
@@ -60,16 +63,25 @@ func (p *Provider) CheckUserMap() error {
 // userMap follows a file. While that is invalid no user is mapped, because the edit may have been meant to remove one.
 type userMap struct {
 	path string // empty: none
+	file bounded.Gate
 
 	mu       sync.Mutex
 	read     os.FileInfo       // guarded by mu; nil: not yet
 	accounts map[string]string // guarded by mu; replaced, never changed
 }
 
+func newUserMap(path string) *userMap {
+	return &userMap{path: path, file: bounded.Gate{Resource: "oidc.user_map_file", Limit: 3 * time.Second}}
+}
+
 func (m *userMap) current() (map[string]string, error) {
 	if m.path == "" {
 		return nil, nil
 	}
+	return bounded.Call(context.Background(), &m.file, m.readIfChanged)
+}
+
+func (m *userMap) readIfChanged() (map[string]string, error) {
 	info, err := os.Stat(m.path)
 	if err != nil {
 		return nil, fmt.Errorf("oidc.user_map_file: %w", err)

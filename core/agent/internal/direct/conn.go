@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -78,10 +79,11 @@ func Dial(ctx context.Context, id *Identity, peer *wire.StepPeer, job *wire.Runn
 // this process has not run since, and the relay would be no faster.
 func connect(ctx context.Context, address string, slow func()) (net.Conn, error) {
 	var socket atomic.Pointer[syscall.RawConn]
-	dialer := net.Dialer{Control: func(_, _ string, raw syscall.RawConn) error {
+	var dialer nameservice.Dialer
+	dialer.Control = func(_, _ string, raw syscall.RawConn) error {
 		socket.Store(&raw)
 		return nil
-	}}
+	}
 	defer time.AfterFunc(connectPatience, func() {
 		if raw := socket.Load(); raw == nil || !isConnected(*raw) {
 			slow()

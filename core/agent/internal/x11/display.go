@@ -2,6 +2,7 @@ package x11
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/yamux"
+
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // Forward connects a node's clients to this process's display. failed gets the error of each that cannot be.
@@ -71,7 +74,8 @@ func dial() (server net.Conn, display string, err error) {
 	}
 	display = strconv.Itoa(number)
 	if host != "" && host != "unix" {
-		server, err = net.DialTimeout("tcp", net.JoinHostPort(host, strconv.Itoa(basePort+number)), setupTimeout)
+		dialer := nameservice.Dialer{Dialer: net.Dialer{Timeout: setupTimeout}}
+		server, err = dialer.DialContext(context.Background(), "tcp", net.JoinHostPort(host, strconv.Itoa(basePort+number)))
 	} else if server, err = net.Dial("unix", "/tmp/.X11-unix/X"+display); err != nil {
 		server, err = net.Dial("unix", "@/tmp/.X11-unix/X"+display)
 	}

@@ -3,12 +3,11 @@ package proxy
 import (
 	"fmt"
 	"net"
-	"os/user"
-	"strconv"
 	"sync"
 
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/internal/localsock"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // spareConnections is how many connections beyond a user's limit stay open long enough to be told the limit.
@@ -64,8 +63,8 @@ func (l peerListener) Accept() (net.Conn, error) {
 
 // userName returns "" if the lookup fails. The controller then knows the caller by UID.
 func userName(uid uint32) string {
-	if account, err := user.LookupId(strconv.FormatUint(uint64(uid), 10)); err == nil {
-		return account.Username
+	if account, err := nameservice.System().UserByID(uid); err == nil {
+		return account.Name
 	}
 	return ""
 }

@@ -45,7 +45,11 @@ func (u *upstream) send(ctx context.Context, path string, header http.Header, bo
 		case response.StatusCode == http.StatusMisdirectedRequest:
 			_ = response.Body.Close()
 			follower = address
-			if leader := response.Header.Get(rpc.LeaderHeader); leader != "" {
+			leader := response.Header.Get(rpc.LeaderHeader)
+			if leader == address { // the address has moved, and the connection has stayed
+				u.links.Forget(rpc.Peer{Address: address})
+			}
+			if leader != "" {
 				queue = slices.Insert(queue, 0, leader)
 			}
 		default:
@@ -65,7 +69,7 @@ func (u *upstream) send(ctx context.Context, path string, header http.Header, bo
 func (u *upstream) post(
 	ctx context.Context, address, path string, header http.Header, body []byte,
 ) (*http.Response, error) {
-	conn, err := u.links.To(address, u.config.Credentials)
+	conn, err := u.links.To(rpc.Peer{Address: address}, u.config.Credentials)
 	if err != nil {
 		return nil, err
 	}

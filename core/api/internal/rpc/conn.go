@@ -2,11 +2,13 @@ package rpc
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"net/http"
 	"strings"
 	"sync"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -57,13 +59,16 @@ type Links struct {
 	Options Options // without TLS
 
 	mu    sync.Mutex
-	conns map[string]Link   // guarded by mu; by address
+	conns map[Peer]Link     // guarded by mu
 	own   *x509.Certificate // guarded by mu; the one that conns present
 }
 
+// Peer is a controller at an address. Without a name, any controller there will do.
+type Peer struct{ Name, Address string }
+
 // To returns the connection to a controller. After the credentials, which may be nil, were read again it returns a new
 // one, because a busy connection would otherwise present the old certificate indefinitely.
-func (l *Links) To(address string, credentials *pki.Credentials) (_ Link, err error) {
+func (l *Links) To(peer Peer, credentials *pki.Credentials) (Link, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if credentials != nil && credentials.Leaf() != l.own {
@@ -71,15 +76,54 @@ func (l *Links) To(address string, credentials *pki.Credentials) (_ Link, err er
 		l.own, l.Options.TLS = credentials.Leaf(), credentials.Client()
 	}
 	if l.conns == nil {
-		l.conns = map[string]Link{}
+		l.conns = map[Peer]Link{}
 	}
-	conn := l.conns[address]
-	if conn == nil {
-		if conn, err = NewLink(address, l.Options); err == nil {
-			l.conns[address] = conn
+	if conn := l.conns[peer]; conn != nil {
+		return conn, nil
+	}
+	options := l.Options
+	if options.TLS != nil && peer.Name != "" {
+		options.TLS = expecting(peer.Name, options.TLS)
+	}
+	conn, err := NewLink(peer.Address, options)
+	if err != nil {
+		return nil, err
+	}
+	l.conns[peer] = conn
+	return conn, nil
+}
+
+// expecting returns a configuration that refuses other controllers. Addresses can move to one, and a connection that is
+// in use would stay there.
+func expecting(name string, config *tls.Config) *tls.Config {
+	config = config.Clone()
+	verify := config.VerifyConnection
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if err := verify(state); err != nil {
+			return err
 		}
+		holder, err := pki.HolderOf(state.PeerCertificates[0])
+		if err == nil && holder.Name != name {
+			return WrongController(holder.Name)
+		}
+		return err
 	}
-	return conn, err
+	return config
+}
+
+// WrongController returns the error for a controller that answers in place of another.
+func WrongController(name string) error {
+	return core.Errorf(core.Unavailable, "the controller at this address is %.80q", name)
+}
+
+// Forget makes the next call of To connect again. Requests in progress go on.
+func (l *Links) Forget(peer Peer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if conn := l.conns[peer]; conn != nil {
+		conn.Close()
+		delete(l.conns, peer)
+	}
 }
 
 // Close closes the idle connections. A busy one closes by its idle timeout.

@@ -18,11 +18,11 @@ func (e *endpoint) RequiresTLS(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	answered := errors.New("the server speaks TLS")
-	probe := tls.Dialer{Config: &tls.Config{
+	probe := &tls.Config{
 		InsecureSkipVerify: true, // the handshake is always aborted
 		VerifyConnection:   func(tls.ConnectionState) error { return answered },
-	}}
-	_, err := probe.DialContext(ctx, "tcp", strings.TrimPrefix(e.baseURL, "http://"))
+	}
+	_, err := e.dial.withTLS(probe, "h2", handshakeTimeout)(ctx, "tcp", strings.TrimPrefix(e.baseURL, "http://"))
 	return errors.Is(err, answered)
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -67,7 +68,7 @@ type endpoint struct {
 
 	delegated http.Header // see Delegation
 
-	credentials *credentials // of the generated clients; making them looks up the user
+	credentials *credentials // of the generated clients
 }
 
 // newEndpoint parses an address; see NewConn.
@@ -97,7 +98,7 @@ func newEndpoint(address string, o Options) (*endpoint, error) {
 	if o.TLS == nil && o.Delegation.Secret {
 		return nil, core.Errorf(core.Denied, "invalid token for %s without TLS: if the cluster uses TLS, this server needs its CA", address)
 	}
-	dial := dialer((&net.Dialer{Timeout: max(dialTimeout, o.LeastTimeout)}).DialContext)
+	dial := dialer((&nameservice.Dialer{Dialer: net.Dialer{Timeout: max(dialTimeout, o.LeastTimeout)}}).DialContext)
 	if e.dial, e.tls = dial, o.TLS; o.TLS != nil {
 		e.baseURL, e.token = "https://"+host, o.Token
 	} else {

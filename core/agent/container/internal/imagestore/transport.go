@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
@@ -50,7 +51,10 @@ func newConnections(caFiles []string) (*http.Transport, error) {
 		}
 	}
 	// Without HTTP/2, each layer has a connection of its own, which is faster.
-	return &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableCompression: true}, nil
+	return &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: new(nameservice.Dialer).DialContext,
+		TLSClientConfig: config, DisableCompression: true,
+	}, nil
 }
 
 // stallError is the timeout after which a silent registry was given up.
