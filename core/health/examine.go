@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // examineEvery is how often it is looked whether a check on the leader is due.
@@ -16,15 +17,18 @@ const examineEvery = time.Second
 // interval, until ctx is done, and then returns nil. It is a task of the leader, beside Run.
 func (m *Monitor) RunChecks(ctx context.Context) error {
 	for retry.Tick(ctx, examineEvery) {
+		watchdog.Busy(ctx)
 		view := m.view()
 		for _, slot := range view.PluginSlots(core.PluginCheck) {
 			if slot.Active != nil && slot.Active.Routine.On == core.CheckOnLeader {
 				check := namedAfter(slot)
 				for node := range view.NodesInScope(slot.Active.Routine) {
 					m.examine(ctx, check, node)
+					watchdog.Advance(ctx)
 				}
 			}
 		}
+		watchdog.Idle(ctx)
 	}
 	return nil
 }

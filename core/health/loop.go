@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -31,6 +32,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 	ticker := time.NewTicker(m.config.HeartbeatEvery)
 	defer ticker.Stop()
 	for {
+		watchdog.Idle(ctx)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -39,6 +41,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 			continue
 		case <-ticker.C:
 		}
+		watchdog.Busy(ctx)
 		// A controller that was itself stopped for a while, by a debugger or a paused
 		// virtual machine, could not hear anybody: that says nothing about the nodes.
 		if late := m.clock().Sub(m.listening.checked); late > missedBeats*m.config.HeartbeatEvery {
@@ -55,6 +58,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 // gatherNews does what checks say as soon as they have said it.
 func (m *Monitor) gatherNews(ctx context.Context) {
 	if retry.Sleep(ctx, gather) {
+		watchdog.Busy(ctx)
 		m.followChecks(ctx)
 	}
 }

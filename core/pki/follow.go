@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // lookEvery is how often the files are looked at without being asked to.
@@ -23,6 +25,7 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 	defer ticker.Stop()
 	told, reminded := "", ""
 	for {
+		watchdog.Idle(ctx)
 		asked := false
 		select {
 		case <-ctx.Done():
@@ -31,6 +34,7 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 			asked = true
 		case <-ticker.C:
 		}
+		watchdog.Busy(ctx)
 		reminded = c.remind(log, time.Now(), reminded)
 		if c.Check() != nil {
 			if _, err := c.Recover(nil); err == nil {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
 // Run schedules until ctx is done, and then returns nil. It runs on the leader. A cycle starts at once when the state
 // changes, and none runs while nothing does. cycleLimiter bounds the share of the CPU that cycles take.
 func (s *Scheduler) Run(ctx context.Context) error {
+	watchdog.Busy(ctx)
 	s.active.Lock()
 	defer s.active.Unlock()
 	force := true // a new leader does not know what was decided last
@@ -29,11 +31,14 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	var limiter cycleLimiter
 	var decided time.Time // end of the last cycle that was not skipped as unchanged
 	for {
+		watchdog.Idle(ctx) // the loop that loads policies is watched
 		view, replaced := s.view(), s.policies.Changed()
 		if s.config.Loading != nil && s.config.Loading.AwaitPolicies(ctx) {
 			continue // with a newer view
 		}
+		watchdog.Busy(ctx)
 		out, err := s.cycle(ctx, view, force || s.throttle.Remaining(s.clock()) <= 0)
+		watchdog.Idle(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil
