@@ -2,10 +2,10 @@ package batch
 
 import (
 	"fmt"
-	"os/user"
 	"strconv"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // ownerOptions let root submit a job as another user.
@@ -30,37 +30,26 @@ func (r *Request) become(spec *core.JobSpec, by Submitter) error {
 		return fmt.Errorf("permission denied: --uid and --gid require root")
 	}
 	if r.owner != "" {
-		account, err := user.Lookup(r.owner)
-		if err != nil {
-			account, err = user.LookupId(r.owner)
+		account, err := client.PatientAccounts().User(r.owner)
+		if uid, notNumber := strconv.ParseUint(r.owner, 10, 32); err != nil && notNumber == nil {
+			account, err = client.PatientAccounts().UserByID(uint32(uid))
 		}
 		if err != nil {
 			return fmt.Errorf("--uid: unknown user %.80q on this machine", r.owner)
 		}
-		if spec.UID, spec.GID, err = numbers(account.Uid, account.Gid); err != nil {
-			return err
-		}
-		spec.User = account.Username
+		spec.UID, spec.GID = account.UID, account.GID
+		spec.User = account.Name
 	}
 	if r.group == "" {
 		return nil
 	}
-	group, err := user.LookupGroup(r.group)
-	if err != nil {
-		group, err = user.LookupGroupId(r.group)
+	group, err := client.PatientAccounts().Group(r.group)
+	if gid, notNumber := strconv.ParseUint(r.group, 10, 32); err != nil && notNumber == nil {
+		group, err = client.PatientAccounts().GroupByID(uint32(gid))
 	}
 	if err != nil {
 		return fmt.Errorf("--gid: unknown group %.80q on this machine", r.group)
 	}
-	_, spec.GID, err = numbers("0", group.Gid)
-	return err
-}
-
-func numbers(uid, gid string) (uint32, uint32, error) {
-	first, err := strconv.ParseUint(uid, 10, 32)
-	if err != nil {
-		return 0, 0, err
-	}
-	second, err := strconv.ParseUint(gid, 10, 32)
-	return uint32(first), uint32(second), err
+	spec.GID = group.GID
+	return nil
 }

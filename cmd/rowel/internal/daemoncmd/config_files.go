@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -21,22 +20,21 @@ var unitUsers = map[string]string{"controller": "rowel", "web": "rowel-web"}
 
 // asUnitUser calls check with the effective IDs of a role's unit, if this process is root and the unit's user exists.
 func asUnitUser(role string, check func() error) error {
-	account, err := user.Lookup(unitUsers[role])
+	account, err := client.PatientAccounts().User(unitUsers[role])
 	if err != nil || os.Geteuid() != 0 {
 		return check()
 	}
-	texts, err := account.GroupIds()
+	groups, err := client.PatientAccounts().GroupIDs(account.UID)
 	var ids []int
-	for _, text := range append([]string{account.Uid, account.Gid}, texts...) {
-		id, _ := strconv.Atoi(text) // decimal on Linux
-		ids = append(ids, id)
+	for _, id := range append([]uint32{account.UID, account.GID}, groups...) {
+		ids = append(ids, int(id))
 	}
 	if err := cmp.Or(err, syscall.Setgroups(ids[2:]), syscall.Setegid(ids[1]), syscall.Seteuid(ids[0])); err != nil {
-		return fmt.Errorf("switch to user %s: %w", account.Username, err)
+		return fmt.Errorf("switch to user %s: %w", account.Name, err)
 	}
 	defer func() { _ = syscall.Seteuid(0) }() // the process only prints and exits, so it needs no groups
 	if err := check(); err != nil {
-		return errors.Join(err, fmt.Errorf("these files were read as %s, the user of the packaged unit", account.Username))
+		return errors.Join(err, fmt.Errorf("these files were read as %s, the user of the packaged unit", account.Name))
 	}
 	return nil
 }

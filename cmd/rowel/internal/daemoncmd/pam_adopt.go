@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/user"
-	"strconv"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -14,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -59,13 +58,12 @@ func runPAMAdopt(c *cli.Context) error {
 		return command.UsageErrorf("%s: unsupported PAM_TYPE %.40q: run it from pam_exec in the account stack or with "+
 			"type=open_session, or give --check", command.Name(c), stage)
 	}
-	account, err := user.Lookup(name)
+	account, err := client.PatientAccounts().User(name)
 	if err != nil {
 		return core.Errorf(core.Denied, "access denied: %w", err)
 	}
-	uid, err := strconv.ParseUint(account.Uid, 10, 32)
-	if err != nil || uid == 0 { // before anything else can fail
-		return err
+	if account.UID == 0 { // before anything else can fail
+		return nil
 	}
 	if os.Geteuid() != 0 {
 		return core.Errorf(core.Denied, "permission denied: %s requires root", command.Name(c))
@@ -77,8 +75,8 @@ func runPAMAdopt(c *cli.Context) error {
 	ctx, cancel := context.WithTimeout(c.Context, loaded.Hooks.Timeout+loginTimeout)
 	defer cancel()
 	login := agent.SSHLogin{
-		SpoolDir: loaded.Spool(), UID: uint32(uid), Connection: os.Getenv("SSH_CONNECTION"),
-		RequireSource: c.Bool("require-source-job"), RunningJobs: runningJobsOf(account.Username),
+		SpoolDir: loaded.Spool(), UID: account.UID, Connection: os.Getenv("SSH_CONNECTION"),
+		RequireSource: c.Bool("require-source-job"), RunningJobs: runningJobsOf(account.Name),
 	}
 	if err := act(login, ctx); err != nil {
 		return fmt.Errorf("access denied: %w", err)

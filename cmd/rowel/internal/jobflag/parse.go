@@ -1,8 +1,9 @@
 package jobflag
 
 import (
+	"cmp"
+	"errors"
 	"os"
-	"os/user"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // ParseRef parses one job reference, such as 7, 7_3 or 7+1.
@@ -121,8 +123,9 @@ func ParseStates(texts []string) ([]core.JobState, error) {
 
 // UserName returns the current user's name, or the numeric UID if it has none.
 func UserName() string {
-	if u, err := user.Current(); err == nil && u.Username != "" {
-		return u.Username
+	account, err := client.Accounts().UserByID(uint32(os.Getuid()))
+	if account.Name == "" && errors.Is(err, client.ErrNoAnswer) {
+		account.Name = os.Getenv("USER") // no permission depends on this name
 	}
-	return strconv.Itoa(os.Getuid())
+	return cmp.Or(account.Name, strconv.Itoa(os.Getuid()))
 }

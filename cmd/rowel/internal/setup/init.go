@@ -238,18 +238,21 @@ func (m *Machine) checkNoneRuns(ctx context.Context, hosts []string, port string
 
 // holderAt returns whom the certificate of a server names, or nobody. It sends nothing, and trusts it for nothing else.
 func holderAt(ctx context.Context, address string) pki.Holder {
+	var holder pki.Holder
+	conn, err := dial(ctx, address)
+	if err != nil {
+		return holder
+	}
+	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	var holder pki.Holder
-	dialer := tls.Dialer{Config: &tls.Config{
+	secured := tls.Client(conn, &tls.Config{
 		InsecureSkipVerify: true, NextProtos: []string{"h2"},
 		VerifyConnection: func(state tls.ConnectionState) (err error) {
 			holder, err = pki.HolderOf(state.PeerCertificates[0])
 			return err
 		},
-	}}
-	if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
-		_ = conn.Close()
-	}
+	})
+	_ = secured.HandshakeContext(ctx) // holder is all that matters
 	return holder
 }

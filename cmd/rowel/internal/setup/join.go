@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -185,9 +184,15 @@ func (m *Machine) check(ctx context.Context, setup *wire.GetSetupResponse) error
 	return nil
 }
 
+// dial connects within dialTimeout of the lookup of the host.
+func dial(ctx context.Context, address string) (net.Conn, error) {
+	dialer := client.Dialer{Dialer: net.Dialer{Timeout: dialTimeout}}
+	return dialer.DialContext(ctx, "tcp", address)
+}
+
 func closedPorts(ctx context.Context, addresses []string) (closed []error) {
 	for _, address := range addresses {
-		conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", address)
+		conn, err := dial(ctx, address)
 		if err == nil {
 			_ = conn.Close()
 			continue
@@ -202,10 +207,10 @@ func closedPorts(ctx context.Context, addresses []string) (closed []error) {
 func differingUIDs(uids map[string]string) []string {
 	var other, missing []string
 	for _, name := range slices.Sorted(maps.Keys(uids)) {
-		if own, err := user.Lookup(name); err != nil {
+		if own, err := client.PatientAccounts().User(name); err != nil {
 			missing = append(missing, fmt.Sprintf("%s has %s on the controller and no account here", name, uids[name]))
-		} else if own.Uid != uids[name] {
-			other = append(other, fmt.Sprintf("%s has %s on the controller and %s here", name, uids[name], own.Uid))
+		} else if fmt.Sprint(own.UID) != uids[name] {
+			other = append(other, fmt.Sprintf("%s has %s on the controller and %d here", name, uids[name], own.UID))
 		}
 	}
 	return append(other, missing...)

@@ -8,15 +8,14 @@ import (
 	"errors"
 	"net"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
@@ -72,11 +71,11 @@ func (m *Machine) open() error {
 	if os.Geteuid() != 0 {
 		return core.Errorf(core.Denied, "permission denied: run this command as root")
 	}
-	account, err := user.Lookup("rowel")
+	account, err := client.PatientAccounts().User("rowel")
 	if err != nil || !exists("/run/systemd/system") {
 		return core.Errorf(core.Conflict, "this command requires systemd and the rowel package: see docs/deployment.md")
 	}
-	m.owner, _ = strconv.Atoi(account.Uid) // decimal on Linux
+	m.owner = int(account.UID)
 	text, err := inputfile.ReadSmall(configFile)
 	if errors.Is(err, os.ErrNotExist) {
 		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\nbootstrap { strict = true }\n"), nil

@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
@@ -106,11 +104,11 @@ func (m *Machine) restoreFile(file recovery.File) error {
 		return err
 	}
 	uid, gid := 0, 0 // for a name that this machine lacks
-	if owner, err := user.Lookup(file.Owner); err == nil {
-		uid, _ = strconv.Atoi(owner.Uid)
+	if owner, err := client.PatientAccounts().User(file.Owner); err == nil {
+		uid = int(owner.UID)
 	}
-	if group, err := user.LookupGroup(file.Group); err == nil {
-		gid, _ = strconv.Atoi(group.Gid)
+	if group, err := client.PatientAccounts().Group(file.Group); err == nil {
+		gid = int(group.GID)
 	}
 	return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, file.Mode))
 }

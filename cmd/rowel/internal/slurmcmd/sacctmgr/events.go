@@ -3,7 +3,6 @@ package sacctmgr
 import (
 	"cmp"
 	"fmt"
-	osuser "os/user"
 	"slices"
 	"strings"
 	"time"
@@ -51,8 +50,8 @@ func eventFields(now time.Time) []columns.Field[event] {
 		{
 			Name: "User", Aliases: []string{"Users"}, Width: 10,
 			Value: func(e event) string {
-				if u, err := osuser.Lookup(e.By); err == nil {
-					return e.By + "(" + u.Uid + ")"
+				if uid := slurmfmt.UserID(e.By); uid != "" {
+					return e.By + "(" + uid + ")"
 				}
 				return e.By
 			},

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/user"
 	"slices"
 	"strings"
 	"time"
@@ -178,12 +177,12 @@ func (b *booking) checkNames() error {
 		return nil
 	}
 	for _, name := range (assignment{sign: "-"}).changed(slices.Clone(b.r.Users), b.before.Users) {
-		if _, err := user.Lookup(name); err != nil && b.rules.User(name) == nil {
+		if _, err := client.PatientAccounts().User(name); err != nil && b.rules.User(name) == nil {
 			return refusal(slurmerr.InvalidUser, "user %.80q is unknown: check the name with id", name)
 		}
 	}
 	for _, name := range (assignment{sign: "-"}).changed(slices.Clone(b.r.Groups), b.before.Groups) {
-		if _, err := user.LookupGroup(name); err != nil {
+		if _, err := client.PatientAccounts().Group(name); err != nil {
 			return usagef("group %.80q is unknown: check the name with getent group", name)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"os/user"
 	"slices"
 	"strings"
 	"time"
@@ -204,8 +203,7 @@ func withUID(name string) string {
 	if name == "" {
 		return ""
 	}
-	known, _ := user.Lookup(name)
-	return name + "(" + cmp.Or(known, &user.User{Uid: "4294967294"}).Uid + ")"
+	return name + "(" + cmp.Or(slurmfmt.UserID(name), "4294967294") + ")"
 }
 
 func bound[N uint32 | uint64](limit *N) string {

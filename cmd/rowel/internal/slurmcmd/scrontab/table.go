@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
-	"os/user"
 	"slices"
 	"strings"
 	"sync"
@@ -144,11 +143,11 @@ func (t Table) prepare(ctx context.Context, text string) (table *core.JobTable, 
 func (t Table) submission(e entry, old []*core.Job) (*core.Submission, []string, error) {
 	request := batch.New(time.Now())
 	implied, _ := batch.ParseOptions("--requeue --get-user-env")
-	account, err := user.Lookup(t.User)
+	account, err := client.PatientAccounts().User(t.User)
 	if err := cmp.Or(err, request.Apply(append(implied.Parts[0].Settings, e.settings...))); err != nil {
 		return nil, nil, err
 	}
-	by := batch.Submitter{User: t.User, UID: core.DelegatedUID, Directory: account.HomeDir}
+	by := batch.Submitter{User: t.User, UID: core.DelegatedUID, Directory: account.Home}
 	if t.User == jobflag.UserName() {
 		by.UID, by.GID = uint32(os.Getuid()), uint32(os.Getgid())
 	}

@@ -2,47 +2,19 @@ package slurmfmt
 
 import (
 	"fmt"
-	"os/user"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// groupNames caches lookups, which may ask a directory server, by GID.
-var groupNames sync.Map
-
-// cachedName expires, because rowel web outlives renamed groups and outages of the directory.
-type cachedName struct {
-	name    string
-	expires time.Time
-}
-
 // GroupName returns the name of a group on this machine, or its number.
-func GroupName(gid uint32) string {
-	if cached, known := groupNames.Load(gid); known && time.Now().Before(cached.(cachedName).expires) {
-		return cached.(cachedName).name
-	}
-	name := strconv.FormatUint(uint64(gid), 10)
-	if group, err := user.LookupGroupId(name); err == nil {
-		name = group.Name
-	}
-	groupNames.Store(gid, cachedName{name, time.Now().Add(time.Minute)})
-	return name
-}
+func GroupName(gid uint32) string { return client.Accounts().GroupName(gid) }
 
 // UserName returns the name of a user on this machine, or the number.
-func UserName(uid uint32) string {
-	number := strconv.FormatUint(uint64(uid), 10)
-	if u, err := user.LookupId(number); err == nil {
-		return u.Username
-	}
-	return number
-}
+func UserName(uid uint32) string { return client.Accounts().UserName(uid) }
 
 // unusedStates are the names and codes of Slurm's job states that no job has in Rowel.
 const unusedStates = `CONFIGURING CF EXPEDITING LAUNCH_FAILED POWER_UP_NODE RECONFIG_FAIL REQUEUE_FED RF REQUEUE_HOLD RH

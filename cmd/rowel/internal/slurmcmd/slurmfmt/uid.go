@@ -1,22 +1,16 @@
 package slurmfmt
 
 import (
-	"os/user"
-	"sync"
-)
+	"strconv"
 
-// userIDs caches lookups, which may ask a directory server, by name.
-var userIDs sync.Map
+	"github.com/rowelhq/rowel/core/api/client"
+)
 
 // UserID returns the UID of a user on this machine in decimal, or "" for an unknown user.
 func UserID(name string) string {
-	if uid, known := userIDs.Load(name); known {
-		return uid.(string)
+	account, _ := client.Accounts().User(name) // during an outage, the last known one
+	if account.Name == "" {
+		return ""
 	}
-	uid := ""
-	if u, err := user.Lookup(name); err == nil {
-		uid = u.Uid
-	}
-	userIDs.Store(name, uid)
-	return uid
+	return strconv.FormatUint(uint64(account.UID), 10)
 }

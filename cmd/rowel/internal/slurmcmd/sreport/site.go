@@ -3,12 +3,12 @@ package sreport
 import (
 	"cmp"
 	"maps"
-	"os/user"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -37,8 +37,8 @@ type site struct {
 func newSite(spec *core.ClusterSpec, nodes []*core.Node, outages []core.Outage, start, end time.Time) *site {
 	s := &site{cluster: spec.Slurm.Name(), parents: map[string]string{}, capacity: seconds{}, reported: seconds{}, down: seconds{}}
 	s.properName = func(login string) string {
-		u, _ := user.Lookup(login) // an unknown user has none
-		return cmp.Or(u, &user.User{}).Name
+		account, _ := client.Accounts().User(login) // an unknown user has none
+		return account.FullName
 	}
 	for _, a := range spec.Accounts {
 		s.parents[a.Name] = a.Parent

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 // Provider signs browsers in with OpenID Connect's authorization code flow and PKCE. The browser keeps the flow's one
@@ -31,7 +32,7 @@ type Provider struct {
 }
 
 func withClient(ctx context.Context) context.Context {
-	return oidc.ClientContext(ctx, &http.Client{Timeout: 5 * time.Second})
+	return oidc.ClientContext(ctx, &http.Client{Transport: client.TimedTransport(5 * time.Second)})
 }
 
 func (p *Provider) config(ctx context.Context, callback string) (*oauth2.Config, error) {

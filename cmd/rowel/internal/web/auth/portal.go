@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"math"
-	"os/user"
 	"strconv"
 	"strings"
 	"time"
@@ -77,11 +76,8 @@ func (a *Authenticator) portalUser(ctx context.Context, signed *jwt.JSONWebToken
 		name = claimed
 	}
 	uid := uint64(math.MaxUint32) // if the lookup fails here, the controller's decides
-	if account, err := user.Lookup(name); err == nil {
-		name = account.Username
-		if uid, err = strconv.ParseUint(account.Uid, 10, 32); err != nil {
-			return nil, err
-		}
+	if account, err := client.Accounts().User(name); err == nil {
+		name, uid = account.Name, uint64(account.UID)
 	}
 	key := clientKey{user: name, uid: strconv.FormatUint(uid, 10)}
 	return a.connect(ctx, key, client.WithTLS(p.TLS), client.WithDelegatedUser(p.Node, name, uint32(uid)))

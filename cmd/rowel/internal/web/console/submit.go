@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
-	"os/user"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -81,11 +80,11 @@ func (r *request) lastDirectory() string {
 
 // expandHome replaces a leading "~" if this machine has the caller's account. The form shows the result.
 func (r *request) expandHome(directory string) string {
-	account, err := user.Lookup(r.Caller.User)
-	if err != nil || account.Uid != fmt.Sprint(r.Caller.UID) || !strings.HasPrefix(directory+"/", "~/") {
+	account, err := client.Accounts().User(r.Caller.User)
+	if err != nil || account.UID != r.Caller.UID || !strings.HasPrefix(directory+"/", "~/") {
 		return directory
 	}
-	return account.HomeDir + directory[1:]
+	return account.Home + directory[1:]
 }
 
 // offerChoices lists the caller's accounts and QOS, and the partitions that admit one of their combinations.

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os/user"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +23,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
 	specfile "github.com/rowelhq/rowel/core/config"
 )
@@ -85,11 +86,12 @@ var hiddenEffects = map[string]string{
 // readPrivateData notes what slurmctld and slurmdbd hide from the caller. They hide nothing from operators.
 func (r *Reader) readPrivateData(ctx context.Context) {
 	r.hidden = map[string]bool{}
-	me, err := user.Current()
+	me, err := client.PatientAccounts().UserByID(uint32(os.Getuid()))
 	if err == nil {
-		level, _ := r.Run.Slurm.Output(ctx, "sacctmgr", "-nP", "show", "user", me.Username, "format=AdminLevel") // unknown: none
+		level, _ := r.Run.Slurm.Output(ctx, "sacctmgr", "-nP", "show", "user", me.Name, "format=AdminLevel") // unknown: none
 		slurmUser, _, _ := strings.Cut(r.settings["slurmuser"], "(")
-		if level = strings.TrimSpace(level); me.Uid == "0" || me.Username == slurmUser || (level != "" && level != "None") {
+		level = strings.TrimSpace(level)
+		if me.UID == 0 || me.Name == slurmUser || (level != "" && level != "None") {
 			return
 		}
 	}
