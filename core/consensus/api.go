@@ -43,7 +43,8 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 // CanMakeRoom reports whether MakeRoom would find a voter. It reads memory only.
 func (m *Member) CanMakeRoom() bool { return m.elections.CanMakeRoom() }
 
-// MakeRoom transfers leadership to a voter with healthier storage; see Config.Short. Conflict: there is none.
+// MakeRoom transfers leadership to a voter that is better off; see Config.Short and Config.Condition. Conflict: there
+// is none.
 func (m *Member) MakeRoom(ctx context.Context) error { return m.elections.MakeRoom(ctx) }
 
 // PromoteServer makes a non-voter a voter without waiting for it to be stable. It must accept log entries and lack at
@@ -91,6 +92,7 @@ const (
 	DeathStalledStore        = failstop.DeathStalledStore        // a read or write does not return
 	DeathStalledStateMachine = failstop.DeathStalledStateMachine // applying an entry does not return
 	DeathStalledMainLoop     = failstop.DeathStalledMainLoop     // Raft's main loop does not answer
+	DeathStalledMonitor      = failstop.DeathStalledMonitor      // the goroutine that watches those hangs itself
 	DeathStalledCommit       = failstop.DeathStalledCommit       // this leader commits nothing, and no other voter is the cause
 	DeathRaftStopped         = failstop.DeathRaftStopped         // Raft shut down by itself
 	DeathTransport           = failstop.DeathTransport           // the listener failed

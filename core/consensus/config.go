@@ -16,6 +16,9 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/bootstrap"
 	"github.com/rowelhq/rowel/core/consensus/internal/proposal"
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/reach"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // Config is what a member needs to know. Zero values of the fields that say "default"
@@ -59,6 +62,11 @@ type Config struct {
 	// HistoryFails says whether this server cannot write its job history. Like Short, it makes the leader warn and the
 	// voters prefer another leader. nil: it never does.
 	HistoryFails func() bool
+	// Condition returns this server's further faults, which the others learn and weigh likewise. These three functions
+	// must only read stored values. nil: it has none.
+	Condition func() reach.Condition
+	// Loops supervises the monitor, whose hang is then fatal, and finds out where Raft hangs. It may be nil.
+	Loops *watchdog.Watchdog
 
 	// Encode returns what Machine.Apply gets for a command in a cluster at a feature level. It refuses
 	// a command that takes a higher one.
@@ -139,7 +147,7 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	setDefault(&c.StabilizationTime, 10*time.Second)
 	if c.Dial == nil {
-		c.Dial = dialTCP
+		c.Dial = nameservice.Dial
 	}
 	if c.PeerName == nil {
 		c.PeerName = func(net.Conn) string { return "" }
@@ -154,6 +162,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.HistoryFails == nil {
 		c.HistoryFails = func() bool { return false }
+	}
+	if c.Condition == nil {
+		c.Condition = func() reach.Condition { return reach.Condition{} }
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -190,6 +201,10 @@ func (t Timing) notice() time.Duration {
 	return min(max(750*time.Millisecond, t.Heartbeat*3/2), t.Stall/2)
 }
 
+// lease is how long a member stays ready without a further check by its monitor. A process that is short of CPU checks
+// late, so this is twice the silence that its guard tolerates.
+func (t Timing) lease() time.Duration { return 2 * max(time.Second, t.notice()) }
+
 // commitTimeout is the time without a commit after which a member is not ready. It grows with Heartbeat, so that an
 // election fits into it.
 func (t Timing) commitTimeout() time.Duration {
@@ -225,10 +240,6 @@ func checkAdvertise(address string) error {
 		return core.Errorf(core.Invalid, "raft advertise address %q cannot be reached: set raft.advertise to host:port", address)
 	}
 	return nil
-}
-
-func dialTCP(ctx context.Context, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
 
 // raftConfig translates the configuration for hashicorp/raft.

@@ -141,12 +141,12 @@ func (m *Member) wire(cfg Config) {
 		m.stream = m.newStream()
 		m.client.Stream = m.stream
 	}
-	m.paths = &health.Paths{Client: m.client, UnreachableAfter: cfg.Timing.unreachable()}
+	m.paths = &health.Paths{Client: m.client, UnreachableAfter: cfg.Timing.unreachable(), Faults: m.faults}
 	m.elections = &election.Manager{
 		Server: m.server, Client: m.client, Committed: &m.committed, Contacts: m.contacts, Logger: cfg.Logger,
 		HeartbeatTimeout: cfg.Timing.Heartbeat, ElectionTimeout: cfg.Timing.Election,
 		LeaderLease: cfg.Timing.LeaderLease, UnreachableAfter: cfg.Timing.unreachable(),
-		Dial: cfg.Dial, Matrix: m.paths.Matrix, Storage: m.storage, Transport: m.transport,
+		Dial: cfg.Dial, Matrix: m.paths.Matrix, Faults: m.faults, Transport: m.transport,
 	}
 	m.stalls = &failstop.StallWatchdog{
 		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
@@ -177,12 +177,12 @@ func (m *Member) wire(cfg Config) {
 	}
 	m.monitor = health.NewMonitor(health.Config{
 		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: cfg.Logger,
-		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace,
+		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace, Lease: cfg.Timing.lease(),
 		CheckRemoval: m.removal.Check, IsRemoved: m.removal.IsRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
 	})
 	m.reachability = &health.Reachability{
 		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: cfg.Logger,
-		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership, Storage: m.storage,
+		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership,
 		IsRemoved: m.removal.IsRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
 	}
 	m.membership = membership.New(membership.Config{
@@ -212,7 +212,8 @@ func (m *Member) begin() error {
 	if m.stream != nil {
 		m.stream.Start()
 	}
-	m.server.Tasks.Go(m.monitor.Run)
+	monitor := m.superviseCore()
+	m.server.Tasks.Go(func() { _ = monitor.Run(m.server.Ctx, m.monitor.Run) }) // it returns no error
 	m.server.Tasks.Go(m.proposer.Run)
 	m.server.Tasks.Go(func() { m.proposer.ProbeCommits(m.server.Ctx) })
 	m.server.Tasks.Go(func() { m.membership.Run(m.server.Ctx) })

@@ -82,7 +82,7 @@ func (m *Member) Status() Status {
 	s.CommitIndex = r.CommitIndex()
 	s.AppliedIndex = m.progress.Applied(s.CommitIndex)
 	s.SnapshotIndex, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64)
-	s.SnapshotBytes = m.snapshots.Get().Bytes
+	s.SnapshotBytes = m.SnapshotBytes()
 	if !s.Leadership.Leading {
 		s.LeaderContact = r.LastContact()
 	}
@@ -100,6 +100,9 @@ func (m *Member) Status() Status {
 	})
 	return s
 }
+
+// SnapshotBytes returns the size of the newest snapshot on disk, or 0. It reads memory only.
+func (m *Member) SnapshotBytes() int64 { return m.snapshots.Get().Bytes }
 
 // warnings lists the problems of a running member.
 func (m *Member) warnings(r *raft.Raft) []string {
@@ -134,7 +137,7 @@ func (m *Member) describeServer(r *raft.Raft, server raft.Server) Server {
 	if r.State() != raft.Leader {
 		return s
 	}
-	storage := m.storage()
+	storage := m.faults()
 	s.LastContact, s.MatchIndex = time.Now(), r.LastIndex()
 	if !self {
 		c := m.contacts.Get(s.ID)
@@ -190,9 +193,20 @@ func (m *Member) ReadyChanged() <-chan struct{} { return m.monitor.ReadyChanged 
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
 func (m *Member) Fenced() error { return m.server.Fenced() }
 
-// storage returns this member's storage faults.
-func (m *Member) storage() reach.Report {
-	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails()}
+// faults returns the part of this member's report that says how fit it is to lead.
+func (m *Member) faults() reach.Report {
+	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails(), Condition: m.cfg.Condition()}
+}
+
+// PeerConditions returns what the other members have recently reported of themselves, by name. It reads memory only.
+func (m *Member) PeerConditions() map[string]reach.Condition {
+	conditions := map[string]reach.Condition{}
+	for id, report := range m.paths.Matrix(raftstate.Configuration{}).Reports {
+		if id != m.ServerID() {
+			conditions[identity.NameOf(id)] = report.Condition
+		}
+	}
+	return conditions
 }
 
 // Leadership describes the leader as this member knows it: LeaderID, LeaderName, LeaderAddress and Term. Leading is set if

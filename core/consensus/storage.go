@@ -6,6 +6,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
@@ -14,8 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/offline"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
-
-	"github.com/hashicorp/raft"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
 // The values of Config.LogStore.
@@ -104,5 +105,5 @@ type (
 // OpenOffline locks the directory that holds raft.db, or the data_dir above it, and creates nothing. Its error wraps
 // ErrLocked if a server runs there, and ErrNoStore if none ever did. The caller closes the result.
 func OpenOffline(dir string, meaning Meaning) (*Offline, error) {
-	return offline.Open(dir, meaning, dialTCP)
+	return offline.Open(dir, meaning, nameservice.Dial)
 }

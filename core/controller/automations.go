@@ -33,6 +33,7 @@ func (c *Controller) openAutomations() {
 		Stopped: c.stoppedAutomations,
 	}
 	c.automations.supervisor.Runs = c.automations.executor
+	c.automations.supervisor.PrepareAdmission = c.api.PrepareAdmission
 	c.automations.supervisor.BeginAdmission = func(ctx context.Context) (automation.Admission, error) { return c.api.BeginAdmission(ctx) }
 	for _, command := range c.config.Commands {
 		c.automations.executor.Commands = append(c.automations.executor.Commands, program.Command{

@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/probe"
 )
@@ -20,7 +21,9 @@ const certificateInterval = 10 * time.Second
 // ctx is done.
 func (c *Controller) watchOwnCertificate(ctx context.Context) error {
 	for valid := true; ; {
+		watchdog.Busy(ctx)
 		if c.credentials.Check() != nil {
+			c.certified.Set(probe.InvalidCertificate)       // first, because the files may hang
 			_ = c.recoverCertificate(c.credentials.Recover) // the next check says what is invalid
 		}
 		before, err := valid, c.checkOwnCertificate()
@@ -32,6 +35,7 @@ func (c *Controller) watchOwnCertificate(ctx context.Context) error {
 		if before && !valid {
 			c.log.Named("tls").Error("this controller's certificate is invalid", "error", err)
 		}
+		watchdog.Idle(ctx)
 		if !retry.Tick(ctx, time.Second) {
 			return nil
 		}
@@ -62,7 +66,9 @@ func (c *Controller) recoverCertificate(replace func(*pki.Authority) (string, er
 func (c *Controller) renewOwnCertificate(ctx context.Context) error {
 	log, logged := c.log.Named("tls"), ""
 	for {
+		watchdog.Busy(ctx)
 		wait, err := c.renewIfDue()
+		watchdog.Idle(ctx)
 		c.credentials.SetAutomatic(err == nil)
 		if err == nil {
 			logged = ""

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +20,10 @@ import (
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/history/postgres"
+	"github.com/rowelhq/rowel/core/internal/bounded"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/oidc"
 	"github.com/rowelhq/rowel/core/pki"
@@ -43,6 +48,8 @@ type Controller struct {
 	Exit func(code int)
 	// Reports receives the probes' results, for a process that answers the probes on this one's behalf. New sets none.
 	Reports io.Writer
+	// DroppedLogLines is supervisor.LogQueue.Dropped of the logger's queue. New sets one that reports none.
+	DroppedLogLines func() (total, untold uint64)
 
 	config    *config.Config
 	version   string
@@ -55,7 +62,8 @@ type Controller struct {
 
 	idToken    func(ctx context.Context, token string) (user string, _ error) // nil: there is no OpenID provider
 	provider   *oidc.Provider                                                 // nil likewise
-	archiveErr error                                                          // why a configured archive is nil
+	inputs     atomic.Pointer[inputFiles]
+	archiveErr error // why a configured archive is nil
 
 	listeners    *Listeners
 	probe        *probe.Probe
@@ -87,6 +95,12 @@ type Controller struct {
 
 	configured *configuredPolicy // nil: none, or loadPolicies has taken it
 
+	names     *nameservice.Resolver
+	loops     *watchdog.Watchdog
+	incidents incidents
+	details   bounded.Gate // for the status of components, while a loop is stuck
+
+	running atomic.Bool           // Run has begun, so all fields are set
 	refusal atomic.Pointer[error] // why nothing is served any more
 }
 
@@ -95,6 +109,11 @@ type Controller struct {
 func New(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*Controller, error) {
 	ctl := &Controller{Exit: os.Exit, config: c, version: version, log: logger, startedAt: time.Now(), store: state.New(), timings: newTimings()}
 	ctl.memory, ctl.clocks = memory.New(), newClocks()
+	ctl.DroppedLogLines = func() (uint64, uint64) { return 0, 0 }
+	ctl.names = nameservice.System()
+	ctl.loops = ctl.newWatchdog()
+	ctl.details = bounded.Gate{Resource: "the status of the components", Limit: 2 * time.Second}
+	ctl.incidents.loadExit(filepath.Join(c.DataDir, lastStallFile))
 	ctl.Reload = func() ([]string, error) {
 		return []string{"this controller reads its configuration only at its start"}, nil
 	}
@@ -109,7 +128,12 @@ func New(ctx context.Context, c *config.Config, version string, logger hclog.Log
 // configuration says so, then hands leadership over and stops in order. When the core
 // dies it ends the process instead: see supervisor.DeathWatch.
 func (c *Controller) Run(ctx context.Context) error {
+	c.running.Store(true)
 	parts := supervisor.New(c.log)
+	parts.TaskGrace = taskGrace
+	parts.Loops = c.loops
+	parts.AddTask("watchdog", c.loops.Run)
+	parts.AddTask("stalls", c.logStalls)
 	if c.listeners.Probes != nil {
 		parts.AddTask("probes", func(ctx context.Context) error { return c.probe.Serve(ctx, c.listeners.Probes) })
 	}
@@ -128,6 +152,9 @@ func (c *Controller) Run(ctx context.Context) error {
 		parts.AddTask("peers", c.peers.run)
 		parts.AddTask("validity", c.watchOwnCertificate)
 	}
+	if c.authority != nil || c.provider != nil {
+		parts.AddTask("configured files", c.followInputs)
+	}
 	if c.authority != nil && !c.config.TLS.ManualRenewal {
 		parts.AddTask("renewal", c.renewOwnCertificate)
 	}
@@ -141,6 +168,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("policies", c.loadPolicies)
 	parts.AddTask("seeded", c.seeder.awaitSeeded)
 	parts.AddTask("plugins", c.registry.Run)
+	parts.AddTask("plugin cache", c.prunePluginCache)
 	parts.AddTask("scheduler caches", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", c.repairHistory)
@@ -150,6 +178,7 @@ func (c *Controller) Run(ctx context.Context) error {
 		return c.api.Serve(ctx, c.listeners.API, c.listeners.Socket)
 	})
 	parts.AddTask("leadership", c.runLeaderTasks)
+	parts.AddTask("faults", c.handOverOnFaults)
 	parts.Add("handover", handover{c})
 
 	watch, stopWatching := context.WithCancel(context.WithoutCancel(ctx))
@@ -159,31 +188,58 @@ func (c *Controller) Run(ctx context.Context) error {
 	return parts.Run(ctx)
 }
 
+// A stop leaves behind what hangs: every store survives a crash, and a daemon that does not stop cannot be restarted.
+const (
+	taskGrace      = 3 * time.Second // for each task
+	closeConsensus = 5 * time.Second
+	closeOthers    = 2 * time.Second
+)
+
 // Close releases what New opened.
 func (c *Controller) Close() {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
 	if c.member != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), closeConsensus)
+		defer cancel()
 		if err := c.member.Close(ctx); err != nil {
 			c.log.Warn("consensus did not close in time", "error", err)
 		}
 	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), closeOthers)
+	defer cancel()
+	var closing sync.WaitGroup
 	if c.archive != nil {
-		c.archive.Close()
+		closing.Go(c.archive.Close)
 	}
 	if c.history != nil {
-		if err := c.history.Close(); err != nil {
-			c.log.Warn("history did not close", "error", err)
-		}
+		closing.Go(c.closeHistory)
 	}
+	if c.listeners != nil {
+		closing.Go(c.listeners.Close)
+	}
+	closing.Go(func() { c.closePlugins(ctx) })
+	closed := make(chan struct{})
+	go func() {
+		closing.Wait()
+		close(closed)
+	}()
+	if !chans.Await(ctx, closed) {
+		c.log.Warn("stopping without waiting for the history, the database or a plugin to close", "duration", closeOthers)
+	}
+}
+
+func (c *Controller) closeHistory() {
+	if err := c.history.Close(); err != nil {
+		c.log.Warn("history did not close", "error", err)
+	}
+}
+
+func (c *Controller) closePlugins(ctx context.Context) {
 	if c.registry != nil {
 		c.registry.Close(ctx)
 	}
 	for _, loaded := range c.loaded {
 		_ = loaded.Close(ctx) // only a guest in the middle of a call can refuse, and the process ends
-	}
-	if c.listeners != nil {
-		c.listeners.Close()
 	}
 }
 

@@ -7,36 +7,75 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 const (
-	storageEvery         = 250 * time.Millisecond // between two looks of a leader at its own storage
-	handoverRetry        = time.Second            // after a failed transfer to a controller that is known to be better
-	storageTransferEvery = 5 * time.Second        // between two searches for one
+	faultsEvery    = 250 * time.Millisecond // between two looks of a leader at its own faults
+	handoverRetry  = time.Second            // after a failed transfer to a controller that is known to be better
+	handoverSearch = 5 * time.Second        // between two searches for one
 )
 
-// transferOnStorageFault hands leadership over while this controller lacks disk space or cannot write its history, and another
-// controller does better.
-func (c *Controller) transferOnStorageFault(ctx context.Context) error {
-	for pause := time.Duration(0); retry.Sleep(ctx, pause); {
-		pause = retry.UntilTick(storageEvery)
-		if !c.space.low() && c.history.WriteErr() == nil {
+// handOverOnFaults transfers leadership while this controller has a fault that another one lacks, until ctx is done. It
+// is no task of the leader, because those may be what is stuck.
+func (c *Controller) handOverOnFaults(ctx context.Context) error {
+	var searchedAt time.Time
+	for retry.Tick(ctx, faultsEvery) {
+		if !c.leading() {
+			searchedAt = time.Time{}
 			continue
 		}
-		transfer, cancel := context.WithTimeout(ctx, c.handoverLimit())
-		err := c.member.MakeRoom(transfer)
-		cancel()
-		if err == nil {
-			c.log.Info("leadership transferred to a controller with healthy storage")
-		} else if core.KindOf(err) != core.Conflict && ctx.Err() == nil {
-			c.log.Warn("cannot transfer leadership to a controller with healthy storage", "error", err)
-		}
-		pause = storageTransferEvery
-		if c.member.CanMakeRoom() {
+		reason, hang := c.leaderFault()
+		pause := handoverSearch
+		if reason != "" && c.member.CanMakeRoom() {
 			pause = handoverRetry
+		}
+		if reason != "" && time.Since(searchedAt) >= pause {
+			c.handOver(ctx, reason, hang)
+			searchedAt = time.Now()
 		}
 	}
 	return nil
+}
+
+// leaderFault returns the worst reason to hand over, or "". If something hangs, it also returns that.
+func (c *Controller) leaderFault() (reason string, hang *incident) {
+	for _, s := range c.loops.Stalls() {
+		// The monitor hands over for the core's other loops.
+		if !s.Slow && (s.Role == watchdog.Leading || s.Loop == "monitor") {
+			return describeStall(s), &incident{At: time.Now(), Loop: s.Loop, Where: s.Where}
+		}
+	}
+	lookup, _, namesHang := c.names.Hanging()
+	switch {
+	case c.space.low():
+		return "the disk is nearly full", nil
+	case namesHang:
+		return "the name service does not answer", &incident{At: time.Now(), Loop: nameServiceLoop, Where: lookup}
+	case c.historyFails():
+		return "job history cannot be written", nil
+	}
+	return "", nil
+}
+
+func (c *Controller) historyFails() bool { return c.history.WriteErr() != nil || c.isStuck("history") }
+
+func (c *Controller) handOver(ctx context.Context, reason string, hang *incident) {
+	undo := func() {}
+	if hang != nil {
+		undo = c.incidents.beginHandover(*hang)
+	}
+	transfer, cancel := context.WithTimeout(ctx, c.handoverLimit())
+	defer cancel()
+	err := c.member.MakeRoom(transfer)
+	if err == nil {
+		c.log.Warn("leadership transferred to a controller that is better off", "reason", reason)
+		return
+	}
+	undo()
+	if core.KindOf(err) != core.Conflict && ctx.Err() == nil {
+		c.log.Warn("cannot transfer leadership to a controller that is better off", "reason", reason, "error", err)
+	}
 }
 
 // admit returns why no job can be submitted, or nil. Clients retry the error of a leader that is handing over.

@@ -23,7 +23,8 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 		log:       c.log.Named("forget"),
 	}
 	tasks := supervisor.NewLeaderTasks(c.log.Named("leader"))
-	tasks.Add("memory", c.memory.TakeOver)
+	tasks.Loops = c.loops
+	tasks.Add("memory for takeover", c.memory.TakeOver)
 	tasks.Add("announce", c.announce)
 	tasks.Add("scheduler", c.scheduler.Run)
 	tasks.Add("shadow", c.observers.shadow.Run)
@@ -38,9 +39,8 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)
-	tasks.Add("storage", c.transferOnStorageFault)
 	if c.credentials != nil {
-		tasks.Add("certificates", c.logCertificateWarnings)
+		tasks.Add("certificate warnings", c.logCertificateWarnings)
 	}
 	if c.archive != nil {
 		tasks.Add("postgres", c.exportToArchive)

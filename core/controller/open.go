@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/mail"
@@ -113,7 +114,9 @@ func (c *Controller) openMember(context.Context) (err error) {
 		},
 		Now:          c.clocks.cluster.Now,
 		Short:        c.space.low,
-		HistoryFails: func() bool { return c.history.WriteErr() != nil },
+		HistoryFails: c.historyFails,
+		Condition:    c.condition,
+		Loops:        c.loops,
 		Level:        wire.FeatureLevel,
 		Encode:       machine{c.store}.encode,
 		Timed:        c.timings.operation,
@@ -128,6 +131,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 	if c.member, err = consensus.Open(settings, machine{c.store}); err != nil {
 		return cannotOpen(err)
 	}
+	c.checks.raft.Follow(c.raftWord)
 	return nil
 }
 
@@ -157,7 +161,7 @@ func (c *Controller) openComponents(context.Context) error {
 	}, view, c.proposer(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
-		Members: members{c}, Records: c.history,
+		Members: members{c}, Records: c.history, Names: c.names,
 	}, view, c.proposer(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
@@ -169,8 +173,11 @@ func (c *Controller) openComponents(context.Context) error {
 		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
 		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,
 	}
+	configFile := &bounded.Gate{Resource: "the configuration file of controller " + c.config.Name, Limit: 10 * time.Second}
 	c.api = api.NewServer(api.Config{
 		Name:           c.config.Name,
+		Names:          c.names,
+		Loops:          c.loops,
 		Insecure:       c.config.Insecure,
 		LoginTokenLife: c.config.API.LoginTokenLife,
 		Credentials:    c.credentials,
@@ -215,7 +222,7 @@ func (c *Controller) openComponents(context.Context) error {
 		Logger:           c.log.Named("api"),
 
 		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
-		Reload:          func() ([]string, error) { return c.Reload() },
+		Reload:          func() ([]string, error) { return bounded.Call(context.Background(), configFile, c.Reload) },
 		SlurmConf:       func() api.SlurmConf { return c.SlurmConf },
 		LiveJobs:        c.dispatch,
 		AgentSettings:   c.dispatch.AgentSettings,
@@ -234,6 +241,7 @@ func (c *Controller) openComponents(context.Context) error {
 	c.seeder = &seeder{
 		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),
 		view: view, api: c.api, proposer: c.proposer(), log: c.log.Named("seeds"), release: func() {},
+		files: bounded.Gate{Resource: "its file", Limit: 10 * time.Second},
 	}
 	if len(c.config.Seeds) > 0 {
 		c.seeder.release = c.registry.Expect("a plugin of the controller's configuration", core.PluginAdmission, core.PluginPolicy)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core/internal/loglimit"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -32,7 +33,7 @@ func newPeers(credentials *pki.Credentials, log hclog.Logger) *peers {
 // dial connects to another controller. The TLS handshake happens at the first write, so that the caller can tell a slow
 // peer from an unreachable one.
 func (p *peers) dial(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := nameservice.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}

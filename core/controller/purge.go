@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
-
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -60,9 +60,11 @@ const purgeInterval = time.Minute
 func (f *purger) run(ctx context.Context) error {
 	ticks := time.Tick(min(purgeInterval, max(f.retention/4, time.Second)))
 	for chans.Await(ctx, ticks) {
+		watchdog.Busy(ctx)
 		if err := f.once(ctx); err != nil && ctx.Err() == nil {
 			f.log.Warn("purging finished jobs failed, retrying", "error", err)
 		}
+		watchdog.Idle(ctx)
 	}
 	return nil
 }

@@ -3,11 +3,15 @@ package controller
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/chans"
-
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/supervisor"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -29,11 +33,16 @@ func newChecks(p *probe.Probe) checks {
 
 func (c checks) stopping() { c.process.Set(probe.Stopping) }
 
+// raftWord returns the member's readiness of this moment, which expires unless its monitor renews it.
+func (c *Controller) raftWord() probe.Word {
+	word, _ := c.member.Ready()
+	return probe.Word(word)
+}
+
 // followReadiness carries the member's word to the probe.
 func (c *Controller) followReadiness(ctx context.Context) error {
 	for {
-		word, _ := c.member.Ready()
-		c.checks.raft.Set(probe.Word(word))
+		c.checks.raft.Set(c.raftWord())
 		if !chans.Await(ctx, c.member.ReadyChanged()) {
 			return nil
 		}
@@ -49,7 +58,7 @@ func (c *Controller) watchDeath(ctx context.Context) {
 		select {
 		case death, ok := <-c.member.Died():
 			if ok {
-				died <- supervisor.Death{Kind: death.Kind, Cause: death.Cause, Since: death.Since}
+				died <- supervisor.Death{Kind: death.Kind, Cause: c.recordStall(death), Since: death.Since}
 			}
 		case <-ctx.Done():
 		}
@@ -62,6 +71,24 @@ func (c *Controller) watchDeath(ctx context.Context) {
 		Code:           core.ExitCoreDied,
 		Exit:           c.Exit,
 	}.Run(ctx, died)
+}
+
+// recordStall returns the cause of a death. For a stall it adds the loop and its place, and saves them for the next process.
+func (c *Controller) recordStall(death consensus.Death) (cause error) {
+	if !strings.HasPrefix(death.Kind, "stalled-") {
+		return death.Cause
+	}
+	exit := incident{At: time.Now(), Loop: "commits"} // unless one of the core's loops is known to be the reason
+	for _, s := range c.loops.Stalls() {
+		if s.Role == watchdog.Core {
+			exit = incident{At: exit.At, Loop: s.Loop, Where: s.Where}
+		}
+	}
+	go saveExit(filepath.Join(c.config.DataDir, lastStallFile), exit) // it has answersTime
+	if exit.Where == "" {
+		return death.Cause
+	}
+	return fmt.Errorf("%w; loop %q waits in %s", death.Cause, exit.Loop, exit.Where)
 }
 
 func (c *Controller) facts() []any {

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/controller/internal/spare"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // replaceInterval is the least time between two searches for reserved nodes to replace.
@@ -16,6 +17,7 @@ const replaceInterval = time.Second
 // replaceReservedNodes edits the reservations whose nodes must be replaced. It is a leader-only task.
 func (c *Controller) replaceReservedNodes(ctx context.Context) error {
 	for log := c.log.Named("reservations"); ; {
+		watchdog.Busy(ctx)
 		view := c.store.View()
 		if edit := spare.Replace(view, c.clocks.strict.Now()); len(edit.Keys) > 0 {
 			_, index := view.Spec()
@@ -27,6 +29,7 @@ func (c *Controller) replaceReservedNodes(ctx context.Context) error {
 				log.Info("reserved nodes replaced", "reservation", edit.Blocks.Reservations[i].Name, "nodes", edit.Blocks.Reservations[i].Nodes)
 			}
 		}
+		watchdog.Idle(ctx)
 		if !retry.Tick(ctx, replaceInterval) {
 			return nil
 		}

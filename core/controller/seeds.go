@@ -9,14 +9,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/rowelhq/rowel/core/inputfile"
-	"github.com/rowelhq/rowel/core/internal/chans"
-
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/internal/bounded"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -36,6 +36,7 @@ type seeder struct {
 	api      *api.Server
 	proposer proposer
 	log      hclog.Logger
+	files    bounded.Gate
 	release  func()                 // lets submissions and the scheduler go on, which wait for the seeds
 	trouble  atomic.Pointer[string] // why it is not done; nil: nothing is known
 }
@@ -100,14 +101,14 @@ func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
 	if strings.Contains(seed.File, "://") {
 		return core.Errorf(core.Invalid, "a controller downloads nothing: give a local file, or use source in a specification and rowel apply")
 	}
-	module, err := readBounded(seed.File, core.MaxPluginBytes)
+	module, err := s.read(ctx, seed.File, core.MaxPluginBytes)
 	if errors.Is(err, os.ErrNotExist) && slices.Contains(plugin.ShippedNames(), seed.File) {
 		module, err = s.shipped.Module(ctx, seed.File)
 	}
 	if err != nil {
 		return err
 	}
-	signature, err := readBounded(seed.File+".minisig", core.MaxPluginTextBytes)
+	signature, err := s.read(ctx, seed.File+".minisig", core.MaxPluginTextBytes)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -121,11 +122,13 @@ func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
 	return err
 }
 
-// readBounded reads a file that has at most so many bytes.
-func readBounded(path string, most int64) ([]byte, error) {
-	data, err := inputfile.Read(path, most)
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, "%w", err)
-	}
-	return data, nil
+// read reads a file that has at most so many bytes.
+func (s *seeder) read(ctx context.Context, path string, most int64) ([]byte, error) {
+	return bounded.Call(ctx, &s.files, func() ([]byte, error) {
+		data, err := inputfile.Read(path, most)
+		if err != nil {
+			return nil, core.Errorf(core.Invalid, "%w", err)
+		}
+		return data, nil
+	})
 }

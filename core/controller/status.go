@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -49,7 +52,7 @@ func (c *Controller) status() *wire.StatusResponse {
 		JobRetentionSeconds:  uint64(c.config.Jobs.Retention.Seconds()),
 		NodeDownAfterSeconds: uint64(c.config.Health.DownAfter.Seconds()),
 		Members:              c.memberStatuses(raft.Servers),
-		Warnings:             append(raft.Warnings, c.network.verdict().Warnings...),
+		Warnings:             slices.Concat(raft.Warnings, c.conditionWarnings(), c.network.verdict().Warnings),
 	}
 	if raft.WaitsFor != "" {
 		status.Warnings = append(status.Warnings, raft.WaitsFor)
@@ -77,6 +80,29 @@ func (c *Controller) status() *wire.StatusResponse {
 	if warning := c.memoryWarning(); warning != "" {
 		status.Warnings = append(status.Warnings, warning)
 	}
+	details := c.awaitDetails(raft)
+	status.Policy = details.GetPolicy()
+	status.Warnings = append(status.Warnings, details.GetWarnings()...)
+	return status
+}
+
+// awaitDetails is componentStatus with a time limit while a loop is stuck, which may hold a component's lock.
+func (c *Controller) awaitDetails(raft consensus.Status) *wire.StatusResponse {
+	if len(c.loops.Stalls()) == 0 {
+		return c.componentStatus(raft)
+	}
+	details, err := bounded.Call(context.Background(), &c.details, func() (*wire.StatusResponse, error) {
+		return c.componentStatus(raft), nil
+	})
+	if err != nil {
+		return &wire.StatusResponse{Warnings: []string{"the status of the scheduler and the plugins is not available while a loop is stuck"}}
+	}
+	return details
+}
+
+// componentStatus returns the policy, and the warnings of the components.
+func (c *Controller) componentStatus(raft consensus.Status) *wire.StatusResponse {
+	status, leadership := new(wire.StatusResponse), raft.Leadership
 	if leadership.Leading {
 		status.Policy = c.policyStatus()
 		status.Warnings = append(status.Warnings, c.automationWarnings()...)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -106,7 +107,9 @@ func (d timedProposer) Propose(ctx context.Context, command core.Command) (core.
 // ProposeEach is the member's.
 func (d timedProposer) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
 	began := time.Now()
+	resume := watchdog.Pause(ctx) // the commit watchdog judges this wait
 	results := d.Member.ProposeEach(ctx, commands)
+	resume()
 	took := time.Since(began).Seconds()
 	for i, result := range results {
 		if submitted, ok := result.(core.Submitted); ok && !submitted.Duplicate {
@@ -117,6 +120,12 @@ func (d timedProposer) ProposeEach(ctx context.Context, commands []core.Command)
 		d.timings.proposals.WithLabelValues(reflect.TypeOf(withoutKey(commands[i])).Name(), outcomeOf(err)).Inc()
 	}
 	return results
+}
+
+// Barrier is the member's.
+func (d timedProposer) Barrier(ctx context.Context) error {
+	defer watchdog.Pause(ctx)()
+	return d.Member.Barrier(ctx)
 }
 
 func outcomeOf(err error) string {

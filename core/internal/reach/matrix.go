@@ -76,20 +76,27 @@ func (m Matrix) Successors(leader string, stranded int) []string {
 		r := m.Reports[id]
 		helpsAgents := stranded > 0 && 2*r.Stranded <= stranded && m.canReplicate(id)
 		helpsControllers := r.Stranded <= stranded && m.CanServe(id) && !m.CanServe(leader)
-		return id == leader || r.Legacy || !helpsAgents && !helpsControllers
+		isStuck := r.Stuck && !m.Reports[leader].Stuck
+		return id == leader || r.Legacy || isStuck || (!helpsAgents && !helpsControllers)
 	})
 	objections := func(id string) int { return m.count(id, func(_ string, r Report) bool { return r.objectsTo(id) }) }
 	slices.SortFunc(better, func(a, b string) int {
 		x, y := m.Reports[a], m.Reports[b]
 		return cmp.Or(cmp.Compare(x.Stranded, y.Stranded), falseFirst(!m.CanServe(a), !m.CanServe(b)),
-			m.CompareStorage(a, b), cmp.Compare(objections(a), objections(b)), cmp.Compare(a, b))
+			m.CompareSuccessors(a, b), cmp.Compare(objections(a), objections(b)), cmp.Compare(a, b))
 	})
 	return better
 }
 
-// CompareStorage orders servers by Report.StorageFault, the healthy ones first.
-func (m Matrix) CompareStorage(a, b string) int {
-	return cmp.Compare(m.Reports[a].StorageFault(), m.Reports[b].StorageFault())
+// CompareFitness orders servers by Report.Unfitness, the healthy ones first.
+func (m Matrix) CompareFitness(a, b string) int {
+	return cmp.Compare(m.Reports[a].Unfitness(), m.Reports[b].Unfitness())
+}
+
+// CompareSuccessors is CompareFitness for a leader's choice, which also prefers a server that has its plugins. Votes
+// do not: loading is brief, and an outdated report would delay the election.
+func (m Matrix) CompareSuccessors(a, b string) int {
+	return cmp.Or(m.CompareFitness(a, b), falseFirst(m.Reports[a].Loading, m.Reports[b].Loading))
 }
 
 func falseFirst(a, b bool) int {

@@ -14,6 +14,7 @@ type Report struct {
 
 	LowSpace  bool `json:"low_space,omitempty"`  // its disk is below raft.disk_reserve
 	NoHistory bool `json:"no_history,omitempty"` // it cannot write its job history
+	Condition
 
 	Leader    string     `json:"leader,omitempty"`    // name of its leader
 	Redirects []Redirect `json:"redirects,omitempty"` // the agents that it recently sent to Leader
@@ -28,11 +29,28 @@ type Report struct {
 	Legacy bool `json:"-"`
 }
 
-// StorageFault ranks how unfit the controller's storage makes it as a leader: 0 for not at all. Without disk space a
-// leader rejects submissions; without its history it only keeps finished jobs in memory.
-func (r Report) StorageFault() int {
+// Condition is what a controller says of its loops, its name service and its plugins.
+type Condition struct {
+	// Stuck is set while a loop that a leader needs is stuck, and for a while after a handover for that reason.
+	Stuck bool `json:"stuck,omitempty"`
+	// NoNames is set likewise while a lookup of a user or a group hangs.
+	NoNames bool `json:"no_names,omitempty"`
+	// Loading is set while admission or scheduling would wait for a plugin. It is no fault, but others are preferred.
+	Loading bool `json:"loading,omitempty"`
+	// Warnings describe these and lesser faults, for "rowel status" on every controller.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Unfitness ranks how unfit the controller is as a leader: 0 for not at all. With a stuck loop a leader runs no jobs.
+// Without disk space it rejects all submissions, and without its name service some. Without its history it only keeps
+// finished jobs in memory.
+func (r Report) Unfitness() int {
 	switch {
+	case r.Stuck:
+		return 4
 	case r.LowSpace:
+		return 3
+	case r.NoNames:
 		return 2
 	case r.NoHistory:
 		return 1

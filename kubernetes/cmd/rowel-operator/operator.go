@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/supervisor"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/node"
 	"github.com/rowelhq/rowel/kubernetes/operator"
@@ -57,7 +58,9 @@ func runOperator(c *cli.Context) error {
 	if c.Args().Present() {
 		return cli.Exit("unknown command "+c.Args().First()+": see rowel operator --help", core.ExitUsage)
 	}
-	logger := hclog.New(&hclog.LoggerOptions{Level: hclog.LevelFromString(c.String("log")), Output: os.Stderr})
+	log := supervisor.NewLogQueue(os.Stderr)
+	defer log.Flush(time.Second)
+	logger := log.Logger(hclog.LoggerOptions{Level: hclog.LevelFromString(c.String("log"))})
 	ctrl.SetLogger(logrFrom(logger.Named("kubernetes")))
 	options, err := cluster(c, logger)
 	if err != nil {

@@ -31,8 +31,14 @@ func RunWith(app *cli.App, words []string, translate func(words []string, f *Fai
 		translate(words, &f)
 		fmt.Fprint(app.ErrWriter, f.Text)
 	}
+	if queue, ok := app.ErrWriter.(logQueue); ok {
+		queue.Flush(time.Second)
+	}
 	return f.Code
 }
+
+// logQueue is what a daemon puts in place of standard error.
+type logQueue interface{ Flush(limit time.Duration) }
 
 // Execute is Run, but returns the error instead of printing it.
 func Execute(app *cli.App, words []string) error {

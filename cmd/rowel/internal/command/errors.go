@@ -41,6 +41,9 @@ func ExitWith(code int) error {
 	return &ExitError{Code: code}
 }
 
+// ExitCode returns the code with which the process exits after a command has returned err.
+func ExitCode(err error) int { return reportError(io.Discard, err) }
+
 // reportError prints err on stderr and returns its exit code.
 func reportError(stderr io.Writer, err error) int {
 	if err == nil {

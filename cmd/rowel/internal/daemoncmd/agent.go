@@ -55,6 +55,7 @@ func runAgent(c *cli.Context) error {
 	if c.Bool("kill-jobs") && !c.Bool("reset") {
 		return command.UsageErrorf("%s: --kill-jobs requires --reset", command.Name(c))
 	}
+	stderr := queueStderr(c)
 	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func runAgent(c *cli.Context) error {
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	logger := newLogger(loaded, c.App.ErrWriter)
+	logger := newLogger(loaded, stderr)
 	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
 	var options []api.Option
 	controllers := discovery.Open(loaded, logger)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
@@ -43,30 +44,47 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 	}
 }
 
+const (
+	flushTime      = time.Second            // for the log, at a stop
+	flushTimeFatal = 200 * time.Millisecond // likewise when the core has failed
+	startGrace     = 3 * time.Second        // for a start that is under way at a stop
+)
+
 func runController(c *cli.Context, slurmConf SlurmConf) error {
+	stderr := queueStderr(c)
 	loaded, err := loadConfig(c, (*config.Config).CheckController)
 	if err != nil {
 		return err
 	}
-	logger := newLogger(loaded, c.App.ErrWriter)
+	guardLogger := newLogger(loaded, stderr)
 	// The guard is a parent process that turns an unrecoverable crash into exit code 70 and serves probes even when
 	// the child is busy.
-	guarded, err := supervisor.Guard(logger, core.ExitCoreDied, func(reports io.Reader) error {
-		return serveProbes(c.Context, loaded, reports, logger)
+	guarded, err := supervisor.GuardWith(supervisor.GuardOptions{
+		Logger: guardLogger, CrashCode: core.ExitCoreDied, Stderr: stderr,
+		FrozenAfter: 2 * max(loaded.Raft.StallTimeout, 5*time.Second), // twice the silence after which /livez fails
+		Prepare:     func(reports io.Reader) error { return serveProbes(c.Context, loaded, reports, guardLogger) },
 	})
 	if guarded.IsParent || err != nil {
 		return errors.Join(err, command.ExitWith(guarded.Code))
 	}
+	log := supervisor.NewLogQueue(guarded.Log)
+	err = serveController(c, loaded, slurmConf, guarded, log)
+	log.Flush(flushTime)
+	guarded.Farewell(command.ExitCode(err)) // a thread that hangs may keep this process from ending
+	return err
+}
+
+// serveController is the guarded child.
+func serveController(
+	c *cli.Context, loaded *config.Config, slurmConf SlurmConf, guarded supervisor.Guarded, log *supervisor.LogQueue,
+) error {
+	logger := newLogger(loaded, log)
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
 	reloader := newReloader(c, loaded, (*config.Config).CheckController, logger)
 	onSIGHUP(ctx, func() { reloader.reconfigure(ctx) })
 	loaded.Probes.Enabled = false // the parent owns the probe port
-	var replica *controller.Controller
-	err = pki.AwaitClock(ctx, logger, func() (err error) {
-		replica, err = controller.New(ctx, loaded, c.App.Version, logger)
-		return err
-	})
+	replica, err := openController(ctx, loaded, c.App.Version, logger)
 	if err != nil && ctx.Err() != nil {
 		return nil // stopped while it waited
 	}
@@ -77,10 +95,38 @@ func runController(c *cli.Context, slurmConf SlurmConf) error {
 	if err := linkCommands(loaded, replica.CommandsDir()); err != nil {
 		return err
 	}
-	replica.Exit, replica.Reports, replica.Reload = guarded.Exit, guarded.Reports, reloader.Reload
+	replica.Reports, replica.Reload, replica.DroppedLogLines = guarded.Reports, reloader.Reload, log.Dropped
+	replica.Exit = func(code int) {
+		log.Flush(flushTimeFatal)
+		guarded.Exit(code)
+	}
 	replica.SlurmConf = slurmConf(&reloader.started, reloader.current, logger.Named("reconfigure"))
 	replica.CompileInChild(compilePluginName)
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
+}
+
+// openController returns soon after ctx is done, even if a file hangs. The process must then end.
+func openController(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*controller.Controller, error) {
+	var replica *controller.Controller
+	opened := make(chan error, 1)
+	go func() {
+		opened <- pki.AwaitClock(ctx, logger, func() (err error) {
+			replica, err = controller.New(ctx, c, version, logger)
+			return err
+		})
+	}()
+	select {
+	case err := <-opened:
+		return replica, err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-opened:
+		return replica, err
+	case <-time.After(startGrace):
+		logger.Warn("stopping without waiting for the start to complete", "duration", startGrace)
+		return nil, ctx.Err()
+	}
 }
 
 // serveProbes serves the health that the controller reports on the probe port, if probes are enabled, until the

@@ -2,7 +2,6 @@ package daemoncmd
 
 import (
 	"context"
-	"io"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
@@ -10,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/supervisor"
 )
 
 // ConfigFlag returns the --config flag.
@@ -37,22 +37,27 @@ func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Confi
 
 func badConfig(err error) error { return &command.ExitError{Code: core.ExitBadConfig, Err: err} }
 
+// queueStderr keeps a daemon from waiting for its standard error, also with the error that ends it. The command framework
+// flushes the queue.
+func queueStderr(c *cli.Context) *supervisor.LogQueue {
+	queue := supervisor.NewLogQueue(c.App.ErrWriter)
+	c.App.ErrWriter = queue
+	return queue
+}
+
 // newLogger returns a daemon's logger.
-func newLogger(c *config.Config, to io.Writer) hclog.Logger {
-	return hclog.New(&hclog.LoggerOptions{
-		Level:      hclog.LevelFromString(c.Log.Level),
-		JSONFormat: c.Log.Format == "json",
-		Output:     to,
-	})
+func newLogger(c *config.Config, to *supervisor.LogQueue) hclog.Logger {
+	return to.Logger(hclog.LoggerOptions{Level: hclog.LevelFromString(c.Log.Level), JSONFormat: c.Log.Format == "json"})
 }
 
 // Configure is for a daemon in another package. It loads the --config file, and reloads it on SIGHUP until ctx is done.
 func Configure(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, hclog.Logger, error) {
+	stderr := queueStderr(c)
 	loaded, err := loadConfig(c, check)
 	if err != nil {
 		return nil, nil, err
 	}
-	logger := newLogger(loaded, c.App.ErrWriter)
+	logger := newLogger(loaded, stderr)
 	reloadOnSIGHUP(ctx, c, loaded, check, logger)
 	return loaded, logger, nil
 }

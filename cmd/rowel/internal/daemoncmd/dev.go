@@ -29,6 +29,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/supervisor"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -146,7 +147,9 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 		ctx, stop = command.SignalContext(c.Context)
 	}
 	defer stop()
-	logger := newLogger(loaded, c.App.ErrWriter)
+	log := supervisor.NewLogQueue(c.App.ErrWriter) // a job's output goes there too, and must not be dropped
+	defer log.Flush(flushTime)
+	logger := newLogger(loaded, log)
 	replica, err := controller.New(ctx, loaded, c.App.Version, logger)
 	if err != nil {
 		return startError(err)
@@ -263,7 +266,9 @@ func waitForNode(ctx context.Context, client *api.Client, name string) error {
 func devConsole(ctx context.Context, c *cli.Context, client *api.Client, loaded config.Config, console Console) error {
 	address := config.SocketPrefix + filepath.Join(loaded.DataDir, controller.SocketName)
 	loaded.Web.Controllers = []string{address}
-	link, wait, err := console(ctx, &loaded, client, newLogger(&loaded, c.App.ErrWriter).Named("web"))
+	log := supervisor.NewLogQueue(c.App.ErrWriter)
+	defer log.Flush(flushTime)
+	link, wait, err := console(ctx, &loaded, client, newLogger(&loaded, log).Named("web"))
 	if err != nil && ctx.Err() != nil {
 		return nil // interrupted, or the failed component reports the error
 	} else if err != nil {

@@ -85,7 +85,7 @@ func (s *failover) silentLeader() (leader leaderTerm, rank int, silent bool) {
 		return leaderTerm{}, 0, false
 	}
 	others := slices.DeleteFunc(s.Committed.Get().Voters(), func(id string) bool { return id == s.leader.id })
-	slices.SortStableFunc(others, s.Matrix(s.Committed.Get()).CompareStorage)
+	slices.SortStableFunc(others, s.Matrix(s.Committed.Get()).CompareFitness)
 	rank = slices.Index(others, s.Server.ID)
 	// Each earlier voter may have campaigned with too short a log, which raises the term and makes raft forget the leader.
 	return s.leader, rank, rank >= 0 && r.CurrentTerm() <= s.leader.term+uint64(rank)
@@ -148,11 +148,11 @@ func (m *Manager) withholdsVote(r *raft.Raft, candidate string, heard time.Time)
 	return time.Since(heard) < m.UnreachableAfter && matrix.CutOff(candidate) && len(matrix.Successors(candidate, 0)) > 0
 }
 
-// outranks reports whether this voter has healthier storage than a candidate, and as long a log. The refusal ends after
+// outranks reports whether this voter is fitter to lead than a candidate, and as long a log. The refusal ends after
 // UnreachableAfter, because any leader is better than none.
 func (m *Manager) outranks(r *raft.Raft, candidate *raft.RequestPreVoteRequest, heard time.Time) bool {
 	matrix := m.Matrix(raftstate.Latest(r))
-	return matrix.CompareStorage(m.Server.ID, string(candidate.ID)) < 0 && r.LastIndex() >= candidate.LastLogIndex &&
+	return matrix.CompareFitness(m.Server.ID, string(candidate.ID)) < 0 && r.LastIndex() >= candidate.LastLogIndex &&
 		slices.Contains(matrix.Voters, m.Server.ID) && !matrix.CutOff(m.Server.ID) &&
 		time.Since(heard) < m.UnreachableAfter
 }

@@ -1,5 +1,5 @@
 // Package election adds to raft's elections: checked leadership transfers, a fast failover when the leader's process has
-// ended, and a preference for voters that are reachable and have healthy storage. None of it affects Raft's safety.
+// ended, and a preference for voters that are reachable and fit to lead. None of it affects Raft's safety.
 package election
 
 import (
@@ -34,7 +34,7 @@ type Manager struct {
 
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
 	Matrix    func(raftstate.Configuration) reach.Matrix // the members' recent reachability reports
-	Storage   func() reach.Report                        // this member's storage faults
+	Faults    func() reach.Report                        // this member's
 	Transport func() *replication.Transport
 }
 
@@ -124,7 +124,7 @@ func (m *Manager) successor(r *raft.Raft, ref string) (raft.Server, error) {
 	return s, nil
 }
 
-// mostAdvanced returns the other voter with the longest log, preferring reachable ones with healthy storage.
+// mostAdvanced returns the other voter with the longest log, preferring those that are reachable and fit to lead.
 func (m *Manager) mostAdvanced(conf raftstate.Configuration) (raft.Server, error) {
 	others := slices.DeleteFunc(slices.Clone(conf.Servers), func(s raft.Server) bool {
 		return s.Suffrage != raft.Voter || string(s.ID) == m.Server.ID
@@ -143,7 +143,7 @@ func (m *Manager) mostAdvanced(conf raftstate.Configuration) (raft.Server, error
 	return slices.MaxFunc(others, func(a, b raft.Server) int {
 		x, y := m.Contacts.Get(string(a.ID)), m.Contacts.Get(string(b.ID))
 		late := func(c raftstate.Contact) time.Duration { return max(0, time.Since(c.At)-m.Contacts.Gap) }
-		return cmp.Or(cmp.Compare(late(y), late(x)), matrix.CompareStorage(string(b.ID), string(a.ID)), cmp.Compare(x.Match, y.Match))
+		return cmp.Or(cmp.Compare(late(y), late(x)), matrix.CompareSuccessors(string(b.ID), string(a.ID)), cmp.Compare(x.Match, y.Match))
 	}), nil
 }
 
@@ -171,15 +171,15 @@ func (m *Manager) CanMakeRoom() bool {
 	if r == nil {
 		return false
 	}
-	matrix, own := m.Matrix(raftstate.Latest(r)), m.Storage().StorageFault()
+	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults().Unfitness()
 	return slices.ContainsFunc(matrix.Voters, func(id string) bool {
 		report, known := matrix.Reports[id]
-		return id != m.Server.ID && known && !report.Legacy && report.StorageFault() < own && report.Stranded == 0 &&
+		return id != m.Server.ID && known && !report.Legacy && report.Unfitness() < own && report.Stranded == 0 &&
 			!matrix.CutOff(id) && m.Contacts.IsAnswering(id) && m.Contacts.Lag(r, id) <= raftstate.MaxLag
 	})
 }
 
-// MakeRoom transfers leadership to a voter with healthier storage.
+// MakeRoom transfers leadership to a voter that is fitter to lead.
 func (m *Manager) MakeRoom(ctx context.Context) error {
 	r := m.Server.Raft.Load()
 	if r == nil {
@@ -187,15 +187,19 @@ func (m *Manager) MakeRoom(ctx context.Context) error {
 	}
 	var addresses []string
 	for _, server := range raftstate.Latest(r).Servers {
-		addresses = append(addresses, raftstate.AddressOf(server))
+		if m.Contacts.IsAnswering(string(server.ID)) { // the survey would wait for a silent one until ctx is done
+			addresses = append(addresses, raftstate.AddressOf(server))
+		}
 	}
-	reason := core.Errorf(core.Conflict, "no other controller has enough free disk space")
-	matrix, own := m.Matrix(raftstate.Latest(r)), m.Storage()
+	reason := core.Errorf(core.Conflict, "no other controller is better off")
+	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults().Unfitness()
 	others := slices.DeleteFunc(m.Client.Survey(addresses), func(other local.Answer) bool {
 		report := matrix.Reports[other.ServerID]
-		return other.Err != nil || other.Short || other.Cluster != m.Server.ClusterID() || report.Stranded > 0 || report.NoHistory && !own.LowSpace
+		report.LowSpace = other.Short // which is newer, and which every version tells
+		isBetterOff := report.Unfitness() < max(own, 1)
+		return other.Err != nil || other.Cluster != m.Server.ClusterID() || report.Stranded > 0 || !isBetterOff
 	})
-	slices.SortStableFunc(others, func(a, b local.Answer) int { return matrix.CompareStorage(a.ServerID, b.ServerID) })
+	slices.SortStableFunc(others, func(a, b local.Answer) int { return matrix.CompareSuccessors(a.ServerID, b.ServerID) })
 	for _, other := range others {
 		if reason = m.Transfer(ctx, other.ServerID); reason == nil {
 			return nil

@@ -9,6 +9,7 @@
 //   - stalled-store: a read or write did not return within raft.stall_timeout (StallWatchdog.Check).
 //   - stalled-state-machine: Apply or Snapshot made no progress for as long (StallWatchdog.Check).
 //   - stalled-main-loop: raft's main loop did not respond for as long (StallWatchdog.Check).
+//   - stalled-monitor: the goroutine that runs these checks made no progress for as long (core/internal/watchdog).
 //   - raft-stopped: raft shut down although the member was not closed (StallWatchdog.Check).
 //   - stalled-commit: the leader commits nothing, and no other voter can be the cause (CommitWatchdog).
 //   - state-machine: the machine panicked, or could not apply an entry or write or restore a snapshot (package fsm).
@@ -16,6 +17,6 @@
 //   - start: a new cluster's first entries could not be written, or Raft did not start on joining (package bootstrap).
 //   - transport: the listener of the Raft port failed (package transport).
 //
-// The only other cause is a crash of the process, which the guard process in core/supervisor logs as kind "crash".
+// The guard process in core/supervisor finds the other two causes: "crash", and "frozen" if no goroutine runs any more.
 // Lost quorum, removal and split brain are not fatal: they make the member unready.
 package failstop

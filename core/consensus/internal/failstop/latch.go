@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ const (
 	DeathStalledStore        = "stalled-store"
 	DeathStalledStateMachine = "stalled-state-machine"
 	DeathStalledMainLoop     = "stalled-main-loop"
+	DeathStalledMonitor      = "stalled-monitor"
 	DeathStalledCommit       = "stalled-commit"
 	DeathRaftStopped         = "raft-stopped"
 	DeathTransport           = "transport"
@@ -36,6 +38,9 @@ const (
 
 // ErrFailed refuses every write after a fatal error.
 var ErrFailed = errors.New("this member has failed")
+
+// isolateTime is how long the exit waits for the connections to close. That takes locks, which a stuck goroutine may hold.
+const isolateTime = 100 * time.Millisecond
 
 // Latch records the first fatal error of a member.
 type Latch struct {
@@ -57,9 +62,14 @@ func (l *Latch) Fail(kind string, cause error, since time.Time) {
 		return
 	}
 	close(l.Done)
+	deliver := sync.OnceFunc(func() {
+		l.Died <- *death
+		close(l.Died)
+	})
+	late := time.AfterFunc(isolateTime, deliver)
 	l.isolate()
-	l.Died <- *death
-	close(l.Died)
+	late.Stop()
+	deliver()
 }
 
 // Failed reports whether there was a fatal error.

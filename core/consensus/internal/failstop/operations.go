@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/cputime"
 )
 
 // The operations that have metrics.
@@ -183,7 +185,7 @@ func (p *applyProgress) advanced(maxCPU time.Duration) bool {
 	if t == nil {
 		return false
 	}
-	count, cpu := uint64(0), threadCPU(t.id)
+	count, cpu := uint64(0), cputime.Thread(t.id)
 	if counter, ok := p.machine.(progressCounter); ok {
 		count = counter.Progress()
 	}
@@ -196,14 +198,4 @@ func (p *applyProgress) advanced(maxCPU time.Duration) bool {
 		return true
 	}
 	return false
-}
-
-// threadCPU returns the CPU time of a thread of this process, or 0 if it has ended.
-func threadCPU(id int) time.Duration {
-	const perThreadSchedulerClock = 6 // as in pthread_getcpuclockid
-	var used unix.Timespec
-	if unix.ClockGettime(int32(^id<<3|perThreadSchedulerClock), &used) != nil {
-		return 0
-	}
-	return time.Duration(used.Nano())
 }

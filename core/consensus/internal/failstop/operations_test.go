@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/internal/cputime"
 )
 
 // Without counted steps, Apply advances for as long as its thread gets CPU time, up to a limit.
@@ -15,7 +17,7 @@ func TestApplyThatSpinsStopsAdvancing(t *testing.T) {
 	p := &ops.applying
 	thread := unix.Gettid()
 	spin := func(d time.Duration) {
-		for until, began := threadCPU(thread)+d, time.Now(); threadCPU(thread) < until; {
+		for until, began := cputime.Thread(thread)+d, time.Now(); threadCPU(thread) < until; {
 			if time.Since(began) > time.Minute {
 				t.Fatal("the thread's CPU time does not grow")
 			}

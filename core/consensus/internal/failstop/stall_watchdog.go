@@ -29,6 +29,7 @@ type StallWatchdog struct {
 	Stopping func() bool
 
 	pinged atomic.Pointer[time.Time] // when the unanswered ping was sent, nil for none
+	hang   atomic.Pointer[operation] // see Hangs
 
 	// The remaining fields belong to the goroutine that calls Check and IsStalled.
 	checked    time.Time     // the last call of Check
@@ -48,6 +49,7 @@ func (w *StallWatchdog) Check(r *raft.Raft) {
 	if w.Ops.applying.advanced(limit) {
 		w.Ops.applyAdvanced()
 	}
+	w.noteHang(now)
 	if op, found := w.Ops.overdue(limit, func(since time.Time) time.Duration { return w.age(now, since) }); found {
 		w.Ops.Failure.Fail(op.kind, fmt.Errorf("%s has not returned for %s", op.name, now.Sub(op.since).Round(time.Millisecond)), op.since)
 		return
@@ -55,6 +57,28 @@ func (w *StallWatchdog) Check(r *raft.Raft) {
 	if sent := w.pinged.Load(); sent != nil && w.age(now, *sent) > limit && !w.isCatchingUp(limit) {
 		w.Ops.Failure.Fail(DeathStalledMainLoop, fmt.Errorf("raft's main loop has not responded for %s", now.Sub(*sent).Round(time.Millisecond)), *sent)
 	}
+}
+
+// noteHang records what has made no progress for Notice. An operation comes first, because it holds up the main loop.
+func (w *StallWatchdog) noteHang(now time.Time) {
+	op, found := w.Ops.overdue(w.Notice, func(since time.Time) time.Duration { return w.age(now, since) })
+	switch {
+	case found:
+		w.hang.Store(&op)
+	case w.isMainLoopStalled(now):
+		w.hang.Store(&operation{kind: DeathStalledMainLoop})
+	default:
+		w.hang.Store(nil)
+	}
+}
+
+// Hangs reports whether the last Check has found a hang that will be a Death of this kind if it lasts, and names its
+// operation. Any goroutine may call it.
+func (w *StallWatchdog) Hangs(kind string) (operation string, hangs bool) {
+	if op := w.hang.Load(); op != nil && op.kind == kind {
+		return op.name, true
+	}
+	return "", false
 }
 
 // NextCheck returns the time until Check is due. A steady member in which nothing is slow checks rarely, but sees any
@@ -99,8 +123,12 @@ func (w *StallWatchdog) IsStalled() bool {
 	if op, running := w.Ops.Oldest(); running && w.age(now, op.since) > notice {
 		return true
 	}
+	return w.isMainLoopStalled(now)
+}
+
+func (w *StallWatchdog) isMainLoopStalled(now time.Time) bool {
 	sent := w.pinged.Load()
-	return sent != nil && w.age(now, *sent) > notice && !w.isCatchingUp(notice)
+	return sent != nil && w.age(now, *sent) > w.Notice && !w.isCatchingUp(w.Notice)
 }
 
 // Ping keeps a request pending in raft's main loop until ctx is done. Bootstrapping an empty configuration is refused

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/consensus/internal/membertest"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
+	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
 func TestFollowerStaysReadyForTheGracePeriod(t *testing.T) {
@@ -55,6 +56,7 @@ func TestOnlyAChangeOfLeadershipWakesItsReaders(t *testing.T) {
 
 func TestPortIsUnreachableAfterFailedProbesUntilOneSucceeds(t *testing.T) {
 	p := &Paths{UnreachableAfter: 5 * time.Second, peers: map[string]*peer{"b#1": {}}}
+	p.Faults = func() reach.Report { return reach.Report{} }
 	probe := func(period time.Duration, result error) {
 		for range period / pathTick {
 			var probes sync.WaitGroup

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/local"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // Config configures a Monitor.
@@ -26,6 +27,7 @@ type Config struct {
 	Logger   hclog.Logger
 
 	HeartbeatTimeout, LeaderGrace time.Duration
+	Lease                         time.Duration // for which one check makes the member ready
 
 	CheckRemoval func(*raft.Raft)
 	IsRemoved    func() bool
@@ -67,19 +69,22 @@ func (mon *Monitor) Attach(r *raft.Raft) {
 }
 
 // Run checks the member at each tick and each change of Raft, until it fails or closes.
-func (mon *Monitor) Run() {
+func (mon *Monitor) Run(ctx context.Context) error {
 	for {
+		watchdog.Busy(ctx)
 		mon.check()
+		next := mon.Stalls.NextCheck(mon.isSteady())
+		watchdog.Idle(ctx)
 		select {
-		case <-time.After(mon.Stalls.NextCheck(mon.isSteady())):
+		case <-time.After(next):
 		case <-mon.Wake:
 		case <-mon.Server.Failure.Done:
 			mon.publish(Leadership{})
-			mon.Server.Readiness.Store(new(local.ReadyDead))
-			return
-		case <-mon.Server.Ctx.Done():
+			mon.Server.Readiness.Store(&local.Verdict{State: local.ReadyDead})
+			return nil
+		case <-ctx.Done():
 			mon.publish(Leadership{})
-			return
+			return nil
 		}
 	}
 }
@@ -103,9 +108,13 @@ func (mon *Monitor) check() {
 	if mon.publish(l) {
 		mon.Logger.Info("leadership changed", "leader", l.LeaderName, "addr", l.LeaderAddress, "term", l.Term, "leading", l.Leading)
 	}
-	if state := mon.readiness(r, l); state != *mon.Server.Readiness.Swap(&state) {
-		mon.Logger.Info("readiness changed", "ready", state)
+	state := mon.readiness(r, l)
+	before, _ := mon.Server.Ready()
+	stored := mon.Server.Readiness.Swap(&local.Verdict{State: state, Expires: time.Now().Add(mon.Lease)})
+	hadExpired := stored.State == local.ReadyOK && before == local.ReadyStalled
+	if state != stored.State || hadExpired {
 		chans.Notify(mon.ReadyChanged)
+		mon.Logger.Info("readiness changed", "ready", state)
 	}
 }
 

@@ -30,7 +30,8 @@ const (
 // pause of this process does not make the others unreachable.
 type Paths struct {
 	Client           *local.Client
-	UnreachableAfter time.Duration // of failed probes
+	UnreachableAfter time.Duration       // of failed probes
+	Faults           func() reach.Report // this member's; it must not block
 
 	mu     sync.Mutex
 	peers  map[string]*peer // guarded by mu, with their contents; by server ID
@@ -61,7 +62,7 @@ func (p *Paths) Tick(ctx context.Context, probes *sync.WaitGroup, servers raftst
 	before := p.peers
 	p.peers, p.agents = make(map[string]*peer), cfg.Agents
 	p.every = quietProbeEvery
-	news := p.own.StorageFault() > 0 || p.own.Stranded > 0 || len(p.agents.Redirects(p.own.Leader)) > 0
+	news := p.Faults().Unfitness() > 0 || p.own.Stranded > 0 || len(p.agents.Redirects(p.own.Leader)) > 0
 	for _, other := range before {
 		if news || other.report == nil || max(other.api.silence, other.raft.silence) >= quietProbeEvery {
 			p.every = pathProbeEvery
@@ -162,7 +163,8 @@ func (p *Paths) report() *reach.Report {
 
 // ownReport requires mu.
 func (p *Paths) ownReport() reach.Report {
-	report, limit := p.own, p.UnreachableAfter
+	report, limit := p.Faults(), p.UnreachableAfter
+	report.Leader, report.Stranded, report.Settled = p.own.Leader, p.own.Stranded, p.own.Settled
 	for id, other := range p.peers {
 		if other.api.silence > limit {
 			report.NoAPI = append(report.NoAPI, id)
@@ -174,7 +176,7 @@ func (p *Paths) ownReport() reach.Report {
 	return report
 }
 
-// Update changes the part of this member's report that does not come from probes.
+// Update changes the part of this member's report that comes neither from probes nor from Faults.
 func (p *Paths) Update(change func(*reach.Report)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

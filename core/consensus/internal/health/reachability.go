@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/reach"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 const (
@@ -46,7 +47,7 @@ type Reachability struct {
 	TransferTimeout time.Duration
 
 	Leadership func() (Leadership, <-chan struct{})
-	Storage    func() reach.Report // this member's storage faults
+
 	IsRemoved  func() bool
 	TransferTo func(ctx context.Context, id string) error
 	Campaign   func(context.Context)
@@ -57,11 +58,13 @@ func (m *Reachability) Watch(ctx context.Context, cfg ReachabilityConfig) error 
 	w := &watcher{Reachability: m, cfg: cfg}
 	defer w.background.Wait()
 	for retry.Tick(ctx, pathTick) {
+		watchdog.Busy(ctx)
 		var verdict reach.Verdict
 		if r := m.Server.Raft.Load(); r != nil && m.Server.Usable() == nil && !m.IsRemoved() {
 			verdict = w.check(ctx, raftstate.Latest(r))
 		}
 		cfg.Publish(verdict)
+		watchdog.Idle(ctx)
 	}
 	return nil
 }
@@ -94,10 +97,8 @@ func (w *watcher) check(ctx context.Context, servers raftstate.Configuration) (v
 	leadership, _ := w.Leadership()
 	matrix, census := w.Paths.Matrix(servers), w.cfg.Agents.Census(leadership.Leading)
 	settled := holds(&w.settled, leadership.Leading && census.Missing == 0 && matrix.CanServe(w.Server.ID)) > settledAfter
-	storage := w.Storage()
 	w.Paths.Update(func(own *reach.Report) {
 		own.Leader, own.Settled = leadership.LeaderName, settled
-		own.LowSpace, own.NoHistory = storage.LowSpace, storage.NoHistory
 		if matrix.Reports[leadership.LeaderID].Settled {
 			own.Stranded = 0
 		}
@@ -124,6 +125,7 @@ func (w *watcher) check(ctx context.Context, servers raftstate.Configuration) (v
 
 // lead transfers leadership if another voter is better placed. It reports whether that may be about to happen.
 func (w *watcher) lead(ctx context.Context, matrix reach.Matrix, census reach.Census) (handingOver bool) {
+	defer watchdog.Pause(ctx)() // each transfer has a time limit
 	successors := matrix.Successors(w.Server.ID, census.Stranded)
 	reason := "agents cannot reach this controller"
 	if holds(&w.misplaced, len(successors) > 0 && !matrix.CanServe(w.Server.ID)) > confirmAfter {

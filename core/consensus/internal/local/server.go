@@ -27,9 +27,9 @@ type Server struct {
 
 	Raft      atomic.Pointer[raft.Raft] // nil until the store belongs to a cluster
 	Stopping  atomic.Bool
-	Fence     atomic.Pointer[error]  // set after a split brain
-	Readiness atomic.Pointer[string] // the monitor's last verdict
-	WaitsFor  atomic.Pointer[string] // why the server has no cluster yet, or ""
+	Fence     atomic.Pointer[error]   // set after a split brain
+	Readiness atomic.Pointer[Verdict] // the monitor's last one
+	WaitsFor  atomic.Pointer[string]  // why the server has no cluster yet, or ""
 
 	Installing atomic.Bool // a snapshot is arriving from the leader, so no entry is applied
 
@@ -39,10 +39,16 @@ type Server struct {
 	progress *raftstate.Progress
 }
 
+// Verdict is a readiness state. ReadyOK is a lease: it becomes ReadyStalled unless the monitor renews it.
+type Verdict struct {
+	State   string
+	Expires time.Time // zero: never
+}
+
 // NewServer returns a server on which Raft does not run yet.
 func NewServer(ctx context.Context, id *Identity, failure *failstop.Latch, progress *raftstate.Progress) *Server {
 	s := &Server{ID: id.Get().ServerID(), Identity: id, Failure: failure, Ctx: ctx, progress: progress}
-	s.Readiness.Store(new(ReadyJoining))
+	s.Readiness.Store(&Verdict{State: ReadyJoining})
 	s.WaitsFor.Store(new(""))
 	return s
 }
@@ -74,7 +80,11 @@ func (s *Server) Ready() (state string, ok bool) {
 	case s.Fenced() != nil:
 		state = ReadySplitBrain
 	default:
-		state = *s.Readiness.Load()
+		verdict := s.Readiness.Load()
+		state = verdict.State
+		if state == ReadyOK && !verdict.Expires.IsZero() && time.Now().After(verdict.Expires) {
+			state = ReadyStalled
+		}
 	}
 	return state, state == ReadyOK
 }

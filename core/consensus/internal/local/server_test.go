@@ -14,7 +14,7 @@ import (
 
 func TestServerNamesTheWorstReasonNotToServe(t *testing.T) {
 	s := membertest.NewClient(t, "c").Server
-	s.Readiness.Store(new(local.ReadyOK))
+	s.Readiness.Store(&local.Verdict{State: local.ReadyOK})
 	for _, step := range []struct {
 		change func()
 		want   string

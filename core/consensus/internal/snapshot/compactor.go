@@ -155,7 +155,7 @@ func (c *Compactor) due(now time.Time) string {
 		return ""
 	case c.IsCorrupt():
 		return "the newest snapshot is corrupt"
-	case *c.Server.Readiness.Load() == local.ReadyCatchingUp: // it would delay readiness, and be outdated at once
+	case c.Server.Readiness.Load().State == local.ReadyCatchingUp: // it would delay readiness, and be outdated at once
 		return ""
 	case c.tooLarge(limits.SnapshotSize, now):
 		return "size"

@@ -77,7 +77,7 @@ func TestNoSnapshotIsDueWhileCatchingUp(t *testing.T) {
 	c := Compactor{Server: &local.Server{}, Progress: raftstate.NewProgress(), IsCorrupt: func() bool { return false }, size: 1 << 30}
 	c.Progress.Deliver(1)
 	for state, want := range map[string]string{local.ReadyCatchingUp: "", local.ReadyOK: "size"} {
-		c.Server.Readiness.Store(&state)
+		c.Server.Readiness.Store(&local.Verdict{State: state})
 		if got := c.due(time.Now()); got != want {
 			t.Errorf("%s: got %q, want %q", state, got, want)
 		}
