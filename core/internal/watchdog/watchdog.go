@@ -179,25 +179,27 @@ func (w *Watchdog) checkLoop(l *Loop, rules *Rules, period time.Duration) (_ Sta
 
 	if seen.waited >= seen.sampleAt {
 		if goroutines, taken := w.sample(seen); taken {
-			seen.sampleAt = seen.waited + limit/samplesNeeded - tick
 			w.examine(l, rules, goroutines)
+			seen.sampleAt = seen.waited + limit/samplesNeeded - tick
+			if seen.blocked >= samplesNeeded { // a loop that is stuck rarely changes
+				seen.sampleAt = seen.waited + limit
+			}
 		}
 	}
 
 	stall := Stall{Loop: l.name, Role: l.role, Where: seen.where, Since: seen.since}
-	switch {
-	case rules.Fatal != nil && seen.waited >= limit:
-		rules.Fatal(stall)
-	case rules.Fatal != nil:
-		return stall, seen.where != ""
-	case seen.waited >= limit && seen.blocked >= samplesNeeded:
-		seen.sampleAt = max(seen.sampleAt, seen.waited.Truncate(limit)+limit) // the verdict stands, so samples can be rare
-	case seen.waited >= slowFactor*limit:
-		stall.Slow = true
-	default:
-		return Stall{}, false
+	isOverdue := seen.waited >= limit
+	if rules.Fatal != nil {
+		if isOverdue {
+			rules.Fatal(stall)
+		}
+		return stall, isOverdue || seen.where != ""
 	}
-	return stall, true
+	if isOverdue && seen.blocked >= samplesNeeded {
+		return stall, true
+	}
+	stall.Slow = true
+	return stall, seen.waited >= slowFactor*limit
 }
 
 func (w *Watchdog) checkTracked(l *Loop, rules *Rules) (_ Stall, found bool) {
