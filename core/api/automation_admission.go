@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -49,10 +50,23 @@ func (s *Server) BeginAdmission(ctx context.Context) (*ActionAdmission, error) {
 // Admit validates and amends a.Update or a.Submit. An error is temporary, and the action must be tried again.
 func (m *ActionAdmission) Admit(view *state.View, user string, a *core.Action) (refusal, err error) {
 	refusal = m.admit(view, identity{User: user, UID: noID, GID: noID, Role: core.RoleAdmin}, a)
-	if kind := core.KindOf(refusal); kind == core.Unavailable || kind == core.NotLeader || kind == core.Unknown {
+	if isTemporary(refusal) {
 		return nil, refusal
 	}
 	return refusal, nil
+}
+
+// outage marks an error that concerns the controller and not the action, whatever its kind is.
+type outage struct{ error }
+
+func (o outage) Unwrap() error { return o.error }
+
+func isTemporary(err error) bool {
+	switch core.KindOf(err) {
+	case core.Unavailable, core.NotLeader, core.Unknown:
+		return true
+	}
+	return errors.As(err, new(outage)) || errors.Is(err, activation.ErrLoading)
 }
 
 // Changes returns what the rules have written to their state so far.
@@ -74,8 +88,8 @@ func (d commandBuilder) admitSubmitAction(ctx context.Context, job *core.Submiss
 			return err
 		}
 	}
-	if err := s.config.Admit(); err != nil { // a full disk is an outage, and no fault of the action
-		return core.Errorf(core.Unavailable, "%v", err)
+	if err := s.config.Admit(); err != nil {
+		return outage{err}
 	}
 	if err := s.checkGroupsOfAction(d.view, &job.Spec); err != nil {
 		return err

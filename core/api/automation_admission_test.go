@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -35,23 +37,19 @@ func (f *fixture) admitAction(action core.Action) (refusal, err error) {
 
 func TestSubmissionsOfAutomationsPassEveryCheck(t *testing.T) {
 	forUser := func(name string) jobChange { return func(s *core.JobSpec) { s.User, s.UID = name, core.DelegatedUID } }
+	tooLarge := core.Refuse(core.Exhausted, "submissions_too_large", 1)
 	full := func(f *fixture) {
-		f.config.CheckQueue = func(*state.View, *core.Submission) error { return errInjected }
+		f.config.CheckQueue = func(*state.View, *core.Submission) error { return tooLarge }
 	}
 	for name, c := range map[string]struct {
 		job   core.Submission
 		setUp func(*fixture)
 		want  core.Code
 	}{
-		"for a user": {jobWith(forUser("bob")), func(*fixture) {}, ""},
-		"for root":   {jobWith(forUser("root")), func(*fixture) {}, "submit_for_superuser"},
-		"during an outage": {
-			jobWith(forUser("dan")), func(f *fixture) { f.server.fakeNames().fail("dan", 7050, account{}, nameservice.ErrNoAnswer) },
-			"account_unavailable",
-		},
-		"on a full disk":  {jobWith(), func(f *fixture) { f.full = errInjected }, injected},
+		"for a user":      {jobWith(forUser("bob")), func(*fixture) {}, ""},
+		"for root":        {jobWith(forUser("root")), func(*fixture) {}, "submit_for_superuser"},
 		"an invalid job":  {jobWith(withTerms(core.Terms{AdminComment: "x"})), func(*fixture) {}, "admin_comment_denied"},
-		"in a full queue": {jobWith(), full, injected},
+		"in a full queue": {jobWith(), full, "submissions_too_large"},
 		"against a rule": {
 			jobWith(withName("refused")), full, core.CodeOf(errOf(fakePlugins{}.Admit(t.Context(), "alice", new(named("refused"))))),
 		},
@@ -61,6 +59,85 @@ func TestSubmissionsOfAutomationsPassEveryCheck(t *testing.T) {
 		refusal, err := f.admitAction(core.Action{Submit: &c.job})
 		must(t, err)
 		coded(t, name, refusal, c.want)
+	}
+}
+
+func TestActionsWaitForAnOutage(t *testing.T) {
+	hangs := nameservice.ErrNoAnswer
+	forDan := func(s *core.JobSpec) { s.User, s.UID = "dan", core.DelegatedUID }
+	withGroups := func(f *fixture) {
+		f.respecify(func(s *core.ClusterSpec) { s.Partitions[0].Deny.Groups = []string{"lab"} })
+		f.server.fakeNames().gids.set("lab", labGroup(500), nil)
+	}
+	submit := func(changes ...jobChange) func(*fixture) core.Action {
+		return func(*fixture) core.Action { return core.Action{Submit: new(jobWith(changes...))} }
+	}
+	update := func(f *fixture) core.Action {
+		changes := core.JobChanges{Name: new("later")}
+		return core.Action{Update: &core.UpdateJobs{JobSelection: selecting(f.pending()), Changes: changes, By: "root"}}
+	}
+	groupsFail := func(lastKnown []uint32, err error) func(*fixture) {
+		return func(f *fixture) {
+			withGroups(f)
+			f.server.fakeNames().groups.set(ownerUID, lastKnown, err)
+		}
+	}
+	for name, c := range map[string]struct {
+		action func(*fixture) core.Action
+		setUp  func(*fixture)
+		waits  bool
+	}{
+		"a new user's lookup hangs": {
+			action: submit(forDan), waits: true,
+			setUp: func(f *fixture) { f.server.fakeNames().fail("dan", 7050, account{}, hangs) },
+		},
+		"the disk is full": {
+			action: submit(), waits: true,
+			setUp: func(f *fixture) { f.full = core.Errorf(core.Exhausted, "full") },
+		},
+		"the groups of a copy hang":    {action: submit(), setUp: groupsFail(nil, hangs), waits: true},
+		"the groups of an update hang": {action: update, setUp: groupsFail(nil, hangs), waits: true},
+		"the user has just vanished":   {action: update, setUp: groupsFail(nil, errNoSuchUser), waits: true},
+		"the last groups are known":    {action: update, setUp: groupsFail([]uint32{ownerUID}, errNoSuchUser)},
+		"no group matters":             {action: update, setUp: func(f *fixture) { f.server.fakeNames().groups.set(ownerUID, nil, hangs) }},
+	} {
+		f := newFixture(t)
+		action := c.action(f)
+		c.setUp(f)
+		refusal, err := f.admitAction(action)
+		if refusal != nil || (err != nil) != c.waits {
+			t.Errorf("%s: the refusal is %v, and the temporary error %v", name, refusal, err)
+		}
+	}
+}
+
+func TestDeletedUserDelaysAnAutomationOnlyForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		names := nameservice.New(nameservice.Wait)
+		const deleted = 3_999_999_001
+		if _, err := names.GroupIDs(deleted); !mayRecover(err) {
+			t.Errorf("at first: %v is final", err)
+		}
+		time.Sleep(outageLimit)
+		if _, err := names.GroupIDs(deleted); mayRecover(err) || !nameservice.IsNotFound(err) {
+			t.Errorf("after %v: %v is not final", outageLimit, err)
+		}
+	})
+}
+
+func TestUpdateLooksUpUsersBeforeItTakesTheLock(t *testing.T) {
+	f := newFixture(t)
+	id := f.pending()
+	f.respecify(func(s *core.ClusterSpec) { s.Partitions[0].Deny.Groups = []string{"lab"} })
+	var heldAtLookups []bool
+	f.server.fakeNames().groups.byKey.Store(uint32(ownerUID), func() ([]uint32, error) {
+		heldAtLookups = append(heldAtLookups, len(f.server.updates) > 0)
+		return []uint32{ownerUID}, nil
+	})
+	rename := core.UpdateJobs{JobSelection: selecting(id), Changes: core.JobChanges{Name: new("later")}, By: "root"}
+	valueOf(f.server.update(t.Context(), asAlice, rename))
+	if len(heldAtLookups) == 0 || heldAtLookups[0] {
+		t.Errorf("the lock was held at the lookups: %v", heldAtLookups)
 	}
 }
 
