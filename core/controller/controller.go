@@ -148,7 +148,9 @@ func (c *Controller) Run(ctx context.Context) error {
 		return supervisor.TellManager(ctx, func() string { return string(c.probe.Live()) }, func() string { return string(c.probe.Ready()) })
 	})
 	if c.credentials != nil {
-		parts.AddTask("certificates", func(ctx context.Context) error { return c.credentials.Follow(ctx, c.log.Named("tls")) })
+		parts.AddTask("certificates", func(ctx context.Context) error {
+			return c.credentials.FollowWatched(ctx, c.log.Named("tls"), watchdog.Busy, watchdog.Idle)
+		})
 		parts.AddTask("peers", c.peers.run)
 		parts.AddTask("validity", c.watchOwnCertificate)
 	}

@@ -8,8 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
-
-	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // lookEvery is how often the files are looked at without being asked to.
@@ -18,6 +16,13 @@ const lookEvery = 10 * time.Second
 // Follow reads the files again at SIGHUP and soon after they have changed, until ctx is done.
 // It is a task; its error is nil.
 func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
+	unwatched := func(context.Context) {}
+	return c.FollowWatched(ctx, log, unwatched, unwatched)
+}
+
+// FollowWatched is Follow for a caller that watches it, since files can hang. It calls busy before it uses them, and
+// idle when it waits again.
+func (c *Credentials) FollowWatched(ctx context.Context, log hclog.Logger, busy, idle func(context.Context)) error {
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, unix.SIGHUP)
 	defer signal.Stop(hangups)
@@ -25,7 +30,7 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 	defer ticker.Stop()
 	told, reminded := "", ""
 	for {
-		watchdog.Idle(ctx)
+		idle(ctx)
 		asked := false
 		select {
 		case <-ctx.Done():
@@ -34,7 +39,7 @@ func (c *Credentials) Follow(ctx context.Context, log hclog.Logger) error {
 			asked = true
 		case <-ticker.C:
 		}
-		watchdog.Busy(ctx)
+		busy(ctx)
 		reminded = c.remind(log, time.Now(), reminded)
 		if c.Check() != nil {
 			if _, err := c.Recover(nil); err == nil {

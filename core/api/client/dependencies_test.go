@@ -11,7 +11,8 @@ import (
 func TestClientHasNoServerDependencies(t *testing.T) {
 	const rowel = "github.com/rowelhq/rowel"
 	packages := strings.Fields(`core core/api/client core/api/internal/rpc core/cluster core/inputfile
-		core/internal/batchdelay core/internal/feature core/internal/localsock core/internal/retry core/pki core/wire core/wire/wireconnect`)
+		core/internal/batchdelay core/internal/feature core/internal/localsock core/internal/retry core/pki core/wire core/wire/wireconnect
+		core/internal/nameservice core/internal/usergroups`)
 	modules := strings.Fields(`connectrpc.com/connect google.golang.org/protobuf github.com/cenkalti/backoff/v5
 		github.com/hashicorp/go-hclog github.com/fatih/color github.com/mattn/go-colorable github.com/mattn/go-isatty
 		golang.org/x/sys github.com/agext/levenshtein`)
