@@ -18,14 +18,17 @@ func report(nodes []*virtualNode, of *virtualNode, r reach.Report) {
 		servers := raftstate.Configuration{Servers: []raft.Server{{ID: raft.ServerID(of.ServerID())}}} // no address, so no probes
 		n.paths.Tick(n.server.Ctx, nil, servers, ReachabilityConfig{Agents: new(reach.Agents)})
 		if n == of {
-			n.paths.Update(func(own *reach.Report) { *own = r })
+			n.paths.Update(func(*reach.Report) { n.paths.Faults = func() reach.Report { return r } }) // under its lock
 		} else {
 			n.paths.Answer(transport.Hello{SenderID: of.ServerID(), Padding: "x", Reach: &r}, &transport.Reply{})
 		}
 	}
 }
 
-func TestVoterWithAStorageFaultIsNotPreferred(t *testing.T) {
+func TestVoterWithAFaultIsNotPreferred(t *testing.T) {
+	faults := []reach.Report{
+		{LowSpace: true}, {NoHistory: true}, {Condition: reach.Condition{Stuck: true}}, {Condition: reach.Condition{NoNames: true}},
+	}
 	for name, lose := range map[string]func(*testing.T, []*virtualNode){
 		"silence": func(_ *testing.T, nodes []*virtualNode) { isolate(nodes, 0) },
 		"crash": func(_ *testing.T, nodes []*virtualNode) {
@@ -42,7 +45,7 @@ func TestVoterWithAStorageFaultIsNotPreferred(t *testing.T) {
 			for round := range 8 {
 				withTrio(t, func(t *testing.T, nodes []*virtualNode) {
 					faulty, healthy := nodes[1+round%2], nodes[2-round%2]
-					report(nodes, faulty, reach.Report{LowSpace: round < 4, NoHistory: round >= 4})
+					report(nodes, faulty, faults[round/2])
 					proposeVirtual(t, nodes[0], "on both followers")
 					time.Sleep(450 * time.Millisecond) // between the leader's periodic entries
 					lose(t, nodes)
@@ -51,6 +54,22 @@ func TestVoterWithAStorageFaultIsNotPreferred(t *testing.T) {
 						t.Errorf("round %d: the leader is %q, want %s", round, leadership.LeaderID, healthy.ServerID())
 					}
 				})
+			}
+		})
+	}
+}
+
+func TestTransferPrefersAVoterThatHasItsPlugins(t *testing.T) {
+	for loading := 1; loading <= 2; loading++ {
+		withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+			report(nodes, nodes[loading], reach.Report{Condition: reach.Condition{Loading: true}})
+			proposeVirtual(t, nodes[0], "on both followers")
+			if err := nodes[0].TransferLeadership(t.Context(), ""); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+			if leadership, _ := nodes[3-loading].Leadership(); !leadership.Leading {
+				t.Errorf("the leader is %q, while %s loads", leadership.LeaderID, nodes[loading].ServerID())
 			}
 		})
 	}

@@ -31,6 +31,9 @@ func TestMain(m *testing.M) {
 		goleak.VerifyTestMain(m)
 		return
 	}
+	if behave, isDaemon := daemons[behaviour]; isDaemon {
+		os.Exit(runAsDaemon(behave))
+	}
 	logger := hclog.New(&hclog.LoggerOptions{Output: os.Stderr, DisableTime: true})
 	reported := make(chan string, 1)
 	guarded, err := supervisor.Guard(logger, 70, func(reports io.Reader) error {

@@ -55,6 +55,30 @@ func TestLeaderTasksRunWhileLeading(t *testing.T) {
 	})
 }
 
+func TestLeaderTaskThatHangsDelaysNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		var terms atomic.Int32
+		hangs := func(context.Context) error {
+			<-release
+			return nil
+		}
+		leadership, stop := lead(t, hangs, func(ctx context.Context) error {
+			terms.Add(1)
+			return untilDone(ctx)
+		})
+		for _, leads := range []bool{true, false, true} {
+			leadership <- leads
+			synctest.Wait()
+		}
+		if terms.Load() != 2 {
+			t.Errorf("the other task has run in %d of 2 terms", terms.Load())
+		}
+		close(release)
+		stop()
+	})
+}
+
 func TestLeaderTasksOfTwoTermsNeverOverlap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var running, most, terms atomic.Int32
@@ -68,6 +92,7 @@ func TestLeaderTasksOfTwoTermsNeverOverlap(t *testing.T) {
 		})
 		for range 5 {
 			leadership <- true // the sender is never held up
+			synctest.Wait()
 			leadership <- false
 		}
 		leadership <- true

@@ -160,6 +160,27 @@ func TestRunLeavesAPartBehindThatDoesNotStop(t *testing.T) {
 	})
 }
 
+func TestTasksThatHangTogetherCostOneGraceAndNoError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		s := supervisor.New(hclog.NewNullLogger())
+		s.TaskGrace = 3 * time.Second
+		for range 8 {
+			s.AddTask("hangs", func(context.Context) error {
+				<-release
+				return nil
+			})
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		began := time.Now()
+		if err := s.Run(ctx); err != nil || time.Since(began) > time.Second+2*s.TaskGrace {
+			t.Errorf("Run gave %v after %v", err, time.Since(began))
+		}
+	})
+}
+
 func TestRunGivesUpAStartWhenAskedToStop(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var notes diary

@@ -109,6 +109,22 @@ func TestCommandGetsItsInput(t *testing.T) {
 	}
 }
 
+func TestCallThatAnOutageHasKeptFromStartingIsRepeated(t *testing.T) {
+	s := newSite(t, 1)
+	s.shipped("power", `{"idle_seconds": 0}`)
+	s.pass(0)
+	m := s.machine()
+	if begun := m.pass(0); len(begun) != 1 {
+		t.Fatalf("the runs %v have begun", begun)
+	}
+	for _, r := range m.runs {
+		m.record(t.Context(), r, core.CommandOutcome{ID: r.call.ID, ExitCode: -1, Error: "cannot start"}, true)
+		if r.call.Retry || r.outcome != nil || r.failures != 1 {
+			t.Errorf("the run has the outcome %+v after %d failures", r.outcome, r.failures)
+		}
+	}
+}
+
 func TestRebootFallsBackToTheController(t *testing.T) {
 	s := newSite(t, 1)
 	s.must(core.RebootNodes{Names: []string{"n0"}, Reboot: core.Reboot{By: "root", Reason: "kernel", Next: core.RebootThenDrain}})

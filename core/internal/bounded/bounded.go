@@ -72,12 +72,6 @@ func Open[T any](ctx context.Context, g *Gate, do func() (T, error), discard fun
 	}
 }
 
-// Run is Call for a function without a value.
-func (g *Gate) Run(ctx context.Context, do func() error) error {
-	_, err := Call(ctx, g, func() (struct{}, error) { return struct{}{}, do() })
-	return err
-}
-
 func (g *Gate) noAnswer() error {
 	return core.Errorf(core.Unavailable, "timed out: %s does not answer within %v; check its file system", g.Resource, g.Limit)
 }

@@ -17,7 +17,7 @@ func TestApplyThatSpinsStopsAdvancing(t *testing.T) {
 	p := &ops.applying
 	thread := unix.Gettid()
 	spin := func(d time.Duration) {
-		for until, began := cputime.Thread(thread)+d, time.Now(); threadCPU(thread) < until; {
+		for until, began := cputime.Thread(thread)+d, time.Now(); cputime.Thread(thread) < until; {
 			if time.Since(began) > time.Minute {
 				t.Fatal("the thread's CPU time does not grow")
 			}

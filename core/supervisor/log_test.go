@@ -1,0 +1,143 @@
+package supervisor
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// sink is a log whose behaviour a test chooses.
+type sink struct {
+	mu     sync.Mutex
+	text   bytes.Buffer
+	before func() error
+}
+
+func (s *sink) Write(p []byte) (int, error) {
+	s.mu.Lock()
+	before := s.before
+	s.mu.Unlock()
+	if before != nil {
+		if err := before(); err != nil {
+			return 0, err
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.text.Write(p)
+}
+
+func (s *sink) set(before func() error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.before = before
+}
+
+// counts returns the number of ordinary lines, and the sum of the lines that are reported as dropped.
+func (s *sink) counts() (written, dropped int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, match := range regexp.MustCompile(`log lines were dropped: lines=(\d+)`).FindAllStringSubmatch(s.text.String(), -1) {
+		n, _ := strconv.Atoi(match[1])
+		dropped += n
+	}
+	return strings.Count(s.text.String(), "ordinary"), dropped
+}
+
+func TestPromptLogHasEachLineWhenWriteReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &sink{}
+		to.set(func() error {
+			time.Sleep(promptWrite / 2)
+			return nil
+		})
+		logger := NewLogQueue(to).Logger(hclog.LoggerOptions{})
+		for line := 1; line <= 500; line++ {
+			logger.Info("ordinary")
+			if written, _ := to.counts(); written != line {
+				t.Fatalf("after line %d the log has %d", line, written)
+			}
+		}
+	})
+}
+
+func TestBlockedLogCostsOnlyLinesAndTheyAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to, read := &sink{}, make(chan struct{})
+		to.set(func() error {
+			<-read
+			return nil
+		})
+		queue := NewLogQueue(to)
+		logger := queue.Logger(hclog.LoggerOptions{Level: hclog.Error})
+		const lines = 3000
+		began := time.Now()
+		for range lines {
+			logger.Error("ordinary", "padding", strings.Repeat("x", 1000))
+		}
+		if waited := time.Since(began); waited > maxAllowance+promptWrite {
+			t.Errorf("the daemon has waited for %v", waited)
+		}
+		began = time.Now()
+		queue.Flush(time.Second)
+		total, untold := queue.Dropped()
+		if time.Since(began) != time.Second || total == 0 || untold != total {
+			t.Errorf("a flush took %v, with %d of %d dropped lines untold", time.Since(began), untold, total)
+		}
+
+		close(read)
+		queue.Flush(time.Second)
+		written, dropped := to.counts()
+		if _, untold := queue.Dropped(); written+dropped != lines || uint64(dropped) != total || untold != 0 {
+			t.Errorf("%d lines were written and %d reported, of %d dropped", written, dropped, total)
+		}
+	})
+}
+
+func TestSlowLogTakesASmallShareOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &sink{}
+		to.set(func() error {
+			time.Sleep(40 * time.Millisecond)
+			return nil
+		})
+		queue := NewLogQueue(to)
+		var waited time.Duration
+		for line := range 1000 {
+			began := time.Now()
+			fmt.Fprintln(queue, "ordinary", line)
+			waited += time.Since(began)
+			time.Sleep(50 * time.Millisecond)
+		}
+		queue.Flush(time.Second)
+		if written, _ := to.counts(); written != 1000 || waited > 3*time.Second {
+			t.Errorf("%d lines were written, and the daemon has waited for %v of 50 s", written, waited)
+		}
+	})
+}
+
+func TestLinesThatAFullDiskRefusesAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &sink{}
+		to.set(func() error { return syscall.ENOSPC })
+		logger := NewLogQueue(to).Logger(hclog.LoggerOptions{})
+		for range 5 {
+			logger.Info("ordinary")
+		}
+		to.set(nil)
+		logger.Info("ordinary")
+		synctest.Wait()
+		if written, dropped := to.counts(); written != 1 || dropped != 5 {
+			t.Errorf("%d lines were written and %d reported", written, dropped)
+		}
+	})
+}
