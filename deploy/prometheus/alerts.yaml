@@ -24,6 +24,32 @@ groups:
         annotations:
           summary: "Controller {{ $labels.instance }} is not ready"
           description: "Its /readyz gives the reason, and its log has a line for each readiness change."
+      - alert: RowelLoopStuck
+        expr: rowel_loop_stuck == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Loop {{ $labels.loop }} of controller {{ $labels.instance }} is stuck"
+          description: "`rowel status` says where it waits. Repair that, or restart the controller."
+      - alert: RowelLoopWasStuck
+        expr: time() - rowel_loop_last_stall_timestamp_seconds < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "Controller {{ $labels.instance }} has handed over or exited, because loop {{ $labels.loop }} was stuck"
+          description: Its log says where the loop waited.
+      - alert: RowelNameServiceHangs
+        expr: rowel_name_service_ok == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Lookups of users or groups hang on controller {{ $labels.instance }}"
+          description: Submissions may be refused while it leads. Check the directory server, sssd or nscd.
+      - alert: RowelLogLinesDropped
+        expr: increase(rowel_log_dropped_lines_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The log of controller {{ $labels.instance }} is blocked or full"
+          description: Check the reader of its standard error, such as journald or the container runtime.
       - alert: RowelControllerGone
         expr: up{job="rowel"} == 0
         for: 2m
@@ -58,6 +84,13 @@ groups:
         annotations:
           summary: "Controller {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           description: Submissions are rejected when free space falls below raft.disk_reserve.
+      - alert: RowelDiskLacksInodes
+        expr: rowel_disk_free_inodes < 1000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Controller {{ $labels.instance }} has {{ $value }} free inodes"
+          description: Submissions are rejected below 64. Delete files on the file system of its data_dir.
       - alert: RowelControllerStorageFault
         expr: min by (member) (rowel_member_storage_ok) == 0
         for: 1m

@@ -29,6 +29,25 @@ tests:
         eval_time: 15m
         exp_samples: []
 
+  - name: a loop is stuck, and its leader has handed over
+    interval: 15s
+    input_series:
+      - series: 'rowel_loop_stuck{instance="ctl-1", job="rowel", loop="dispatch"}'
+        values: 0x4 1x20
+      - series: 'rowel_loop_stuck{instance="ctl-1", job="rowel", loop="scheduler"}'
+        values: 0x24
+      - series: 'rowel_loop_last_stall_timestamp_seconds{instance="ctl-1", job="rowel", loop="dispatch"}'
+        values: _x5 75x300
+    promql_expr_test:
+      - expr: count by (alertname, loop) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="RowelLoopStuck", loop="dispatch"}', value: 1}
+          - {labels: '{alertname="RowelLoopWasStuck", loop="dispatch"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 65m
+        exp_samples: []
+
   - name: nobody leads
     interval: 15s
     input_series:
