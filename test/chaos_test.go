@@ -176,15 +176,6 @@ func (c *chaos) restart(host int) {
 	c.launch(host, m.start)
 }
 
-func (m *chaosHost) exited() bool {
-	select {
-	case <-m.done:
-		return true
-	default:
-		return false
-	}
-}
-
 // supervise restarts daemons that exit, as a service manager would, and replaces a store that does not open, as
 // the manual says. Only deleted files, a full disk or a start before its certificate is valid justify an exit.
 func (c *chaos) supervise() {

@@ -29,6 +29,7 @@ const (
 	lanDownAfter = 12 * time.Second
 	apiPort      = 6817
 	raftPort     = 6821
+	probesPort   = 6823
 
 	// serviceBound is how soon a client's job runs while a majority of the controllers reach each other and the nodes.
 	serviceBound = 30 * time.Second

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -17,6 +18,7 @@ var rowel string
 const binaryEnv = "ROWEL_TEST_BINARY"
 
 func TestMain(m *testing.M) {
+	runtime.LockOSThread() // /proc/self shows the main thread, so no test may move that into a namespace
 	if times := os.Getenv(askerEnv); times != "" {
 		if err := ask(os.Args[1], times); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -125,6 +126,15 @@ func (p *process) kill() {
 	}
 }
 
+func (p *process) exited() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
+}
+
 // alive reports whether a process runs; one that nobody has reaped yet does not.
 func alive(pid int) bool {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -163,9 +173,16 @@ func (p *process) wait(limit time.Duration) int {
 type logBuffer struct {
 	mu   sync.Mutex
 	text bytes.Buffer // guarded by mu
+
+	beforeWrite atomic.Pointer[func() error] // can delay or fail each write; may be nil
 }
 
 func (b *logBuffer) Write(p []byte) (int, error) {
+	if before := b.beforeWrite.Load(); before != nil {
+		if err := (*before)(); err != nil {
+			return 0, err
+		}
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.Write(p)
