@@ -1,0 +1,102 @@
+package test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+// TestRecurringJobSurvivesANameServiceOutage lets a run end during an outage of 12 s on all controllers.
+func TestRecurringJobSurvivesANameServiceOutage(t *testing.T) {
+	t.Parallel()
+	outages := map[string]func(*mountNamespace) (end func()){
+		"hang": (*mountNamespace).hangNameService,
+		"no-such-user": func(n *mountNamespace) func() {
+			return n.bind(writeFile(n.t, n.t.TempDir(), "passwd", localAccounts, 0o644), "/etc/passwd")
+		},
+	}
+	for name, outage := range outages {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHangCluster(t)
+			h.startAll()
+			h.requireGroup()
+			h.automate(t, "scrontab", "")
+			entry := fmt.Sprintf("#SCRON -J recurring -t5 --mem=64 -D %s -o /dev/null\n", h.dir)
+			entry += fmt.Sprintf("0 0 1 %d * until test -e go; do sleep 0.1; done\n", time.Now().AddDate(0, 6, 0).Month())
+			h.wantOnClient(entry, "--address", h.replicas[0].api, "scrontab", "-u", directoryUser, "-")
+			id := h.awaitRecurringJob("PD BeginTime")
+			h.rowel("scontrol", "update", "JobId="+id, "StartTime=now")
+			h.awaitRecurringJob("R None")
+
+			end := onEach(func(i int) func() { return outage(h.mounts[i]) })(h.all()...)
+			waitFor(t.Context(), hangOnset)
+			writeFile(t, h.dir, "go", "", 0o644)
+			waitFor(t.Context(), 12*time.Second)
+			end()
+
+			id = h.awaitRecurringJob("PD BeginTime")
+			runs := h.completedRuns()
+			h.rowel("scontrol", "update", "JobId="+id, "StartTime=now")
+			eventually(t, hangTimeout, "it has run twice", func() bool { return h.completedRuns() > max(runs, 1) })
+		})
+	}
+}
+
+// awaitRecurringJob returns the ID of the job named "recurring", once squeue gives it this state and reason.
+func (c *cluster) awaitRecurringJob(want string) (id string) {
+	c.t.Helper()
+	var state string
+	defer func() { c.t.Logf("the recurring job is %q", state) }()
+	eventually(c.t, hangTimeout, "the recurring job is "+want, func() bool {
+		id, state, _ = strings.Cut(strings.TrimSpace(c.rowel("squeue", "-h", "-n", "recurring", "-o%i %t %r")), " ")
+		return state == want
+	})
+	return id
+}
+
+func (c *cluster) completedRuns() int {
+	c.t.Helper()
+	return strings.Count(c.rowel("sacct", "-a", "-D", "-X", "-n", "--name=recurring", "-o", "state"), "COMPLETED")
+}
+
+// TestUpdatesOutliveAHungLookup leaves the look-ups of one update waiting for good, while new ones are answered.
+func TestUpdatesOutliveAHungLookup(t *testing.T) {
+	t.Parallel()
+	const accept = "function slurm_job_submit() return slurm.SUCCESS end\n" +
+		"function slurm_job_modify() return slurm.SUCCESS end\n"
+	h := newHangCluster(t)
+	jobs := h.startAll()
+	rule := h.install(t, testguest.File(t, "plugins/admission/lua"))
+	h.rowel("plugin", "activate", rule.String(), "--file", writeFile(t, h.dir, "job_submit.lua", accept, 0o644))
+	held := h.jobOf(directoryUser, directoryUID)
+	held.Spec.Hold = true
+	id := h.submit(held)[0]
+	update := []string{"--address", h.replicas[0].api, "scontrol", "update", fmt.Sprint("JobId=", id), "Comment=changed"}
+
+	serve := onEach(func(i int) func() {
+		serve, _ := h.mounts[i].hangLookups("/etc/group")
+		return serve
+	})(h.all()...)
+	for _, cached := range []bool{true, false} { // the user's groups, since the submission
+		ctx, cancel := timeout(t, hangOnset)
+		output, err := h.onClient(ctx, "", update...)
+		t.Logf("an update during the hang: %v: %s", err, output)
+		if cached {
+			<-ctx.Done()
+		}
+		cancel()
+	}
+	serve()
+
+	h.retryOnClient(update...)
+	updated, _, err := h.client.Job(t.Context(), core.JobRef{ID: id}, false)
+	if err != nil || updated[0].Spec.Comment != "changed" {
+		t.Errorf("the update was not applied (%v)", err)
+	}
+	jobs.wantJob(hangTimeout, "after the update")
+}
