@@ -141,6 +141,7 @@ test-release-candidate: ## run every suite of .ci/run and the long ones, or SUIT
 torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
 	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
+	ROWEL_TORTURE=1 go test -count=1 -timeout 30m -run '^TestHangOn|^TestEachLoopFreezes' ./test
 
 FUZZTIME  ?= 1m
 BENCHTIME ?= 1s
