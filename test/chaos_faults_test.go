@@ -142,7 +142,7 @@ func (c *chaos) drawFaults(scenarios []chaosKind) []chaosFault {
 		}
 		first = append(first, f)
 	}
-	return append(first, drawn...)
+	return slices.Concat(first, drawn, c.nextHang(drawn[0].alone))
 }
 
 func (c *chaos) inject(f chaosFault) (end func()) {
@@ -255,6 +255,9 @@ func (c *chaos) fillSpool(f chaosFault) func() {
 func (c *chaos) killDaemon(f chaosFault) func() {
 	m := c.hosts[f.host]
 	m.down++
+	if m.endFileHang != nil { // or the kernel might keep the process
+		m.endFileHang()
+	}
 	m.kill()
 	return func() {
 		if m.down--; m.down == 0 {

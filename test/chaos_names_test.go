@@ -7,8 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -48,17 +46,6 @@ func (c *chaos) serveNames(directory bool, hosts ...int) {
 			c.t.Fatal(err)
 		}
 	}
-}
-
-// mountNames gives the calling thread, which must end with its goroutine, a private mount namespace with a host's accounts.
-func (c *chaos) mountNames(host int) error {
-	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
-		return fmt.Errorf("make a mount namespace: %w", err)
-	}
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
-		return fmt.Errorf("stop the propagation of mounts: %w", err)
-	}
-	return unix.Mount(c.passwdFile(host), "/etc/passwd", "", unix.MS_BIND, "")
 }
 
 // directoryJob returns a job of the directory's user. An empty node means any.

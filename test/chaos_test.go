@@ -81,6 +81,7 @@ func chaosSeeds(t *testing.T) (seeds []uint64) {
 type chaos struct {
 	*lan
 	random    *rand.Rand
+	hangs     []chaosFault // one for each round that is left
 	clusterID string
 	grown     bool // the first controller founded the cluster and still has no peers
 
@@ -115,6 +116,10 @@ type chaosHost struct {
 	started     atomic.Pointer[time.Time] // its last restart; nil: none
 
 	agentLinks int // faults in effect between this controller and agents
+
+	mounts      *mountNamespace
+	history     *remoteDir // has its history.db; nil: that is an ordinary file
+	endFileHang func()     // of its last hung file system; may be nil
 }
 
 func newChaos(t *testing.T, seed uint64) *chaos {
@@ -129,6 +134,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		}
 	}
 	c.blocks = c.exportCommand() + c.powerCommands()
+	c.prepareHangs(seed)
 	scenarios, _ := scenariosOf(seed)
 	c.overlapsScenario = seed/4%2 == 1
 	if hasKind(scenarios, oldBackup) {
@@ -136,8 +142,10 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 		c.blocks += fmt.Sprintf("jobs { retention = %q }\n", chaosRetention)
 	}
 	if hasKind(scenarios, nameOutage) {
-		c.prepare = c.mountNames
 		c.serveNames(true, slices.Concat(toControllers, toAgents)...)
+		for host, m := range c.hosts {
+			m.mounts.bind(c.passwdFile(host), "/etc/passwd")
+		}
 		if err := os.Chmod(c.dir, 0o755); err != nil { // the user's script is in a spool below it
 			t.Fatal(err)
 		}

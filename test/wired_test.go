@@ -1,6 +1,7 @@
 package test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -23,6 +24,8 @@ type wired struct {
 	settle time.Duration // a new replica's stabilization_time
 	raft   string        // more keys of the raft block
 
+	withMetrics bool // the controllers serve them
+
 	prepare func(host int) error // called on the thread that starts a daemon; may be nil
 }
 
@@ -43,7 +46,7 @@ func newWiredOn(t testing.TB, net *network.Network, n int, disks ...*disk) *wire
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	w := &wired{cluster: &cluster{t: t, dir: dir}, net: net, settle: time.Second}
 	for i, h := range w.net.Hosts[:n] {
-		r := &replica{name: fmt.Sprintf("ctl-%d", i+1), raft: h.At(6821), probes: h.At(6823)}
+		r := &replica{name: fmt.Sprintf("ctl-%d", i+1), raft: h.At(6821), probes: h.At(6823), metrics: h.At(6822)}
 		r.data = filepath.Join(dir, r.name)
 		if i < len(disks) {
 			r.data = filepath.Join(disks[i].path, r.name)
@@ -93,8 +96,12 @@ func (w *wired) configure(i int, peers ...int) {
 		}
 		raft += fmt.Sprintf("  peers = %s\n", hclList(addresses))
 	}
-	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\napi { listen = %q }\nprobes { listen = %q }\nmetrics { enabled = false }\n%s}\n",
-		r.name, r.data, w.secure.settings("controller", r.name), h.At(6817), r.probes, raft)
+	metrics := "enabled = false"
+	if w.withMetrics {
+		metrics = fmt.Sprintf("listen = %q", r.metrics)
+	}
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\napi { listen = %q }\nprobes { listen = %q }\nmetrics { %s }\n%s}\n",
+		r.name, r.data, w.secure.settings("controller", r.name), h.At(6817), r.probes, metrics, raft)
 	r.config = writeFile(w.t, w.dir, r.name+".hcl", text, 0o644)
 }
 
@@ -105,7 +112,7 @@ func (w *wired) start(i int) {
 	lendMachineCode(w.t, r.data)
 	w.launch(i, func() {
 		if r.process == nil {
-			r.process = start(w.t, r.name, "controller", "-config", r.config)
+			r.process = startVersion(w.t, cmp.Or(w.binary, rowel), r.name, "controller", "-config", r.config)
 		} else {
 			r.process.start()
 		}
