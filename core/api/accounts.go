@@ -60,6 +60,9 @@ func (s *Server) accountOf(uid uint32) account {
 	if found.name != "" {
 		return found
 	}
+	if uid == 0 && !nameservice.IsNotFound(err) { // an administrator must be able to act while lookups hang
+		return account{name: "root"}
+	}
 	if owner, known := s.jobOwners()[uid]; known {
 		return owner
 	}

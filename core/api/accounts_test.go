@@ -114,6 +114,21 @@ func TestOwnersSeeAndCancelTheirJobsDuringAnOutage(t *testing.T) {
 	}
 }
 
+func TestAdminsOnTheSocketGetNoFinalRefusalWhileLookupsHang(t *testing.T) {
+	r, _ := withNodes(t, nil, "")
+	r.server.self = 990
+	for uid, want := range map[uint32]core.Code{0: "", 990: "account_unavailable"} {
+		r.server.fakeNames().fail("", uid, account{}, nameservice.ErrNoAnswer)
+		id := r.server.localIdentity(onSocket(uid).conn)
+		if err := r.server.authorize(wireconnect.JobServiceSubmitProcedure, id); core.CodeOf(err) != want || (err == nil && id.User != "root") {
+			t.Errorf("UID %d submits as %q: %v", uid, id.User, err)
+		}
+		if err := r.server.authorize(wireconnect.SpecServiceReplaceProcedure, id); err != nil {
+			t.Errorf("UID %d is no admin: %v", uid, err)
+		}
+	}
+}
+
 func TestJobsGiveNoAccountThatIsNotTheUsers(t *testing.T) {
 	r, _ := withNodes(t, nil, "")
 	for name, uid := range map[string]uint32{"was-root": 0, "was-rowel": 990, "tenant": nobodyID, "deleted": otherUID, "away": 7030} {

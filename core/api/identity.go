@@ -170,7 +170,7 @@ func (s *Server) localIdentity(conn *connection) identity {
 	id := identity{User: found.name, UID: found.uid, GID: conn.credentials.Gid, From: "socket", local: true, unverified: found.unverified}
 	id.Role, id.RoleFromSpec = s.config.View().Rules().RoleOf(id.User), true
 	if s.privileged(id.UID) {
-		id.Role, id.RoleFromSpec, id.unverified = core.RoleAdmin, false, false
+		id.Role, id.RoleFromSpec = core.RoleAdmin, false
 	}
 	id.SubmitsForAnyone = id.UID == 0
 	return id

@@ -61,7 +61,10 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 	switch {
 	case privileged && trust == cluster.AdminNode:
 		found := s.accountOf(claim.UID)
-		return identity{User: found.name, UID: claim.UID, GID: found.gid, Role: core.RoleAdmin, SubmitsForAnyone: claim.UID == 0}, nil
+		return identity{
+			User: found.name, UID: claim.UID, GID: found.gid, Role: core.RoleAdmin, SubmitsForAnyone: claim.UID == 0,
+			unverified: found.unverified,
+		}, nil
 	case privileged: // with neither root's name nor its UID, it owns none of root's jobs and tokens
 		name := s.accountOf(claim.UID).name + "@" + claim.Node
 		return identity{User: name, UID: noID, GID: noID, Role: core.RoleViewer, NodeRoot: true}, nil
