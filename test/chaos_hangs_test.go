@@ -97,11 +97,11 @@ func (c *chaos) hangHistory(f chaosFault) func() {
 	return m.endFileHang
 }
 
-// freezeSomeLoop chooses among the loops in the controller's metrics, except the one that would make it exit.
+// freezeSomeLoop chooses among the loops in the controller's metrics, except those that would make it exit.
 func (c *chaos) freezeSomeLoop(f chaosFault) func() {
 	r := c.replicas[f.host]
 	loops := r.loops(&http.Transport{DialContext: c.net.Hosts[f.host].Dial, DisableKeepAlives: true})
-	delete(loops, raftMonitor)
+	maps.DeleteFunc(loops, func(name string, _ bool) bool { return isCoreLoop(name) })
 	if len(loops) == 0 { // the controller is down or paused
 		return func() {}
 	}

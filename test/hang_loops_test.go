@@ -21,8 +21,10 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// raftMonitor is the one loop whose controller exits when it is stuck.
-const raftMonitor = "monitor"
+// coreLoops are those whose controller exits when they are stuck.
+var coreLoops = []string{"monitor", "raft", "apply", "raft store"}
+
+func isCoreLoop(name string) bool { return slices.Contains(coreLoops, name) }
 
 var buildFreezable = sync.OnceValues(func() (string, error) {
 	const variable = "github.com/rowelhq/rowel/core/internal/watchdog.freezeVariable"
@@ -108,10 +110,10 @@ func leaderLoops(t *testing.T) (names []string) {
 			return len(names) > 0
 		})
 	})
-	if !slices.Contains(names, raftMonitor) {
-		t.Fatalf("rowel_loop_stuck lists %q, without %q", names, raftMonitor)
+	if !slices.Contains(names, "scheduler") {
+		t.Fatalf("rowel_loop_stuck lists %q, without the scheduler", names)
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return name == raftMonitor })
+	return slices.DeleteFunc(names, isCoreLoop)
 }
 
 // TestEachLoopFreezes takes the loops from the leader's metrics, so a new one needs no entry here. Each gets a new cluster,
@@ -208,13 +210,25 @@ func (s *jobStream) workUntil(frozen func() bool) bool {
 	return true
 }
 
-func TestTimedFrozenMonitor(t *testing.T) {
+// TestTimedFrozenCore has a cluster for each loop. They run together, because they only wait.
+func TestTimedFrozenCore(t *testing.T) {
 	testenv.Timed(t)
+	var clusters sync.WaitGroup
+	for _, name := range coreLoops {
+		clusters.Go(func() {
+			t.Run(name, func(t *testing.T) { testFrozenCoreLoop(t, name) })
+		})
+	}
+	clusters.Wait()
+}
+
+func testFrozenCoreLoop(t *testing.T, name string) {
 	const lease, defaultStallTimeout = 3 * time.Second, 5 * time.Second
 	jobs := newFreezableCluster(t)
 	leader := jobs.leader()
+	frozen, thaw := leader.freezeLoop(name)
+	eventually(t, hangTimeout, "the loop has work", frozen) // at the latest, a commit probe
 	departure := leader.watchDeparture()
-	_, thaw := leader.freezeLoop(raftMonitor)
 	departure.wantUnready("stalled", lease)
 	departure.wantExit(core.ExitCoreDied, lease+defaultStallTimeout+exitTime)
 	jobs.wantJob(serviceBound-time.Since(departure.began), "without that leader")
@@ -222,7 +236,7 @@ func TestTimedFrozenMonitor(t *testing.T) {
 	thaw()
 	leader.start()
 	eventually(t, hangTimeout, "the controller is ready again", leader.ready)
-	named := func(warning string) bool { return strings.Contains(warning, fmt.Sprintf("%q", raftMonitor)) }
+	named := func(warning string) bool { return strings.Contains(warning, fmt.Sprintf("loop %q was stuck in ", name)) }
 	eventually(t, hangTimeout, "its status names the loop", func() bool {
 		return slices.ContainsFunc(jobs.warnings()[leader.name], named)
 	})

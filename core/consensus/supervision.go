@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
@@ -19,14 +20,14 @@ func (m *Member) superviseCore() (monitor *watchdog.Loop) {
 			return "", found
 		}
 	}
-	loops.Loop("raft", watchdog.Core).With(watchdog.Rules{
+	loops.Loop(failstop.LoopRaft, watchdog.Core).With(watchdog.Rules{
 		Stuck: hangs(DeathStalledMainLoop), Function: "github.com/hashicorp/raft.(*Raft).run",
 	})
-	loops.Loop("apply", watchdog.Core).With(watchdog.Rules{
+	loops.Loop(failstop.LoopApply, watchdog.Core).With(watchdog.Rules{
 		Stuck: hangs(DeathStalledStateMachine), Function: "github.com/hashicorp/raft.(*Raft).runFSM",
 	})
 	// The operation names the place. A sample would stop every goroutine for good if this one waits for a mapped page.
-	loops.Loop("raft store", watchdog.Core).With(watchdog.Rules{
+	loops.Loop(failstop.LoopStore, watchdog.Core).With(watchdog.Rules{
 		Stuck: func() (string, bool) { return m.stalls.Hangs(DeathStalledStore) },
 	})
 	return loops.Loop("monitor", watchdog.Core).With(watchdog.Rules{Limit: m.cfg.Timing.Stall, Fatal: m.failForMonitor})

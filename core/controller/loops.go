@@ -19,7 +19,8 @@ func (c *Controller) newWatchdog() *watchdog.Watchdog {
 	loops := &watchdog.Watchdog{
 		Limit: limit,
 		BoundedWaits: []string{
-			modulePrefix + "plugin.", // by plugins.deadline, or by the CPU time of a compilation
+			modulePrefix + "plugin.(*Plugin).",         // by plugins.deadline
+			modulePrefix + "plugin.(*Host).awaitBuild", // by the CPU time of the compilation
 			modulePrefix + "internal/nameservice.",
 			modulePrefix + "internal/bounded.",
 			modulePrefix + "internal/program.",

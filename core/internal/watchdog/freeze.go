@@ -10,7 +10,8 @@ import (
 // of the environment, and that a directory: a loop blocks at its next work for as long as a file there has its name.
 var freezeVariable string
 
-func freezeIfAsked(loop string) {
+// FreezeIfAsked is that place. Busy and Request call it; a loop that another detector watches calls it itself.
+func FreezeIfAsked(loop string) {
 	if freezeVariable == "" {
 		return
 	}

@@ -148,7 +148,7 @@ func (l *Loop) Request(ctx context.Context) (_ context.Context, finish func()) {
 func (l *Loop) begin() {
 	l.used.Store(true)
 	l.busy.Store(true)
-	freezeIfAsked(l.name)
+	FreezeIfAsked(l.name)
 }
 
 func (l *Loop) complete() {

@@ -18,6 +18,13 @@ const (
 	OperationSnapshot = "finish snapshot"
 )
 
+// The loops of the core, by the names that messages and metrics give them.
+const (
+	LoopRaft  = "raft"
+	LoopApply = "apply"
+	LoopStore = "raft store"
+)
+
 // Operations tracks the running calls into the stores and the state machine. A hashicorp/raft leader keeps sending
 // heartbeats while one of them hangs, and its API does not reveal that.
 type Operations struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
 // LogStore wraps raft's log store. It times the calls, makes every error fatal, and reports the entries to Progress.
@@ -59,11 +60,13 @@ func (l *LogStore) GetLog(index uint64, entry *raft.Log) error {
 func (l *LogStore) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
 func (l *LogStore) StoreLogs(entries []*raft.Log) error {
+	watchdog.FreezeIfAsked(LoopRaft) // its main loop calls this
 	if l.Ops.Failure.Failed() {
 		return ErrFailed
 	}
 	_, end := l.Ops.Begin(DeathStalledStore, OperationAppend)
 	defer end()
+	watchdog.FreezeIfAsked(LoopStore)
 	if err := l.check("append to log", l.LogStore.StoreLogs(entries)); err != nil {
 		return err
 	}

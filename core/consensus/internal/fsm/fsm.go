@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/failstop"
 	"github.com/rowelhq/rowel/core/consensus/internal/raftstate"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -81,6 +82,7 @@ func (f *FSM) Apply(entry *raft.Log) any {
 	err := proto.Unmarshal(entry.Data, &e)
 	since, end := f.beginApply(e.GetRestores())
 	defer end()
+	watchdog.FreezeIfAsked(failstop.LoopApply)
 	defer f.Ops.PinThread()()
 	var results []core.Result
 	if err != nil {
