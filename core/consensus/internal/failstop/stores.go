@@ -258,6 +258,10 @@ func (r *snapshotReader) Read(b []byte) (int, error) {
 	if r.store.Stopping() {
 		return 0, ErrStopping
 	}
+	if r.store.Started() { // a restore has no time limit as a whole, and would otherwise hang with the disk for good
+		_, end := r.store.Ops.Begin(DeathStalledStore, "read snapshot")
+		defer end()
+	}
 	n, err := r.ReadCloser.Read(b)
 	if err == io.EOF {
 		return n, err
