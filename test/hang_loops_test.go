@@ -236,7 +236,9 @@ func testFrozenCoreLoop(t *testing.T, name string) {
 	thaw()
 	leader.start()
 	eventually(t, hangTimeout, "the controller is ready again", leader.ready)
-	named := func(warning string) bool { return strings.Contains(warning, fmt.Sprintf("loop %q was stuck in ", name)) }
+	named := func(warning string) bool {
+		return strings.Contains(warning, fmt.Sprintf("loop %q was stuck in ", name))
+	}
 	eventually(t, hangTimeout, "its status names the loop", func() bool {
 		return slices.ContainsFunc(jobs.warnings()[leader.name], named)
 	})
