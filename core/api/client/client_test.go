@@ -2,10 +2,12 @@ package client
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -83,6 +85,28 @@ func TestRetryTimeoutHoldsAlthoughTheLastAddressIsUnreachable(t *testing.T) {
 	defer client.Close()
 	if _, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{{}}); err != nil {
 		t.Error(err)
+	}
+}
+
+// Concurrent calls move the client's position too, so the last round of one may skip the controller that answers.
+func TestCallReportsAnAnswerThatItsLastRoundHasSkipped(t *testing.T) {
+	client, err := New([]string{"127.0.0.1:1", "127.0.0.1:2"}, WithRetryTimeout(time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	const code = "account_unavailable"
+	answered := false
+	err = call(t.Context(), client, func(context.Context, *endpoint) error {
+		if !answered {
+			answered = true
+			return rpc.ToStatus(core.Refuse(core.Unavailable, code, "ann", "ctl-1"))
+		}
+		client.current.Store(3) // the second address again, and not the value that this call has read
+		return &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	})
+	if core.CodeOf(err) != code {
+		t.Errorf("the error is %v", err)
 	}
 }
 

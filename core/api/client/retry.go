@@ -82,7 +82,8 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 	maybeApplied := false // a write, by any attempt so far
 	retriedSame := false  // after an unknown outcome, the same controller gets one more attempt
 	reached := false      // some controller may have read the request
-	var answer error      // of the last controller that accepted a connection in this round
+	var answer error      // of the last controller that accepted a connection, until it refuses one
+	var answeredAt uint32 // its position; a round can skip it, because concurrent calls move c.current too
 	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
@@ -107,8 +108,12 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 			unreachable, tlsOnly = true, used.Address()
 		}
 		reached = reached || !unreachable
-		if !unreachable {
+		switch {
+		case !unreachable:
 			answer = err
+			answeredAt = at
+		case at == answeredAt:
+			answer = nil
 		}
 		kind := core.KindOf(rpc.FromStatus(err))
 		maybeApplied = maybeApplied || p.write && kind == core.Unknown && !unreachable
@@ -140,7 +145,7 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 			return withoutCredential(ctx, c, tlsOnly, p, do)
 		}
 		if answer != nil { // a leader that cannot be reached is about to be replaced
-			err, unreachable, answer = answer, false, nil
+			err, unreachable = answer, false
 		}
 		delay := backoff.Next()
 		if c.attending.Load() == 0 && time.Since(started)+delay > c.timeout(reached, err) {
