@@ -67,6 +67,20 @@ func runAgent(c *cli.Context) error {
 	defer stop()
 	logger := newLogger(loaded, stderr)
 	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
+	run, err := awaitUnlessStopped(ctx, logger, func() (func(context.Context) error, error) {
+		return openAgent(ctx, loaded, c.App.Version, logger)
+	})
+	if err != nil && ctx.Err() != nil {
+		return nil // stopped while it waited, for example to enrol
+	}
+	if err != nil {
+		return err
+	}
+	return run(ctx)
+}
+
+// openAgent reads the files of a compute or login node, and returns the function that serves it.
+func openAgent(ctx context.Context, loaded *config.Config, version string, logger hclog.Logger) (func(context.Context) error, error) {
 	var options []api.Option
 	controllers := discovery.Open(loaded, logger)
 	socket := agentSocket(loaded, logger)
@@ -74,10 +88,10 @@ func runAgent(c *cli.Context) error {
 	if loaded.TLS.Enabled() {
 		keeper, err := agentcert.Open(ctx, loaded, controllers, logger.Named("tls"))
 		if ctx.Err() != nil {
-			return nil // stopped while it waited to enrol
+			return nil, ctx.Err()
 		}
 		if err != nil {
-			return badConfig(err)
+			return nil, badConfig(err)
 		}
 		go keeper.Run(ctx)
 		credentials := keeper.Credentials
@@ -86,13 +100,15 @@ func runAgent(c *cli.Context) error {
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done
 	}
 	if loaded.Agent.LoginOnly {
-		return serveLoginNode(ctx, socket)
+		return func(ctx context.Context) error {
+			return ServeUntilStopped(ctx, logger, func() error { return serveLoginNode(ctx, socket) })
+		}, nil
 	}
-	node, err := newAgent(ctx, loaded, c.App.Version, controllers, false, startSocket(socket), logger, options...)
+	node, err := newAgent(ctx, loaded, version, controllers, false, startSocket(socket), logger, options...)
 	if err != nil {
-		return agentError(err)
+		return nil, agentError(err)
 	}
-	return node.Run(ctx)
+	return node.Run, nil
 }
 
 func resetAgent(c *cli.Context, loaded *config.Config) error {

@@ -47,7 +47,7 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 const (
 	flushTime      = time.Second            // for the log, at a stop
 	flushTimeFatal = 200 * time.Millisecond // likewise when the core has failed
-	startGrace     = 3 * time.Second        // for a start that is under way at a stop
+
 )
 
 func runController(c *cli.Context, slurmConf SlurmConf) error {
@@ -105,28 +105,14 @@ func serveController(
 	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
 }
 
-// openController returns soon after ctx is done, even if a file hangs. The process must then end.
 func openController(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*controller.Controller, error) {
-	var replica *controller.Controller
-	opened := make(chan error, 1)
-	go func() {
-		opened <- pki.AwaitClock(ctx, logger, func() (err error) {
+	return awaitUnlessStopped(ctx, logger, func() (replica *controller.Controller, err error) {
+		err = pki.AwaitClock(ctx, logger, func() (err error) {
 			replica, err = controller.New(ctx, c, version, logger)
 			return err
 		})
-	}()
-	select {
-	case err := <-opened:
 		return replica, err
-	case <-ctx.Done():
-	}
-	select {
-	case err := <-opened:
-		return replica, err
-	case <-time.After(startGrace):
-		logger.Warn("stopping without waiting for the start to complete", "duration", startGrace)
-		return nil, ctx.Err()
-	}
+	})
 }
 
 // serveProbes serves the health that the controller reports on the probe port, if probes are enabled, until the

@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/pki"
 )
 
 // Command returns the command "rowel web".
@@ -55,6 +56,10 @@ func run(c *cli.Context) error {
 	if c.IsSet("address") || len(loaded.Web.Controllers) == 0 {
 		loaded.Web.Controllers = addresses
 	}
+	return daemoncmd.ServeUntilStopped(ctx, logger, func() error { return serve(ctx, loaded, trust, logger) })
+}
+
+func serve(ctx context.Context, loaded *config.Config, trust *pki.Trust, logger hclog.Logger) error {
 	if len(loaded.Web.Controllers) == 0 {
 		local, err := client.LocalAddress()
 		if err != nil {

@@ -1,0 +1,44 @@
+package daemoncmd
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// stopGrace is how long a stop waits for work that may hang on a file.
+const stopGrace = 5 * time.Second
+
+// awaitUnlessStopped returns the result of work, or the error of ctx soon after that is done. The process must then end.
+func awaitUnlessStopped[T any](ctx context.Context, logger hclog.Logger, work func() (T, error)) (T, error) {
+	var result, none T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		result, err = work()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-ctx.Done():
+	}
+	select {
+	case err := <-done:
+		return result, err
+	case <-time.After(stopGrace):
+		logger.Warn("stopping without waiting for a call that hangs", "duration", stopGrace)
+		return none, ctx.Err()
+	}
+}
+
+// ServeUntilStopped runs a daemon that has nothing to save. It returns nil soon after ctx is done, even if serve hangs.
+// The process must then end.
+func ServeUntilStopped(ctx context.Context, logger hclog.Logger, serve func() error) error {
+	_, err := awaitUnlessStopped(ctx, logger, func() (struct{}, error) { return struct{}{}, serve() })
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}

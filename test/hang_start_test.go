@@ -1,0 +1,43 @@
+package test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestDaemonsStopWhileTheirCertificatesHangAtTheStart(t *testing.T) {
+	t.Parallel()
+	for name, block := range map[string]string{
+		"controller": "",
+		"agent":      `agent { controllers = ["127.0.0.1:6817"] }`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newHangCluster(t)
+			dir := h.mounts[0].mountRemote(h.secure.dir)
+			tls := strings.ReplaceAll(h.secure.settings(name, "h1"), h.secure.dir, dir.path)
+			text := fmt.Sprintf("name = \"h1\"\ndata_dir = %q\n%s\n%s\n", filepath.Join(h.dir, "h1"), tls, block)
+			config := writeFile(t, h.dir, "h1.hcl", text, 0o644)
+			end := dir.hang()
+			var daemon *process
+			h.launch(0, func() { daemon = start(t, "h1", name, "-config", config) })
+			eventually(t, hangTimeout, "it waits for the file system", func() bool { return waitsForFUSE(daemon.daemon()) })
+			awaitGone := daemon.wantCleanStop(hangTimeout)
+			end()
+			awaitGone()
+		})
+	}
+}
+
+// waitsForFUSE reports whether a thread of a process waits for the server of a remoteDir.
+func waitsForFUSE(pid int) bool {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/wchan", pid)) // the pattern is well formed
+	return slices.ContainsFunc(files, func(file string) bool {
+		function, _ := os.ReadFile(file) // the thread may have ended
+		return strings.Contains(string(function), "request_wait_answer") || strings.Contains(string(function), "fuse")
+	})
+}
