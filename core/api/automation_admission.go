@@ -125,7 +125,11 @@ func (s *Server) admitUpdateAction(ctx context.Context, id identity, view *state
 	if err != nil {
 		return err
 	}
-	if *update, _, err = s.admitUpdate(ctx, id, view, *update, &previews[0], s.checkGroupsOfAction); err != nil {
+	checkGroups := s.checkGroupsForRules
+	if movesJob(&update.Changes) {
+		checkGroups = s.checkGroupsOfAction
+	}
+	if *update, _, err = s.admitUpdate(ctx, id, view, *update, &previews[0], checkGroups); err != nil {
 		return err
 	}
 	_, err = s.checkRunning(view, update, &previews[0])

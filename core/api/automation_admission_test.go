@@ -23,6 +23,11 @@ func (a admitting) Admit(_ context.Context, _ string, job *core.Submission) ([]s
 	return nil, a.admit(job)
 }
 
+// readingGroups is plugins with an admission rule that reads a user's groups.
+type readingGroups struct{ fakePlugins }
+
+func (readingGroups) ReadsGroups() bool { return true }
+
 func (f *fixture) admitWith(admit func(*core.Submission) error) {
 	f.config.Plugins = admitting{admit: admit}
 }
@@ -72,9 +77,15 @@ func TestActionsWaitForAnOutage(t *testing.T) {
 	submit := func(changes ...jobChange) func(*fixture) core.Action {
 		return func(*fixture) core.Action { return core.Action{Submit: new(jobWith(changes...))} }
 	}
-	update := func(f *fixture) core.Action {
-		changes := core.JobChanges{Name: new("later")}
-		return core.Action{Update: &core.UpdateJobs{JobSelection: selecting(f.pending()), Changes: changes, By: "root"}}
+	updating := func(changes core.JobChanges) func(*fixture) core.Action {
+		return func(f *fixture) core.Action {
+			return core.Action{Update: &core.UpdateJobs{JobSelection: selecting(f.pending()), Changes: changes, By: "root"}}
+		}
+	}
+	update, move := updating(core.JobChanges{Name: new("later")}), updating(core.JobChanges{Account: new("")})
+	ruleLacksGroups := func(f *fixture) {
+		f.config.Plugins = readingGroups{}
+		f.server.fakeNames().groups.set(ownerUID, nil, hangs)
 	}
 	groupsFail := func(lastKnown []uint32, err error) func(*fixture) {
 		return func(f *fixture) {
@@ -96,9 +107,11 @@ func TestActionsWaitForAnOutage(t *testing.T) {
 			setUp: func(f *fixture) { f.full = core.Errorf(core.Exhausted, "full") },
 		},
 		"the groups of a copy hang":    {action: submit(), setUp: groupsFail(nil, hangs), waits: true},
-		"the groups of an update hang": {action: update, setUp: groupsFail(nil, hangs), waits: true},
-		"the user has just vanished":   {action: update, setUp: groupsFail(nil, errNoSuchUser), waits: true},
-		"the last groups are known":    {action: update, setUp: groupsFail([]uint32{ownerUID}, errNoSuchUser)},
+		"the groups of a move hang":    {action: move, setUp: groupsFail(nil, hangs), waits: true},
+		"the groups for a rule hang":   {action: update, setUp: ruleLacksGroups, waits: true},
+		"the user has just vanished":   {action: move, setUp: groupsFail(nil, errNoSuchUser), waits: true},
+		"the last groups are known":    {action: move, setUp: groupsFail([]uint32{ownerUID}, errNoSuchUser)},
+		"the job's own groups suffice": {action: update, setUp: groupsFail(nil, hangs)},
 		"no group matters":             {action: update, setUp: func(f *fixture) { f.server.fakeNames().groups.set(ownerUID, nil, hangs) }},
 	} {
 		f := newFixture(t)

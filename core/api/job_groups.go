@@ -97,7 +97,16 @@ func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error 
 	return s.checkGroupNames(job)
 }
 
-// groupCheck is checkGroups or checkGroupsOfAction.
+// checkGroupsForRules is checkGroupsOfAction for an update that leaves a job where it is. The groups that are recorded
+// in the job then serve for its partition, so a deleted user's job does not make the automation wait.
+func (s *Server) checkGroupsForRules(view *state.View, job *core.JobSpec) error {
+	if !s.rulesReadGroups() {
+		return nil
+	}
+	return s.checkGroupsOfAction(view, job)
+}
+
+// groupCheck is checkGroups or one of its variants.
 type groupCheck func(view *state.View, job *core.JobSpec) error
 
 // lookUpOwners fills the resolver's cache for some jobs, so that the holder of the lock of updates waits for no
@@ -144,10 +153,13 @@ func (d commandBuilder) recordGroups(job *core.JobSpec) {
 
 // refreshGroups adds the present groups of a job's user to an update after which access is checked again.
 func (s *Server) refreshGroups(view *state.View, job *core.JobSpec, c *core.JobChanges) {
-	moves := c.Partition != nil || c.Reservation != nil || c.Account != nil || c.QOS != nil
-	if moves && len(view.Rules().Groups()) > 0 {
+	if movesJob(c) && len(view.Rules().Groups()) > 0 {
 		c.Groups = new(s.groupsOf(view, job))
 	}
+}
+
+func movesJob(c *core.JobChanges) bool {
+	return c.Partition != nil || c.Reservation != nil || c.Account != nil || c.QOS != nil
 }
 
 // groupsInterval is the longest time for which a pending job keeps the groups that were looked up for it.
