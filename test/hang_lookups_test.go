@@ -2,6 +2,7 @@ package test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,24 @@ func TestRecurringJobSurvivesANameServiceOutage(t *testing.T) {
 			h.rowel("scontrol", "update", "JobId="+id, "StartTime=now")
 			eventually(t, hangTimeout, "it has run twice", func() bool { return h.completedRuns() > max(runs, 1) })
 		})
+	}
+}
+
+// TestLeaderStaysIfAllLookupsHang has followers that have not needed the name service yet, and so seem better off.
+func TestLeaderStaysIfAllLookupsHang(t *testing.T) {
+	t.Parallel()
+	h := newHangCluster(t)
+	jobs, hang := h.startForNameService()
+	hang(h.all()...)
+	waitFor(t.Context(), hangOnset)
+	jobs.wantJobOrWarning(hangTimeout, "during the hang", regexp.MustCompile(`name service`))
+	eventually(t, hangTimeout, "all controllers warn", func() bool {
+		return strings.Count(fmt.Sprint(h.warnings()), "the name service has not answered") == lanControllers
+	})
+	for _, r := range h.replicas {
+		if strings.Contains(r.log.String(), "leadership transferred to a controller that is better off") {
+			t.Errorf("%s has handed over", r.name)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/internal/reach"
+	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
@@ -28,8 +30,14 @@ func (c *Controller) condition() reach.Condition {
 		own.Stuck = own.Stuck || (s.Role != watchdog.Background && !s.Slow)
 		own.Warnings = append(own.Warnings, describeStall(s)+"; "+effectOf(s))
 	}
-	if lookup, since, hangs := c.names.Hanging(); hangs {
-		own.NoNames = true
+	lookup, since, hangs := c.names.Hanging()
+	if c.leading() {
+		own.NoNames = hangs
+		own.Lookup = fmt.Sprintf("%.*s", maxWarningLength, lookup)
+	} else {
+		own.NoNames = lookup != ""
+	}
+	if hangs {
 		own.Warnings = append(own.Warnings, fmt.Sprintf("the name service has not answered for %v (%.80s), so requests that need "+
 			"an account or a group may be refused: check the directory server, sssd or nscd", time.Since(since).Round(time.Second), lookup))
 	}
@@ -49,6 +57,19 @@ func (c *Controller) condition() reach.Condition {
 		own.Warnings[i] = fmt.Sprintf("%.*s", maxWarningLength, warning)
 	}
 	return own
+}
+
+// tryLeadersLookups finds out whether this controller is better off than a leader whose lookup is overdue, until ctx is
+// done.
+func (c *Controller) tryLeadersLookups(ctx context.Context) error {
+	for retry.Tick(ctx, time.Second) {
+		for _, peer := range c.member.PeerConditions() {
+			if peer.Lookup != "" {
+				c.names.Try(peer.Lookup)
+			}
+		}
+	}
+	return nil
 }
 
 func effectOf(s watchdog.Stall) string {

@@ -181,6 +181,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	})
 	parts.AddTask("leadership", c.runLeaderTasks)
 	parts.AddTask("faults", c.handOverOnFaults)
+	parts.AddTask("lookups", c.tryLeadersLookups)
 	parts.Add("handover", handover{c})
 
 	watch, stopWatching := context.WithCancel(context.WithoutCancel(ctx))

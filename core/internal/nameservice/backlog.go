@@ -30,6 +30,7 @@ type backlog struct {
 	overdue   int       // guarded by mu; of those
 	silent    bool      // guarded by mu; a lookup has become overdue since the last one returned
 	startedAt time.Time // guarded by mu; of the last lookup
+	triedAt   time.Time // guarded by mu; see try
 	suspect   *suspect  // guarded by mu; nil: no lookup is known to hang
 }
 
@@ -102,9 +103,27 @@ func (b *backlog) noteOverdue(a *attempt) {
 	b.overdue++
 	b.silent = true
 	if b.suspect == nil {
-		s := &suspect{name: a.name, since: a.began, lookup: a.lookup}
-		s.repeat = time.AfterFunc(repeatEvery, func() { b.repeat(s) })
-		b.suspect = s
+		b.setSuspect(&suspect{name: a.name, since: a.began, lookup: a.lookup})
+	}
+}
+
+// setSuspect requires mu.
+func (b *backlog) setSuspect(s *suspect) {
+	s.repeat = time.AfterFunc(repeatEvery, func() { b.repeat(s) })
+	b.suspect = s
+}
+
+// try starts a lookup that is the suspect until it has an answer. It does so at most once in repeatEvery.
+func (b *backlog) try(name string, lookup func()) {
+	b.mu.Lock()
+	isDue := b.suspect == nil && time.Since(b.triedAt) >= repeatEvery
+	if isDue {
+		b.triedAt = time.Now()
+		b.setSuspect(&suspect{name: name, since: b.triedAt, lookup: lookup})
+	}
+	b.mu.Unlock()
+	if isDue {
+		b.start(name, lookup)
 	}
 }
 
@@ -136,8 +155,8 @@ func (b *backlog) repeat(s *suspect) {
 func (b *backlog) hanging() (name string, since time.Time, hangs bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.suspect == nil || time.Since(b.suspect.since) < hangsAfter {
+	if b.suspect == nil {
 		return "", time.Time{}, false
 	}
-	return b.suspect.name, b.suspect.since, true
+	return b.suspect.name, b.suspect.since, time.Since(b.suspect.since) >= hangsAfter
 }

@@ -11,6 +11,10 @@ const (
 	failureLife   = 2 * time.Second // until a failed lookup is repeated
 	lastKnownLife = time.Hour       // for which the last answer accompanies failed lookups
 	maxEntries    = 10_000          // in each cache
+
+	// A slow answer lives for a multiple of its lookup's time, up to accountLife. A request needs several answers at
+	// once, and would otherwise always find one of them expired.
+	slowLifeFactor = 4
 )
 
 // query is one question to the name service.
@@ -85,8 +89,10 @@ func (c *cache[K, V]) refresh(b *backlog, q query[K, V], e *entry[V]) {
 	}
 	e.err = ErrNoAnswer
 	e.waited = b.start(fmt.Sprint(q.subject, " ", q.key), func() {
+		began := time.Now()
 		found, err := q.lookup(q.key)
-		c.store(e, found, err, q.life)
+		slowLife := min(slowLifeFactor*time.Since(began), accountLife)
+		c.store(e, found, err, max(q.life, slowLife))
 	})
 	if e.waited != nil {
 		e.until = now.Add(b.wait + repeatEvery)

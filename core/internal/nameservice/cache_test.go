@@ -110,6 +110,68 @@ func TestSlowLookupServesLaterCallersAndIsNoHang(t *testing.T) {
 	})
 }
 
+func TestSlowAnswersLiveLonger(t *testing.T) {
+	for takes, life := range map[time.Duration]time.Duration{
+		time.Second: membershipLife, 8 * time.Second: 32 * time.Second, time.Hour: accountLife,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var answers cache[int, int]
+			var lookups atomic.Int32
+			patient := &backlog{wait: 2 * takes}
+			get := func() int {
+				answer, _ := answers.get(patient, query[int, int]{life: membershipLife, lookup: func(int) (int, error) {
+					time.Sleep(takes)
+					return int(lookups.Add(1)), nil
+				}})
+				return answer
+			}
+			get()
+			time.Sleep(life - time.Nanosecond)
+			within := get()
+			time.Sleep(time.Nanosecond)
+			if after := get(); within != 1 || after != 2 {
+				t.Errorf("lookups of %v: answer %d within %v, and %d after that", takes, within, life, after)
+			}
+		})
+	}
+}
+
+func TestTriedLookupIsSuspectUntilItsAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, released := &backlog{wait: Wait}, make(chan struct{})
+		expect := func(when, want string, wantHangs bool) {
+			t.Helper()
+			synctest.Wait()
+			if name, _, hangs := b.hanging(); name != want || hangs != wantHangs {
+				t.Errorf("%s: the suspect is %q, and hangs: %t", when, name, hangs)
+			}
+		}
+		b.try("user ann", func() { <-released })
+		expect("at once", "user ann", false)
+		time.Sleep(hangsAfter)
+		expect("later", "user ann", true)
+		close(released)
+		expect("after the answer", "", false)
+
+		b.try("user ann", func() {})
+		expect("after a quick answer", "", false)
+		b.try("user ann", func() { t.Error("it is tried again at once") })
+		synctest.Wait()
+	})
+}
+
+func TestEveryKindOfLookupCanBeTried(t *testing.T) {
+	for _, lookup := range []string{"user root", "UID 0", "group root", "GID 0", "the groups of UID 0"} {
+		names := New(Wait)
+		names.Try(lookup)
+		names.backlog.mu.Lock()
+		if names.backlog.triedAt.IsZero() {
+			t.Errorf("%s is not tried", lookup)
+		}
+		names.backlog.mu.Unlock()
+	}
+}
+
 func TestOutageCostsOneTimeoutAndFewThreads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		released := make(chan struct{})

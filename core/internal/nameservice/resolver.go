@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os/user"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +23,15 @@ const (
 
 	accountLife    = time.Minute
 	membershipLife = 5 * time.Second // short, because membership is a permission
+)
+
+// The subjects of lookups. A lookup's name is its subject, a space and its key.
+const (
+	userSubject       = "user"
+	uidSubject        = "UID"
+	groupSubject      = "group"
+	gidSubject        = "GID"
+	membershipSubject = "the groups of UID"
 )
 
 // ErrNoAnswer is in the chain of the error for a lookup that has not returned in time. It may still succeed.
@@ -62,28 +72,28 @@ var System = sync.OnceValue(func() *Resolver { return New(Wait) })
 
 // User looks up a user by name.
 func (r *Resolver) User(name string) (User, error) {
-	return r.usersByName.get(&r.backlog, query[string, User]{subject: "user", key: name, life: accountLife, lookup: findUser})
+	return r.usersByName.get(&r.backlog, query[string, User]{subject: userSubject, key: name, life: accountLife, lookup: findUser})
 }
 
 // UserByID looks up a user by UID.
 func (r *Resolver) UserByID(uid uint32) (User, error) {
-	return r.usersByID.get(&r.backlog, query[uint32, User]{subject: "UID", key: uid, life: accountLife, lookup: findUID})
+	return r.usersByID.get(&r.backlog, query[uint32, User]{subject: uidSubject, key: uid, life: accountLife, lookup: findUID})
 }
 
 // Group looks up a group by name.
 func (r *Resolver) Group(name string) (Group, error) {
-	q := query[string, Group]{subject: "group", key: name, life: membershipLife, lookup: findGroup}
+	q := query[string, Group]{subject: groupSubject, key: name, life: membershipLife, lookup: findGroup}
 	return r.groupsByName.get(&r.backlog, q)
 }
 
 // GroupByID looks up a group by GID.
 func (r *Resolver) GroupByID(gid uint32) (Group, error) {
-	return r.groupsByID.get(&r.backlog, query[uint32, Group]{subject: "GID", key: gid, life: accountLife, lookup: findGID})
+	return r.groupsByID.get(&r.backlog, query[uint32, Group]{subject: gidSubject, key: gid, life: accountLife, lookup: findGID})
 }
 
 // GroupIDs lists all groups of a user. The caller must not change the result.
 func (r *Resolver) GroupIDs(uid uint32) ([]uint32, error) {
-	q := query[uint32, []uint32]{subject: "the groups of UID", key: uid, life: membershipLife, lookup: findGroupIDs}
+	q := query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: findGroupIDs}
 	return r.memberships.get(&r.backlog, q)
 }
 
@@ -103,9 +113,28 @@ func (r *Resolver) GroupName(gid uint32) string {
 	return decimal(gid)
 }
 
-// Hanging returns a lookup, such as "user alice", that has had no timely answer for ten seconds although it is
-// repeated. It reads memory only.
+// Hanging returns the name of a lookup whose answer is overdue, such as "user alice", or "". It hangs once it has had
+// no timely answer for ten seconds although it is repeated. Hanging reads memory only.
 func (r *Resolver) Hanging() (lookup string, since time.Time, hangs bool) { return r.backlog.hanging() }
+
+// Try repeats a lookup that is overdue on another machine, and does not wait for it. Hanging returns it until it has an
+// answer here.
+func (r *Resolver) Try(lookup string) {
+	for subject, find := range finders {
+		if key, matches := strings.CutPrefix(lookup, subject+" "); matches {
+			r.backlog.try(lookup, func() { find(key) })
+		}
+	}
+}
+
+// finders has a lookup for each subject. Only the time that it takes matters.
+var finders = map[string]func(key string){
+	userSubject:       func(name string) { _, _ = findUser(name) },
+	uidSubject:        func(uid string) { _, _ = user.LookupId(uid) },
+	groupSubject:      func(name string) { _, _ = findGroup(name) },
+	gidSubject:        func(gid string) { _, _ = user.LookupGroupId(gid) },
+	membershipSubject: func(uid string) { _, _ = groupsOfAccount(user.LookupId(uid)) },
+}
 
 // IsNotFound reports whether the name service answered that there is no such entry. A container may have no /etc/passwd.
 func IsNotFound(err error) bool {
@@ -127,8 +156,9 @@ func findGroup(name string) (Group, error) { return toGroup(user.LookupGroup(nam
 
 func findGID(gid uint32) (Group, error) { return toGroup(user.LookupGroupId(decimal(gid))) }
 
-func findGroupIDs(uid uint32) ([]uint32, error) {
-	account, err := user.LookupId(decimal(uid))
+func findGroupIDs(uid uint32) ([]uint32, error) { return groupsOfAccount(user.LookupId(decimal(uid))) }
+
+func groupsOfAccount(account *user.User, err error) ([]uint32, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,9 @@ type Condition struct {
 	Stuck bool `json:"stuck,omitempty"`
 	// NoNames is set likewise while a lookup of a user or a group hangs.
 	NoNames bool `json:"no_names,omitempty"`
+	// Lookup names a lookup that is overdue on the leader. The others try it too, and set NoNames until they have an
+	// answer: they may use the same directory server.
+	Lookup string `json:"lookup,omitempty"`
 	// Loading is set while admission or scheduling would wait for a plugin. It is no fault, but others are preferred.
 	Loading bool `json:"loading,omitempty"`
 	// Warnings describe these and lesser faults, for "rowel status" on every controller.
