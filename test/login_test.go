@@ -93,5 +93,9 @@ func TestControllerStartsWithoutItsOptionalFiles(t *testing.T) {
 	if err := os.Rename(key+".away", key); err != nil {
 		t.Fatal(err)
 	}
+	eventually(t, hangTimeout, "both files are read again", func() bool {
+		status, _ := c.onSocket(r, "status")
+		return !strings.Contains(status, "oidc.user_map_file") && !strings.Contains(status, "tls.ca_key")
+	})
 	expect(false)
 }
