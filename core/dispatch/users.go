@@ -22,7 +22,9 @@ const (
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
 // answers "no such user" during most outages too.
 type users struct {
-	names *nameservice.Resolver
+	names interface {
+		UserByID(uid uint32) (nameservice.User, error)
+	}
 
 	mu    sync.Mutex
 	byUID map[uint32]*userFacts // guarded by mu, the values too
@@ -46,7 +48,12 @@ func (u *users) facts(uid uint32) *userFacts {
 // classify learns from a node's report on a job, and turns an unknown user into a node fault where
 // the user evidently exists. It blocks for at most one lookup.
 func (u *users) classify(view *state.View, node string, job *core.Job, report core.JobReport) core.JobReport {
-	exists := report.UnknownUser && u.mayExist(job.Spec.UID)
+	exists, unanswered := false, false
+	if report.UnknownUser {
+		_, err := u.names.UserByID(job.Spec.UID)
+		exists = err == nil
+		unanswered = err != nil && !nameservice.IsNotFound(err) // the outage reaches beyond the node
+	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	facts := u.facts(job.Spec.UID)
@@ -56,11 +63,14 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	}
 	report.UnknownUser = false
 	hadAccount := job.Spec.User != strconv.FormatUint(uint64(job.Spec.UID), 10) // at its submission
-	if exists || facts.ran || hadAccount || job.Spec.Requeue {
+	if exists || unanswered || facts.ran || hadAccount || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
 	}
 	if !exists && hadAccount && job.Restarts() < outageStarts {
 		report.FaultyNode = node // so that the job is not held
+	}
+	if unanswered {
+		return report
 	}
 	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {
 		report.FaultyNode, report.Drain = node, report.Message
@@ -79,8 +89,3 @@ func (f *userFacts) claimDrain(view *state.View, node string) bool {
 	return true
 }
 
-// mayExist is false only if this machine's name service answers that there is no such user.
-func (u *users) mayExist(uid uint32) bool {
-	_, err := u.names.UserByID(uid)
-	return !nameservice.IsNotFound(err)
-}
