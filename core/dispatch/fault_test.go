@@ -45,7 +45,8 @@ func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 	}{
 		"no such user":           {"3999999123", missing, false, core.JobFailed, 0},
 		"outage everywhere":      {"ann", missing, false, core.JobPending, 0},
-		"deleted user":           {"ann", missing, true, core.JobPending, 1},
+		"deleted user":           {"ann", missing, true, core.JobPending, 0},
+		"only on the nodes":      {"3999999123", missing, true, core.JobPending, 1},
 		"only on the controller": {"root", 0, false, core.JobPending, 1},
 		"outage on two nodes":    {"root", 0, true, core.JobPending, 2},
 	} {

@@ -22,9 +22,7 @@ const (
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
 // answers "no such user" during most outages too.
 type users struct {
-	names interface {
-		UserByID(uid uint32) (nameservice.User, error)
-	}
+	names interface{ Confirm(uid uint32) error }
 
 	mu    sync.Mutex
 	byUID map[uint32]*userFacts // guarded by mu, the values too
@@ -48,11 +46,9 @@ func (u *users) facts(uid uint32) *userFacts {
 // classify learns from a node's report on a job, and turns an unknown user into a node fault where
 // the user evidently exists. It blocks for at most one lookup.
 func (u *users) classify(view *state.View, node string, job *core.Job, report core.JobReport) core.JobReport {
-	exists, unanswered := false, false
+	var lookupErr error
 	if report.UnknownUser {
-		_, err := u.names.UserByID(job.Spec.UID)
-		exists = err == nil
-		unanswered = err != nil && !nameservice.IsNotFound(err) // the outage reaches beyond the node
+		lookupErr = u.names.Confirm(job.Spec.UID)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -63,13 +59,17 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	}
 	report.UnknownUser = false
 	hadAccount := job.Spec.User != strconv.FormatUint(uint64(job.Spec.UID), 10) // at its submission
-	if exists || unanswered || facts.ran || hadAccount || job.Spec.Requeue {
+	exists := lookupErr == nil
+	// Then the user is deleted, or the outage reaches beyond the node.
+	failsHereToo := !exists && (hadAccount || !nameservice.IsNotFound(lookupErr))
+	if exists || failsHereToo || facts.ran || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
 	}
-	if !exists && hadAccount && job.Restarts() < outageStarts {
+	if failsHereToo && job.Restarts() < outageStarts {
 		report.FaultyNode = node // so that the job is not held
 	}
-	if unanswered {
+	if failsHereToo {
+		report.Drain = ""
 		return report
 	}
 	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {
@@ -78,8 +78,8 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	return report
 }
 
-// claimDrain allows one drained node at a time, so that the queue of a deleted user, or of one who
-// exists only on the controller, cannot drain the cluster.
+// claimDrain allows one drained node at a time, so that the queue of a user who exists only on the controller cannot
+// drain the cluster.
 func (f *userFacts) claimDrain(view *state.View, node string) bool {
 	other := view.Node(f.drained)
 	if other != nil && other.Name != node && (other.Drain || time.Since(f.drainedAt) < proposeTimeout) {
@@ -88,4 +88,3 @@ func (f *userFacts) claimDrain(view *state.View, node string) bool {
 	f.drained, f.drainedAt = node, time.Now()
 	return true
 }
-

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"errors"
+	"os"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -11,7 +12,18 @@ import (
 
 type failingNames struct{ err error }
 
-func (n failingNames) UserByID(uint32) (nameservice.User, error) { return nameservice.User{}, n.err }
+func (n failingNames) Confirm(uint32) error { return n.err }
+
+func TestNodeWhoseLookupFailsIsDrainedOnlyIfTheLeadersWorks(t *testing.T) {
+	for err, want := range map[error]string{nil: "no answer", nameservice.ErrNoAnswer: "", os.ErrNotExist: ""} {
+		job := &core.Job{Spec: &core.JobSpec{User: "ann", UID: 7050}}
+		known := users{names: failingNames{err: err}}
+		failed := core.JobReport{State: core.JobBootFail, Message: "no answer", Drain: "no answer", FaultyNode: "n1", UnknownUser: true}
+		if report := known.classify(state.New().View(), "n1", job, failed); report.Drain != want || report.FaultyNode != "n1" {
+			t.Errorf("%v: the report is %+v", err, report)
+		}
+	}
+}
 
 func TestNoNodeIsDrainedWhileTheLeadersLookupFails(t *testing.T) {
 	for _, err := range []error{nameservice.ErrNoAnswer, errors.New("connection timed out")} {

@@ -50,13 +50,13 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 	case self != 0:
 		return account{}, fmt.Errorf("permission denied: the agent runs as uid %d and cannot start a job as uid %d; run the agent as root", self, spec.UID)
 	case err != nil && !errors.As(err, new(user.UnknownUserIdError)):
-		return account{}, nodeError{fmt.Errorf("look up user %s: %w", spec.User, err)}
+		return account{}, lookupError{fmt.Errorf("look up user %s: %w", spec.User, err)}
 	case err != nil:
 		return account{}, fmt.Errorf("user %s (uid %d) not found on this node: %w", spec.User, spec.UID, err)
 	}
 	groups, err := groupsOf(known)
 	if err != nil {
-		return account{}, nodeError{fmt.Errorf("groups of user %s: %w", known.Username, err)}
+		return account{}, lookupError{fmt.Errorf("groups of user %s: %w", known.Username, err)}
 	}
 	acc.credential = &syscall.Credential{Uid: spec.UID, Gid: spec.GID, Groups: groups}
 	return acc, nil
@@ -78,7 +78,7 @@ func awaitAccount(spec *core.JobSpec) (account, error) {
 	case err := <-done:
 		return acc, err
 	case <-time.After(lookupTimeout):
-		return account{}, nodeError{fmt.Errorf("look up user %s: no answer from NSS within %v", spec.User, lookupTimeout)}
+		return account{}, lookupError{fmt.Errorf("look up user %s: no answer from NSS within %v", spec.User, lookupTimeout)}
 	}
 }
 

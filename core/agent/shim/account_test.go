@@ -69,3 +69,10 @@ func TestNoThreadKeepsTheRightsOfAnAccount(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedLookupIsTheNodesFaultUnlessTheLeaderDecidesOtherwise(t *testing.T) {
+	report := (&job{node: "n1"}).launchFailure(lookupError{os.ErrDeadlineExceeded})
+	if !report.UnknownUser || report.FaultyNode != "n1" || report.Drain == "" {
+		t.Errorf("the report is %+v", report)
+	}
+}

@@ -17,6 +17,11 @@ type nodeError struct{ error }
 
 func (e nodeError) Unwrap() error { return e.error }
 
+// lookupError is a nodeError of the name service. The leader can tell whether it reaches beyond the node.
+type lookupError struct{ error }
+
+func (e lookupError) Unwrap() error { return nodeError(e) }
+
 // NodeFault returns the report of an attempt that a node could not launch. The node is drained and
 // the job requeued.
 func NodeFault(node string, err error) core.JobReport {
@@ -29,7 +34,9 @@ func NodeFault(node string, err error) core.JobReport {
 // node's is the job's, so that a user's mistake cannot drain nodes.
 func (j *job) launchFailure(err error) core.JobReport {
 	if errors.As(err, new(nodeError)) {
-		return NodeFault(j.node, err)
+		report := NodeFault(j.node, err)
+		report.UnknownUser = errors.As(err, new(lookupError))
+		return report
 	}
 	return core.JobReport{
 		State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: err.Error(),

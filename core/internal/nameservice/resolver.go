@@ -59,6 +59,7 @@ type Resolver struct {
 	backlog      backlog
 	usersByName  cache[string, User]
 	usersByID    cache[uint32, User]
+	confirmed    cache[uint32, User]
 	groupsByName cache[string, Group]
 	groupsByID   cache[uint32, Group]
 	memberships  cache[uint32, []uint32]
@@ -78,6 +79,12 @@ func (r *Resolver) User(name string) (User, error) {
 // UserByID looks up a user by UID.
 func (r *Resolver) UserByID(uid uint32) (User, error) {
 	return r.usersByID.get(&r.backlog, query[uint32, User]{subject: uidSubject, key: uid, life: accountLife, lookup: findUID})
+}
+
+// Confirm returns the error of UserByID, but never relies on an earlier success.
+func (r *Resolver) Confirm(uid uint32) error {
+	_, err := r.confirmed.get(&r.backlog, query[uint32, User]{subject: uidSubject, key: uid, lookup: findUID})
+	return err
 }
 
 // Group looks up a group by name.
