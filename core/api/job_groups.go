@@ -38,7 +38,10 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 		return nil
 	}
 	for _, name := range named {
-		if _, err := s.config.Names.Group(name); err != nil && !nameservice.IsNotFound(err) {
+		// The list of a user's groups has no error: it lacks those of a directory that fails.
+		group, err := s.config.Names.Group(name)
+		hasVanished := group.Name != "" && mayRecover(err)
+		if hasVanished || (err != nil && !nameservice.IsNotFound(err)) {
 			return s.accountUnavailable(job.User)
 		}
 	}
@@ -70,11 +73,11 @@ func (s *Server) rulesReadGroups() bool {
 	return ok && rules.ReadsGroups()
 }
 
-// outageLimit is for how long "no such user" may be an outage of the name service when an automation acts for that user.
-// The automation waits meanwhile, so a user who was deleted must not count as one for longer.
+// outageLimit is for how long "no such user" or "no such group" may be an outage of the name service. Other users' jobs
+// wait meanwhile, so a deletion must not count as one for longer.
 const outageLimit = 2 * time.Minute
 
-// mayRecover reports whether an automation should wait for a lookup that has failed.
+// mayRecover reports whether a lookup has failed, and is worth waiting for.
 func mayRecover(err error) bool {
 	return err != nil && (!nameservice.IsNotFound(err) || nameservice.FailingFor(err) < outageLimit)
 }

@@ -157,6 +157,10 @@ func TestJobIsInItsOwnGroupAndInThoseOfItsUser(t *testing.T) {
 	}
 	f.server.fakeNames().gids.set("lab", nameservice.Group{}, nameservice.ErrNoAnswer)
 	coded(t, "a group that cannot be looked up", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
+	f.server.fakeNames().gids.set("lab", labGroup(500), errNoSuchUser)
+	coded(t, "a group that has just vanished", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
+	f.server.fakeNames().gids.set("lab", nameservice.Group{}, errNoSuchUser)
+	coded(t, "a group that was never seen", f.server.checkGroups(f.view(), new(jobWith().Spec)), "")
 }
 
 func TestUpdateRefreshesGroupsOnlyIfItMovesTheJob(t *testing.T) {
