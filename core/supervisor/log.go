@@ -28,6 +28,8 @@ const (
 // Write returns at once until the queue is empty again. One goroutine writes, and exists only while there are lines.
 type LogQueue struct {
 	to io.Writer
+	// torn is set while the log ends within a line, as after a full disk. Only the writing goroutine uses it.
+	torn bool
 
 	mu        sync.Mutex
 	lines     []queuedLine        // guarded by mu; the oldest is being written
@@ -123,13 +125,25 @@ func (q *LogQueue) drop() {
 
 func (q *LogQueue) drain() {
 	for line, more := q.oldest(); more; line, more = q.oldest() {
-		_, err := q.to.Write(line.text)
+		err := q.writeLine(line.text)
 		untold := q.remove(err)
 		close(line.written)
 		if untold > 0 {
 			q.tell(untold)
 		}
 	}
+}
+
+// writeLine ends a torn line first, so that the next one can be parsed.
+func (q *LogQueue) writeLine(text []byte) error {
+	if q.torn {
+		text = append([]byte{'\n'}, text...)
+	}
+	written, err := q.to.Write(text)
+	if written > 0 {
+		q.torn = err != nil && text[written-1] != '\n'
+	}
+	return err
 }
 
 // oldest returns the line to write next. Without one, it notes that the writing goroutine ends.
@@ -172,7 +186,7 @@ func (q *LogQueue) tell(lines uint64) {
 	options.Output = &text
 	options.Level = hclog.Warn
 	hclog.New(&options).Warn("log lines were dropped", "lines", lines)
-	if _, err := q.to.Write(text.Bytes()); err == nil {
+	if err := q.writeLine(text.Bytes()); err == nil {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.untold -= lines

@@ -141,3 +141,34 @@ func TestLinesThatAFullDiskRefusesAreCounted(t *testing.T) {
 		}
 	})
 }
+
+// smallDisk takes a limited number of bytes.
+type smallDisk struct {
+	text bytes.Buffer
+	room int
+}
+
+func (d *smallDisk) Write(p []byte) (int, error) {
+	written, _ := d.text.Write(p[:min(len(p), d.room)])
+	d.room -= written
+	if written < len(p) {
+		return written, syscall.ENOSPC
+	}
+	return written, nil
+}
+
+func TestLineAfterATornOneBeginsAnew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &smallDisk{room: 3}
+		queue := NewLogQueue(disk)
+		fmt.Fprintln(queue, "first")
+		fmt.Fprintln(queue, "second")
+		synctest.Wait()
+		disk.room = 1000
+		fmt.Fprintln(queue, "third")
+		synctest.Wait()
+		if text := disk.text.String(); !strings.HasPrefix(text, "fir\nthird\n") || strings.Contains(text, "\n\n") {
+			t.Errorf("the log is %q", text)
+		}
+	})
+}
