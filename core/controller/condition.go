@@ -45,6 +45,9 @@ func (c *Controller) condition() reach.Condition {
 		own.Warnings = append(own.Warnings, "the plugin cache does not answer, so plugins are compiled without it: "+
 			"check the file system of cache/ in its data_dir")
 	}
+	if warning := c.mail.Warning(); warning != "" {
+		own.Warnings = append(own.Warnings, warning)
+	}
 	if _, untold := c.DroppedLogLines(); untold > 0 {
 		own.Warnings = append(own.Warnings, fmt.Sprintf("the log is blocked or full, and %d lines were dropped: "+
 			"check the reader of its standard error", untold))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os/exec"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -50,6 +51,8 @@ type Office struct {
 	view   func() *state.View
 	log    hclog.Logger
 	every  time.Duration // between two looks at the state
+
+	delay atomic.Pointer[string] // why the last attempt could not start; nil: it could
 }
 
 // New returns an office that follows the views.
@@ -71,6 +74,7 @@ func (o *Office) Run(ctx context.Context) error {
 	}
 	o.follow(ctx, letters)
 	group.Wait()
+	o.delay.Store(nil)
 	return nil
 }
 
@@ -101,10 +105,33 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 
 func (o *Office) carry(ctx context.Context, letters <-chan letter) {
 	for l := range chans.Values(ctx, letters) {
-		if err := o.send(ctx, l); err != nil && ctx.Err() == nil {
+		if err := o.sendWhenPossible(ctx, l); err != nil && ctx.Err() == nil {
 			o.log.Warn("mail not sent", "program", o.config.Program, "error", err)
 		}
 	}
+}
+
+// sendWhenPossible repeats send while a hang keeps the program from starting.
+func (o *Office) sendWhenPossible(ctx context.Context, l letter) error {
+	for {
+		err := o.send(ctx, l)
+		if core.KindOf(err) != core.Unavailable {
+			o.delay.Store(nil)
+			return err
+		}
+		o.delay.Store(new(err.Error()))
+		if !retry.Sleep(ctx, o.every) {
+			return err
+		}
+	}
+}
+
+// Warning says why mail waits, or is empty. It takes no lock.
+func (o *Office) Warning() string {
+	if delay := o.delay.Load(); delay != nil {
+		return "mail waits, because mail.program " + *delay
+	}
+	return ""
 }
 
 // send runs the program, and ends it with all that it started when its time is up.
