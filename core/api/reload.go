@@ -10,6 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/wire"
@@ -62,14 +63,22 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	slices.SortFunc(members, func(a, b *wire.MemberStatus) int { return strings.Compare(a.GetName(), b.GetName()) })
 	copies := make([]*wire.SlurmConfCopy, len(members))
 	var asking sync.WaitGroup
+	var ownErr error
 	for i, member := range members {
 		asking.Go(func() {
-			copies[i] = s.slurmConfOf(ctx, member)
+			if member.GetName() != s.config.Name {
+				copies[i] = s.slurmConfOf(ctx, member)
+			} else if copies[i], ownErr = s.describeSlurmConf(ctx); ownErr != nil {
+				copies[i] = &wire.SlurmConfCopy{Unreachable: true}
+			}
 			copies[i].Controller = member.GetName()
 		})
 	}
 	asking.Wait()
 	if !slices.ContainsFunc(copies, func(c *wire.SlurmConfCopy) bool { return c.GetPath() != "" }) {
+		if ownErr != nil {
+			return nil, core.Errorf(core.Unavailable, "the specification is unchanged: controller %s: %w", s.config.Name, ownErr)
+		}
 		return []string{noSlurmConf}, nil
 	}
 	chosen, err := own.Choose(ctx, copies)
@@ -90,15 +99,8 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	return response.Msg.GetNotes(), nil
 }
 
-// slurmConfOf asks a controller for its copy. One of an earlier release names none.
+// slurmConfOf asks another controller for its copy. One of an earlier release names none.
 func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wire.SlurmConfCopy {
-	if member.GetName() == s.config.Name {
-		own, err := s.describeSlurmConf(ctx)
-		if err != nil {
-			return &wire.SlurmConfCopy{Unreachable: true}
-		}
-		return own
-	}
 	peer, err := s.slurmConfPeer(member)
 	if err != nil {
 		return &wire.SlurmConfCopy{Unreachable: true}
