@@ -66,9 +66,12 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	var ownErr error
 	for i, member := range members {
 		asking.Go(func() {
-			if member.GetName() != s.config.Name {
+			if member.GetName() == s.config.Name {
+				copies[i], ownErr = s.describeSlurmConf(ctx)
+			} else {
 				copies[i] = s.slurmConfOf(ctx, member)
-			} else if copies[i], ownErr = s.describeSlurmConf(ctx); ownErr != nil {
+			}
+			if copies[i] == nil {
 				copies[i] = &wire.SlurmConfCopy{Unreachable: true}
 			}
 			copies[i].Controller = member.GetName()
