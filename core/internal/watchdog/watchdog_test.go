@@ -79,12 +79,16 @@ func (b *bench) expectNone(when string, d time.Duration) {
 func (b *bench) waitForever() { <-b.release }
 
 func (b *bench) spin() {
-	for {
-		select {
-		case <-b.release:
-			return
-		default:
-		}
+	for !b.isReleased() {
+	}
+}
+
+func (b *bench) isReleased() bool {
+	select {
+	case <-b.release:
+		return true
+	default:
+		return false
 	}
 }
 
