@@ -80,7 +80,7 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	asking.Wait()
 	if !slices.ContainsFunc(copies, func(c *wire.SlurmConfCopy) bool { return c.GetPath() != "" }) {
 		if ownErr != nil {
-			return nil, core.Errorf(core.Unavailable, "the specification is unchanged: controller %s: %w", s.config.Name, ownErr)
+			return nil, core.Refuse(core.Unavailable, "slurm_conf_unreadable", s.config.Name, ownErr)
 		}
 		return []string{noSlurmConf}, nil
 	}

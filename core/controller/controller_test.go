@@ -129,6 +129,7 @@ func TestMetricsReference(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	replica.incidents.beginHandover(incident{At: time.Now(), Loop: "dispatch"})
 	response, err := http.Get("http://" + replica.listeners.Metrics.Addr().String() + "/metrics")
 	if err != nil {
 		t.Fatal(err)
