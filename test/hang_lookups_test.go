@@ -56,8 +56,8 @@ func TestLeaderStaysIfAllLookupsHang(t *testing.T) {
 	hang(h.all()...)
 	waitFor(t.Context(), hangOnset)
 	jobs.wantJobOrWarning(hangTimeout, "during the hang", regexp.MustCompile(`name service`))
-	eventually(t, hangTimeout, "all controllers warn", func() bool {
-		return strings.Count(fmt.Sprint(h.warnings()), "the name service has not answered") == lanControllers
+	eventually(t, hangTimeout, "each controller warns of all", func() bool {
+		return strings.Count(fmt.Sprint(h.warnings()), "the name service has not answered") == lanControllers*lanControllers
 	})
 	for _, r := range h.replicas {
 		if strings.Contains(r.log.String(), "leadership transferred to a controller that is better off") {
