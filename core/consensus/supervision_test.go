@@ -2,6 +2,8 @@ package consensus
 
 import (
 	"context"
+	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -58,7 +60,19 @@ func TestMonitorThatHangsLosesReadinessAndIsDeath(t *testing.T) {
 	}
 }
 
+// Raft's goroutine is found by its function, so this member must be alone in its process, as a controller's is.
 func TestPlaceOfAMainLoopThatHangsIsFound(t *testing.T) {
+	const alone = "ROWEL_TEST_ALONE"
+	if os.Getenv(alone) == "" {
+		testenv.Slow(t)
+		t.Parallel()
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), alone+"=1")
+		if output, err := child.CombinedOutput(); err != nil || !strings.Contains(string(output), "--- PASS") {
+			t.Errorf("%v: %s", err, output)
+		}
+		return
+	}
 	n, loops := openSupervised(t, func(cfg *Config) { cfg.Timing.Stall = time.Hour })
 	hang := make(chan struct{})
 	defer close(hang)
