@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -13,7 +14,8 @@ import (
 const (
 	// recentUse covers the time between the compilation of a module and the log entry that installs it.
 	recentUse = 15 * time.Second
-	// sharedCacheLife is how long code stays in a cache that is a symbolic link, which other processes may use.
+	// sharedCacheLife is how long code stays in a cache that is a symbolic link, which other processes may use. It counts
+	// up to the directory's last change, so that one process with a wrong clock cannot empty the cache.
 	sharedCacheLife = 7 * 24 * time.Hour
 )
 
@@ -27,18 +29,22 @@ func (h *Host) PruneCache(keep func(sha256 string) bool) (deleted int, err error
 	if h.cacheDir == "" {
 		return 0, nil
 	}
-	entries, err := os.ReadDir(h.cacheDir)
+	link, linkErr := os.Lstat(h.cacheDir)
+	dir, err := os.Stat(h.cacheDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
-	link, _ := os.Lstat(h.cacheDir) // ReadDir has the error
-	isShared := link != nil && link.Mode()&fs.ModeSymlink != 0
+	if err := cmp.Or(linkErr, err); err != nil {
+		return 0, err
+	}
+	isShared := link.Mode()&fs.ModeSymlink != 0
+	entries, err := os.ReadDir(h.cacheDir)
 	for _, entry := range entries {
 		name := entry.Name()
 		if !codeName().MatchString(name) || keep(name) || h.shared.needs(name) {
 			continue
 		}
-		if info, gone := entry.Info(); gone != nil || (isShared && time.Since(info.ModTime()) < sharedCacheLife) {
+		if info, gone := entry.Info(); gone != nil || (isShared && dir.ModTime().Sub(info.ModTime()) < sharedCacheLife) {
 			continue
 		}
 		if failed := os.RemoveAll(filepath.Join(h.cacheDir, name)); failed != nil {

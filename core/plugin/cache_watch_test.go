@@ -59,8 +59,13 @@ func TestPruningKeepsWhatIsNeededOrRecentOrNoCode(t *testing.T) {
 	if deleted, err := sharing.PruneCache(isNeeded); deleted != 0 || err != nil {
 		t.Errorf("%d new entries of a linked cache were deleted: %v", deleted, err)
 	}
-	old := time.Now().Add(-sharedCacheLife)
+	old := time.Now().Add(-2 * sharedCacheLife)
 	must(t, os.Chtimes(filepath.Join(dir, removed), old, old))
+	must(t, os.Chtimes(dir, old, old))
+	if deleted, err := sharing.PruneCache(isNeeded); deleted != 0 || err != nil {
+		t.Errorf("a process whose clock is ahead deleted %d entries of a linked cache: %v", deleted, err)
+	}
+	must(t, os.Chtimes(dir, time.Now(), time.Now()))
 	if deleted, err := sharing.PruneCache(isNeeded); deleted != 1 || err != nil {
 		t.Errorf("%d old entries of a linked cache were deleted: %v", deleted, err)
 	}
