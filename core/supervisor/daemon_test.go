@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -29,8 +30,43 @@ var daemons = map[string]func(guarded supervisor.Guarded, logger hclog.Logger){
 		logBurst(logger)
 		panic("after the burst")
 	},
-	"log and exit": func(_ supervisor.Guarded, logger hclog.Logger) { logBurst(logger) },
-	"freeze":       func(guarded supervisor.Guarded, _ hclog.Logger) { fallSilent(guarded) },
+	"log and exit":        func(_ supervisor.Guarded, logger hclog.Logger) { logBurst(logger) },
+	"freeze":              func(guarded supervisor.Guarded, _ hclog.Logger) { fallSilent(guarded) },
+	"stay after farewell": stayAfterFarewell,
+}
+
+// stayAfterFarewell plays a child that the kernel keeps. It prints what is left of its sockets.
+func stayAfterFarewell(guarded supervisor.Guarded, _ hclog.Logger) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		panic(err)
+	}
+	defer listener.Close()
+	guarded.Farewell(70)
+	_, refused := net.Dial("tcp", listener.Addr().String())
+	_, inUse := net.Listen("tcp", listener.Addr().String())
+	fmt.Printf("connected: %t, port in use: %t\n", refused == nil, inUse != nil)
+	fmt.Fprintln(guarded.Log, "the log works")
+}
+
+func TestFarewellClosesTheSocketsButNotTheLog(t *testing.T) {
+	t.Parallel()
+	sockets, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	journal := os.NewFile(uintptr(sockets[0]), "journal")
+	defer journal.Close()
+	stderr := os.NewFile(uintptr(sockets[1]), "standard error")
+	cmd, stdout := startDaemon(t, "stay after farewell", stderr)
+	stderr.Close()
+	if said, _ := stdout.ReadString('\n'); said != "connected: false, port in use: false\n" {
+		t.Errorf("the child said %q", said)
+	}
+	if logged, _ := io.ReadAll(journal); string(logged) != "the log works\n" {
+		t.Errorf("the log has %q", logged)
+	}
+	exitCode(t, cmd)
 }
 
 func logBurst(logger hclog.Logger) {

@@ -2,7 +2,10 @@ package supervisor
 
 import (
 	"os"
+	"strconv"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // A process whose thread waits for a disk that does not answer cannot end: the kernel
@@ -14,6 +17,26 @@ const farewellTime = time.Second
 func farewellFunc(pipe *os.File) func(code int) {
 	return func(code int) {
 		_, _ = pipe.Write([]byte{byte(code)})
+		closeSockets()
+	}
+}
+
+// closeSockets ends the child's connections and frees its ports. A process that the kernel keeps would keep them too, and
+// its peers would have to wait for their timeouts. Other goroutines still use the numbers, so these become /dev/null.
+func closeSockets() {
+	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	if err != nil {
+		return // the peers time out
+	}
+	defer null.Close()
+	descriptors, _ := os.ReadDir("/proc/self/fd") // likewise
+	for _, descriptor := range descriptors {
+		fd, _ := strconv.Atoi(descriptor.Name()) // decimal in /proc
+		_, noSocket := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_TYPE)
+		isOutput := fd <= unix.Stderr || fd == logFD // the journal is a socket too
+		if noSocket == nil && !isOutput {
+			_ = unix.Dup3(int(null.Fd()), fd, unix.O_CLOEXEC)
+		}
 	}
 }
 

@@ -35,7 +35,8 @@ type Guarded struct {
 	Reports  io.Writer      // takes what the child says of itself to the parent
 	Log      io.Writer      // for the child: the parent's standard error
 
-	// Farewell tells the parent with which code the child is about to end by itself, and has Exit's effect there.
+	// Farewell tells the parent with which code the child is about to end by itself, and has Exit's effect there. Like Exit, it
+	// closes the child's sockets.
 	Farewell func(code int)
 }
 
