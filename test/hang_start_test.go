@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -25,7 +25,10 @@ func TestDaemonsStopWhileTheirCertificatesHangAtTheStart(t *testing.T) {
 			end := dir.hang()
 			var daemon *process
 			h.launch(0, func() { daemon = start(t, "h1", name, "-config", config) })
-			eventually(t, hangTimeout, "it waits for the file system", func() bool { return waitsForFUSE(daemon.daemon()) })
+			eventually(t, hangTimeout, "it waits for the file system", func() bool { return threadInFUSE(daemon.daemon()) != 0 })
+			if pid := daemon.daemon(); threadInFUSE(pid) == pid {
+				t.Error("the main thread waits, and the kernel gives SIGTERM to that one")
+			}
 			awaitGone := daemon.wantCleanStop(hangTimeout)
 			end()
 			awaitGone()
@@ -33,11 +36,15 @@ func TestDaemonsStopWhileTheirCertificatesHangAtTheStart(t *testing.T) {
 	}
 }
 
-// waitsForFUSE reports whether a thread of a process waits for the server of a remoteDir.
-func waitsForFUSE(pid int) bool {
+// threadInFUSE returns the ID of a thread of a process that waits for the server of a remoteDir, or 0.
+func threadInFUSE(pid int) int {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/wchan", pid)) // the pattern is well formed
-	return slices.ContainsFunc(files, func(file string) bool {
+	for _, file := range files {
 		function, _ := os.ReadFile(file) // the thread may have ended
-		return strings.Contains(string(function), "request_wait_answer") || strings.Contains(string(function), "fuse")
-	})
+		if strings.Contains(string(function), "request_wait_answer") || strings.Contains(string(function), "fuse") {
+			thread, _ := strconv.Atoi(filepath.Base(filepath.Dir(file))) // decimal in /proc
+			return thread
+		}
+	}
+	return 0
 }

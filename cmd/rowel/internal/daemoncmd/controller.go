@@ -47,7 +47,6 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 const (
 	flushTime      = time.Second            // for the log, at a stop
 	flushTimeFatal = 200 * time.Millisecond // likewise when the core has failed
-
 )
 
 func runController(c *cli.Context, slurmConf SlurmConf) error {

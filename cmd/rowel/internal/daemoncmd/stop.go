@@ -2,10 +2,22 @@ package daemoncmd
 
 import (
 	"context"
+	"os"
+	"runtime"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
+
+// The kernel gives a signal to the main thread, even while that waits for a file system that hangs. The daemon would
+// never see SIGTERM. So that thread runs only the main goroutine, which waits for others. Only init can arrange this.
+func init() {
+	isDaemon := func(word string) bool { return slices.Contains([]string{"controller", "agent", "web", "dev"}, word) }
+	if slices.ContainsFunc(os.Args, isDaemon) { // other commands would only be slower
+		runtime.LockOSThread()
+	}
+}
 
 // stopGrace is how long a stop waits for work that may hang on a file.
 const stopGrace = 5 * time.Second
