@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,42 +17,62 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// stallLoading gives a stopped controller a code cache in which loading one module blocks, as a compilation on a very
-// busy machine does: the checksum file is a FIFO. resume lets the load go on, from the shared cache.
+// stallLoading gives a stopped controller a code cache in which loading one module goes on and on, as a compilation on a
+// very busy machine does: the module's file is a FIFO that does not end. resume lets the load finish, from the shared
+// cache.
 func (r *replica) stallLoading(module []byte) (resume func()) {
 	t := r.t
 	t.Helper()
-	cache, sum := filepath.Join(r.data, "cache"), fmt.Sprintf("%x", sha256.Sum256(module))
-	fifo, shared := filepath.Join(cache, sum, "sha256"), testguest.CodeCache(t)
-	if err := errors.Join(os.RemoveAll(cache), os.MkdirAll(filepath.Dir(fifo), 0o700), syscall.Mkfifo(fifo, 0o600)); err != nil {
+	cache, shared := filepath.Join(r.data, "cache"), testguest.CodeCache(t)
+	stalled := filepath.Join(cache, fmt.Sprintf("%x", sha256.Sum256(module)))
+	if err := errors.Join(os.RemoveAll(cache), os.MkdirAll(stalled, 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(shared)
 	for _, entry := range entries {
-		if entry.Name() != sum {
+		if entry.Name() != filepath.Base(stalled) {
 			err = errors.Join(err, os.Symlink(filepath.Join(shared, entry.Name()), filepath.Join(cache, entry.Name())))
 		}
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	marks, _ := filepath.Glob(filepath.Join(shared, "*", "host-*")) // with one, the controller itself reads the entry
+	for _, name := range append(marks, "sha256") {
+		writeFile(t, stalled, filepath.Base(name), "", 0o600)
+	}
+	end := feedFIFO(t, filepath.Join(stalled, "metered.wasm"))
 	return func() {
 		t.Helper()
-		var pipe *os.File
-		eventually(t, hangTimeout, r.name+" loads the module", func() bool {
-			pipe, err = os.OpenFile(fifo, os.O_WRONLY|syscall.O_NONBLOCK, 0)
-			return err == nil
-		})
-		defer pipe.Close()
-		checksum, err := os.ReadFile(filepath.Join(shared, sum, "sha256"))
-		if errors.Is(err, fs.ErrNotExist) {
-			err = nil // it is compiled then
-		}
-		_, written := pipe.Write(checksum)
-		if err := errors.Join(err, written, os.RemoveAll(cache), os.Symlink(shared, cache)); err != nil {
+		if err := os.RemoveAll(stalled); err != nil {
 			t.Fatal(err)
 		}
+		if err := os.Symlink(filepath.Join(shared, filepath.Base(stalled)), stalled); err != nil {
+			t.Fatal(err)
+		}
+		end()
 	}
+}
+
+// feedFIFO makes a FIFO, and writes to it until end is called. Its reader uses enough CPU time not to count as hung.
+func feedFIFO(t testing.TB, path string) (end func()) {
+	t.Helper()
+	if err := syscall.Mkfifo(path, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		chunk := make([]byte, 1<<20)
+		for range time.Tick(20 * time.Millisecond) {
+			if _, err := pipe.Write(chunk); err != nil {
+				return
+			}
+		}
+	}()
+	return endOnce(t, func() { _ = pipe.Close() })
 }
 
 // restartStalled restarts a cluster's only controller with stallLoading, and requires it to become ready.
