@@ -119,11 +119,24 @@ func (s *Server) checkUserOfAction(view *state.View, name string) error {
 	return core.Refuse(core.Denied, "user_unknown", name, s.config.Name)
 }
 
+// keepsAdmission reports whether an update only sets the begin time of a job whose groups the rules cannot have now. The
+// job then gets nothing that they have not admitted, and one user's lookup does not stop everybody's recurring jobs.
+func (s *Server) keepsAdmission(view *state.View, update *core.UpdateJobs, preview *state.UpdatePreview) bool {
+	setsOnlyBegin := update.Changes == core.JobChanges{Begin: update.Changes.Begin}
+	if !setsOnlyBegin || preview.Err != nil || len(preview.Jobs) == 0 {
+		return false
+	}
+	return s.checkGroupsForRules(view, preview.Jobs[0].Spec) != nil
+}
+
 func (s *Server) admitUpdateAction(ctx context.Context, id identity, view *state.View, update *core.UpdateJobs) error {
 	resolveNames(view.Rules(), &update.Changes)
 	previews, err := view.PreviewUpdate(*update)
 	if err != nil {
 		return err
+	}
+	if s.keepsAdmission(view, update, &previews[0]) {
+		return nil
 	}
 	checkGroups := s.checkGroupsForRules
 	if movesJob(&update.Changes) {

@@ -111,6 +111,7 @@ func TestActionsWaitForAnOutage(t *testing.T) {
 		"the groups for a rule hang":   {action: update, setUp: ruleLacksGroups, waits: true},
 		"the user has just vanished":   {action: move, setUp: groupsFail(nil, errNoSuchUser), waits: true},
 		"the last groups are known":    {action: move, setUp: groupsFail([]uint32{ownerUID}, errNoSuchUser)},
+		"only the begin time changes":  {action: updating(core.JobChanges{Begin: new(time.Now().Add(time.Hour))}), setUp: ruleLacksGroups},
 		"the job's own groups suffice": {action: update, setUp: groupsFail(nil, hangs)},
 		"no group matters":             {action: update, setUp: func(f *fixture) { f.server.fakeNames().groups.set(ownerUID, nil, hangs) }},
 	} {
@@ -164,6 +165,10 @@ func TestUpdatesOfAutomationsPassEveryCheck(t *testing.T) {
 	coded(t, "a valid update", refusal, "")
 	refusal, _ = f.admitAction(rename(selecting(id), "refused"))
 	ofKind(t, "against a rule", refusal, core.Denied)
+	postpone := core.UpdateJobs{JobSelection: selecting(id), Changes: core.JobChanges{Begin: new(time.Now().Add(time.Hour))}, By: "root"}
+	f.admitWith(func(*core.Submission) error { return core.Errorf(core.Denied, "not then") })
+	refusal, _ = f.admitAction(core.Action{Update: &postpone})
+	ofKind(t, "a begin time against a rule", refusal, core.Denied)
 	refusal, _ = f.admitAction(rename(selecting(), "fine"))
 	ofKind(t, "of no job", refusal, core.Invalid)
 	f.admitWith(func(*core.Submission) error { return activation.ErrLoading })
