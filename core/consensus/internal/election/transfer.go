@@ -174,8 +174,9 @@ func (m *Manager) CanMakeRoom() bool {
 	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults().Unfitness()
 	return slices.ContainsFunc(matrix.Voters, func(id string) bool {
 		report, known := matrix.Reports[id]
-		return id != m.Server.ID && known && !report.Legacy && report.Unfitness() < own && report.Stranded == 0 &&
-			!matrix.CutOff(id) && m.Contacts.IsAnswering(id) && m.Contacts.Lag(r, id) <= raftstate.MaxLag
+		isFitter := id != m.Server.ID && known && !report.Legacy && report.Unfitness() < own
+		isConnected := report.Stranded == 0 && !matrix.CutOff(id) && m.Contacts.IsAnswering(id)
+		return isFitter && isConnected && m.Contacts.Lag(r, id) <= raftstate.MaxLag
 	})
 }
 
