@@ -25,8 +25,7 @@ const slowTimeout = 5 * hangTimeout
 // them: their cgroups go first, and their files are in memory.
 type throttledCluster struct {
 	*cluster
-	stopWatching func()
-	pauses       []time.Time // the ends of the machine's own; read after stopWatching
+	watchers []func() []time.Time // one for each controller; see watchPauses
 }
 
 // newThrottledCluster forms the cluster at full speed, and restarts it within its quotas after calling stopped for each
@@ -42,8 +41,8 @@ func newThrottledCluster(t *testing.T, extra string, stopped func(*replica)) *th
 	for _, r := range c.replicas {
 		r.kill()
 	}
-	c.watchPauses()
 	for i, r := range c.replicas {
+		c.watchers = append(c.watchers, watchPauses(t, quotas[i]))
 		stopped(r)
 		r.log.reset()
 		r.binary, r.args = "/bin/sh", append([]string{"-c", `echo $$ >"$0" && exec "$@"`, quotas[i], r.binary}, r.args...)
@@ -59,12 +58,12 @@ while last=${EPOCHREALTIME/[.,]}; read -t 0.05; (($? > 128)); do
 	((now - last < 300000)) || echo $now
 done`
 
-// watchPauses notes when the whole machine hangs, as a virtual one can. No controller could prevent that election.
-// The watcher is a process in a cgroup like theirs, because this one also waits for other load.
-func (c *throttledCluster) watchPauses() {
-	t := c.t
+// watchPauses notes when a cgroup does not run at all for several periods of its quota. The returned function stops
+// that, and returns the ends of those pauses. Busy threads cannot cause one, and no controller could prevent its election:
+// when the host holds up a virtual CPU for 0.1 s, the kernel charges that to the cgroup and stops it for a second.
+func watchPauses(t *testing.T, cgroup string) (stop func() []time.Time) {
 	var output strings.Builder
-	watcher := exec.Command(testenv.Program(t, "bash", "bash"), "-c", pauseWatcher, testenv.CPUQuota(t, 10))
+	watcher := exec.Command(testenv.Program(t, "bash", "bash"), "-c", pauseWatcher, cgroup)
 	watcher.Stdout = &output
 	input, err := watcher.StdinPipe()
 	if err == nil {
@@ -73,16 +72,18 @@ func (c *throttledCluster) watchPauses() {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.stopWatching = sync.OnceFunc(func() {
+	stop = sync.OnceValue(func() (pauses []time.Time) {
 		if err := errors.Join(input.Close(), watcher.Wait()); err != nil {
 			t.Errorf("pause watcher: %v", err)
 		}
 		for field := range strings.FieldsSeq(output.String()) {
 			microseconds, _ := strconv.ParseInt(field, 10, 64)
-			c.pauses = append(c.pauses, time.UnixMicro(microseconds))
+			pauses = append(pauses, time.UnixMicro(microseconds))
 		}
+		return pauses
 	})
-	t.Cleanup(c.stopWatching)
+	t.Cleanup(func() { stop() })
+	return stop
 }
 
 // awaitLog waits until every controller has logged a text.
@@ -95,11 +96,15 @@ func (c *throttledCluster) awaitLog(text string) {
 // wantOneLeader fails if a leader stepped down or a controller left service after the start, other than just after a
 // pause of the machine.
 func (c *throttledCluster) wantOneLeader() {
-	c.stopWatching()
+	var pauses []time.Time
+	for _, stop := range c.watchers {
+		pauses = append(pauses, stop()...)
+	}
+	c.t.Logf("the machine caused %d pauses", len(pauses))
 	for _, r := range c.replicas {
 		led := false
 		for line := range strings.Lines(r.log.String()) {
-			if (led && strings.Contains(line, "leading=false") || strings.Contains(line, "probe=readyz from=ok")) && !c.followsPause(line) {
+			if (led && strings.Contains(line, "leading=false") || strings.Contains(line, "probe=readyz from=ok")) && !c.followsPause(line, pauses) {
 				c.t.Errorf("%s: %s", r.name, line)
 			}
 			if strings.Contains(line, "leadership changed") {
@@ -109,13 +114,13 @@ func (c *throttledCluster) wantOneLeader() {
 	}
 }
 
-func (c *throttledCluster) followsPause(line string) bool {
+func (c *throttledCluster) followsPause(line string, pauses []time.Time) bool {
 	stamp, _, _ := strings.Cut(line, " ")
 	logged, err := time.Parse(time.RFC3339, stamp)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	for _, end := range c.pauses {
+	for _, end := range pauses {
 		if after := logged.Sub(end); after > -time.Second && after < leaderLoss+leaderGrace {
 			c.t.Logf("after a pause of the machine: %s", line)
 			return true
