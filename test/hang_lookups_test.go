@@ -48,6 +48,40 @@ func TestRecurringJobSurvivesANameServiceOutage(t *testing.T) {
 	}
 }
 
+// TestAutomationWaitsForGroupsThatNoControllerKnows restarts the controllers during the outage, so that they have no last
+// known groups.
+func TestAutomationWaitsForGroupsThatNoControllerKnows(t *testing.T) {
+	t.Parallel()
+	h := newHangCluster(t)
+	h.startAll()
+	spec := fmt.Sprintf("partition \"main\" { default = true }\npartition \"spill\" {\nallow { groups = [%q] }\n}\n", directoryGroup)
+	h.rowel("apply", "--yes", writeFile(t, h.dir, "spec.hcl", spec, 0o644))
+	mover := h.install(t, testguest.File(t, "test/testdata/mover"))
+	held := h.jobOf(directoryUser, directoryUID)
+	held.Spec.Hold = true
+	id := h.submit(held)[0]
+
+	passwd := writeFile(t, h.dir, "local-passwd", localAccounts, 0o644)
+	end := onEach(func(i int) func() { return h.mounts[i].bind(passwd, "/etc/passwd") })(h.all()...)
+	for i, r := range h.replicas {
+		r.stop()
+		h.restartController(i)
+	}
+	h.awaitReady(h.all()...)
+	activation := core.ActivatePlugin{Plugin: mover, Grants: []string{"action:annotate", "action:update"}}
+	if _, _, err := h.client.ActivatePlugin(t.Context(), activation); err != nil {
+		t.Fatal(err)
+	}
+	waits := regexp.MustCompile(`automation mover waits`)
+	eventually(t, hangTimeout, "every controller warns", func() bool { return h.allWarn(waits) })
+	end()
+
+	eventually(t, hangTimeout, "the job is moved", func() bool {
+		return strings.TrimSpace(h.rowel("squeue", "-h", "-j", fmt.Sprint(id), "-o%P")) == "spill"
+	})
+	eventually(t, hangTimeout, "the warning has gone", func() bool { return !waits.MatchString(fmt.Sprint(h.warnings())) })
+}
+
 // TestLeaderStaysIfAllLookupsHang has followers that have not needed the name service yet, and so seem better off.
 func TestLeaderStaysIfAllLookupsHang(t *testing.T) {
 	t.Parallel()

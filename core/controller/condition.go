@@ -48,6 +48,7 @@ func (c *Controller) condition() reach.Condition {
 	if warning := c.mail.Warning(); warning != "" {
 		own.Warnings = append(own.Warnings, warning)
 	}
+	own.Warnings = append(own.Warnings, c.automations.supervisor.Waits()...)
 	if _, untold := c.DroppedLogLines(); untold > 0 {
 		own.Warnings = append(own.Warnings, fmt.Sprintf("the log is blocked or full, and %d lines were dropped: "+
 			"check the reader of its standard error", untold))

@@ -60,7 +60,8 @@ type Supervisor struct {
 	actions map[[2]string]uint64  // guarded by mu; by slot and kind
 	lost    map[string]time.Time  // guarded by mu; by slot
 	skipped map[string]skippedJob // guarded by mu; by slot: the last
-	waiting map[string]retrying   // guarded by mu; by slot: those whose last actions met a temporary error
+
+	waiting sync.Map // from a slot to retrying, if its last actions met a temporary error; only its runner writes
 }
 
 // retrying is why an automation's call is being repeated.
@@ -227,19 +228,28 @@ func (s *Supervisor) count(slot, kind string) {
 
 // noteWait records why an automation's actions wait, or with nil that they do not. It reports whether the cause is new.
 func (s *Supervisor) noteWait(slot string, cause error) (isNew bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	before, waited := s.waiting[slot]
-	switch {
-	case cause == nil:
-		delete(s.waiting, slot)
+	if cause == nil {
+		s.waiting.Delete(slot)
 		return false
-	case !waited:
-		lazymap.Set(&s.waiting, slot, retrying{cause: cause, since: s.Clock()})
+	}
+	stored, waited := s.waiting.LoadOrStore(slot, retrying{cause: cause, since: time.Now()})
+	if !waited {
 		return true
 	}
-	s.waiting[slot] = retrying{cause: cause, since: before.since}
+	before := stored.(retrying)
+	s.waiting.Store(slot, retrying{cause: cause, since: before.since})
 	return core.CodeOf(cause) != core.CodeOf(before.cause) || core.KindOf(cause) != core.KindOf(before.cause)
+}
+
+// Waits describes the automations whose actions are being retried. It takes no lock.
+func (s *Supervisor) Waits() (warnings []string) {
+	for slot, stored := range s.waiting.Range {
+		if wait := stored.(retrying); time.Since(wait.since) >= waitWarning {
+			warnings = append(warnings, fmt.Sprintf("automation %s waits, and its actions are retried: %v", slot, wait.cause))
+		}
+	}
+	slices.Sort(warnings)
+	return warnings
 }
 
 func (s *Supervisor) noteLost(slot string) {
@@ -266,11 +276,6 @@ func (s *Supervisor) Warnings() (warnings []string) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, slot := range slices.Sorted(maps.Keys(s.waiting)) {
-		if w := s.waiting[slot]; s.Clock().Sub(w.since) >= waitWarning {
-			warnings = append(warnings, fmt.Sprintf("automation %s waits, and its actions are retried: %v", slot, w.cause))
-		}
-	}
 	for _, slot := range slices.Sorted(maps.Keys(s.skipped)) {
 		if last := s.skipped[slot]; s.Clock().Sub(last.at) < skippedWarning {
 			warnings = append(warnings, fmt.Sprintf("automation %s fails for job %d, and has skipped its events: %v", slot, last.job, last.cause))

@@ -162,7 +162,7 @@ func (w *watcher) follow(ctx context.Context, matrix reach.Matrix, leader string
 }
 
 func (w *watcher) warnings(matrix reach.Matrix, census reach.Census, leadership Leadership) (warnings []string) {
-	const remedy = ": check the firewall, the MTU and the advertised addresses"
+	const remedy = ": check the firewall, the MTU, the name servers and the advertised addresses"
 	for _, s := range raftstate.Latest(w.Server.Raft.Load()).Servers {
 		id := string(s.ID)
 		report, alive := matrix.Reports[id]
