@@ -123,10 +123,13 @@ func (s *Server) checkUserOfAction(view *state.View, name string) error {
 // job then gets nothing that they have not admitted, and one user's lookup does not stop everybody's recurring jobs.
 func (s *Server) keepsAdmission(view *state.View, update *core.UpdateJobs, preview *state.UpdatePreview) bool {
 	setsOnlyBegin := update.Changes == core.JobChanges{Begin: update.Changes.Begin}
-	if !setsOnlyBegin || preview.Err != nil || len(preview.Jobs) == 0 {
+	if !setsOnlyBegin || preview.Err != nil || len(preview.Jobs) == 0 || !s.rulesReadGroups() {
 		return false
 	}
-	return s.checkGroupsForRules(view, preview.Jobs[0].Spec) != nil
+	job := preview.Jobs[0].Spec
+	groups, err := s.config.Names.GroupIDs(job.UID)
+	isMissing := groups == nil && err != nil // for however long: an outage can outlast outageLimit
+	return isMissing || s.checkGroupsOfAction(view, job) != nil
 }
 
 func (s *Server) admitUpdateAction(ctx context.Context, id identity, view *state.View, update *core.UpdateJobs) error {

@@ -139,6 +139,29 @@ func TestDeletedUserDelaysAnAutomationOnlyForAWhile(t *testing.T) {
 	})
 }
 
+// requiringGroups has a rule that reads groups, and refuses every job.
+type requiringGroups struct{ admitting }
+
+func (requiringGroups) ReadsGroups() bool { return true }
+
+func TestRecurringJobOutlastsALongOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const missing = 3_999_999_001
+		names := nameservice.New(nameservice.Wait)
+		_, _ = names.GroupIDs(missing)
+		time.Sleep(2 * outageLimit)
+		_, longMissing := names.GroupIDs(missing)
+
+		f := newFixture(t)
+		next := core.UpdateJobs{JobSelection: selecting(f.pending()), Changes: core.JobChanges{Begin: new(time.Now().Add(time.Hour))}, By: "root"}
+		f.config.Plugins = requiringGroups{admitting{admit: func(*core.Submission) error { return core.Errorf(core.Denied, "no member") }}}
+		f.server.fakeNames().groups.set(ownerUID, nil, longMissing)
+		if refusal, err := f.admitAction(core.Action{Update: &next}); refusal != nil || err != nil {
+			t.Errorf("the refusal is %v, and the temporary error %v", refusal, err)
+		}
+	})
+}
+
 func TestUpdateLooksUpUsersBeforeItTakesTheLock(t *testing.T) {
 	f := newFixture(t)
 	id := f.pending()
