@@ -37,18 +37,20 @@ func TestEndTimeIsCorrectedForSkewAndDelay(t *testing.T) {
 func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 	const missing = 3_999_999_123
 	for name, test := range map[string]struct {
-		user    string
-		uid     uint32
-		ran     bool
-		state   core.JobState
-		drained int
+		user      string
+		uid       uint32
+		ran       bool
+		stillRuns bool // on other nodes
+		state     core.JobState
+		drained   int
 	}{
-		"no such user":           {"3999999123", missing, false, core.JobFailed, 0},
-		"outage everywhere":      {"ann", missing, false, core.JobPending, 0},
-		"deleted user":           {"ann", missing, true, core.JobPending, 0},
-		"only on the nodes":      {"3999999123", missing, true, core.JobPending, 1},
-		"only on the controller": {"root", 0, false, core.JobPending, 1},
-		"outage on two nodes":    {"root", 0, true, core.JobPending, 2},
+		"no such user":           {user: "3999999123", uid: missing, state: core.JobFailed},
+		"outage everywhere":      {user: "ann", uid: missing, state: core.JobPending},
+		"deleted user":           {user: "ann", uid: missing, ran: true, state: core.JobPending},
+		"only on the nodes":      {user: "3999999123", uid: missing, ran: true, state: core.JobPending, drained: 1},
+		"only on the controller": {user: "root", state: core.JobPending, drained: 1},
+		"removed from all nodes": {user: "root", ran: true, state: core.JobPending, drained: 1},
+		"outage on two nodes":    {user: "root", ran: true, stillRuns: true, state: core.JobPending, drained: 2},
 	} {
 		inRoom(t, func(t *testing.T, r *room) {
 			run := func(node string, report core.JobReport) core.JobState {
@@ -74,6 +76,10 @@ func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 				}
 				if r.View().Node(node).Drain {
 					drained++
+				}
+				if test.stillRuns {
+					time.Sleep(time.Second)
+					run(node+"b", core.JobReport{State: core.JobCompleted, Usage: core.Usage{MaxRSS: 1}})
 				}
 			}
 			if drained != test.drained {

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -17,6 +18,10 @@ const (
 	// outageStarts of a job do not count as failed while the leader cannot find its user either. With the default delays
 	// between requeues they take about an hour.
 	outageStarts = 20
+
+	// outageAftermath is how much later than the leader a node may notice that the name service is back. It also covers the
+	// longest delay between two requeues, by which the leader learns of the outage.
+	outageAftermath = 15 * time.Minute
 )
 
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
@@ -26,13 +31,21 @@ type users struct {
 
 	mu    sync.Mutex
 	byUID map[uint32]*userFacts // guarded by mu, the values too
+
+	lastMissed atomic.Pointer[missedUser] // the last one that neither a node nor the leader has found; nil: none
+}
+
+type missedUser struct {
+	uid uint32
+	at  time.Time
 }
 
 type userFacts struct {
 	ran bool // a job of the user's has run during this leadership
 
-	drained   string // the one node that was drained on weak evidence
-	drainedAt time.Time
+	drained    string // the last node that was drained, unless a later job has run since
+	drainedAt  time.Time
+	drainedFor time.Time // the start of that job, in cluster time
 }
 
 // facts returns the entry of a user; the caller holds mu.
@@ -44,47 +57,71 @@ func (u *users) facts(uid uint32) *userFacts {
 }
 
 // classify learns from a node's report on a job, and turns an unknown user into a node fault where
-// the user evidently exists. It blocks for at most one lookup.
+// the user evidently exists. It blocks for at most two lookups.
 func (u *users) classify(view *state.View, node string, job *core.Job, report core.JobReport) core.JobReport {
-	var lookupErr error
-	if report.UnknownUser {
-		lookupErr = u.names.Confirm(job.Spec.UID)
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	facts := u.facts(job.Spec.UID)
 	if !report.UnknownUser {
-		facts.ran = facts.ran || report.Usage != core.Usage{}
+		if report.Usage != (core.Usage{}) {
+			u.noteRun(job)
+		}
 		return report
 	}
 	report.UnknownUser = false
-	hadAccount := job.Spec.User != strconv.FormatUint(uint64(job.Spec.UID), 10) // at its submission
-	exists := lookupErr == nil
-	// Then the user is deleted, or the outage reaches beyond the node.
-	failsHereToo := !exists && (hadAccount || !nameservice.IsNotFound(lookupErr))
-	if exists || failsHereToo || facts.ran || job.Spec.Requeue {
+	exists, beyondNode := u.lookUp(job.Spec)
+
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	facts := u.facts(job.Spec.UID)
+	if exists || beyondNode || facts.ran || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
 	}
-	if failsHereToo && job.Restarts() < outageStarts {
+	mayPass := beyondNode || (exists && facts.ran)
+	if mayPass && job.Restarts() < outageStarts {
 		report.FaultyNode = node // so that the job is not held
 	}
-	if failsHereToo {
+	switch {
+	case beyondNode:
 		report.Drain = ""
-		return report
-	}
-	if exists && facts.ran || (exists || facts.ran) && facts.claimDrain(view, node) {
+	case (exists || facts.ran) && facts.claimDrain(view, node, job):
 		report.FaultyNode, report.Drain = node, report.Message
 	}
 	return report
 }
 
-// claimDrain allows one drained node at a time, so that the queue of a user who exists only on the controller cannot
-// drain the cluster.
-func (f *userFacts) claimDrain(view *state.View, node string) bool {
+func (u *users) noteRun(job *core.Job) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	facts := u.facts(job.Spec.UID)
+	facts.ran = true
+	if job.StartedAt.After(facts.drainedFor) {
+		facts.drained = ""
+	}
+}
+
+// lookUp reports whether the leader finds a user whom a node has missed, and whether the cause lies beyond that node: the
+// user is deleted, or the name service is out here too, or has only just returned.
+func (u *users) lookUp(job *core.JobSpec) (exists, beyondNode bool) {
+	err := u.names.Confirm(job.UID)
+	if err == nil {
+		last := u.lastMissed.Load()
+		return true, last != nil && time.Since(last.at) < outageAftermath && u.names.Confirm(last.uid) == nil
+	}
+	neverHadAccount := job.User == strconv.FormatUint(uint64(job.UID), 10)
+	if neverHadAccount && nameservice.IsNotFound(err) {
+		return false, false
+	}
+	u.lastMissed.Store(&missedUser{uid: job.UID, at: time.Now()})
+	return false, true
+}
+
+// claimDrain allows a further drained node only once a later job has run, so that the queue of a user whom no node knows
+// cannot drain the cluster.
+func (f *userFacts) claimDrain(view *state.View, node string, job *core.Job) bool {
 	other := view.Node(f.drained)
 	if other != nil && other.Name != node && (other.Drain || time.Since(f.drainedAt) < proposeTimeout) {
 		return false
 	}
-	f.drained, f.drainedAt = node, time.Now()
+	f.drained = node
+	f.drainedAt = time.Now()
+	f.drainedFor = job.StartedAt
 	return true
 }

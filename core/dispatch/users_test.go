@@ -1,41 +1,46 @@
 package dispatch
 
 import (
-	"errors"
-	"os"
+	"os/user"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 )
 
-type failingNames struct{ err error }
+// missingUsers is a name service that finds all other users.
+type missingUsers map[uint32]bool
 
-func (n failingNames) Confirm(uint32) error { return n.err }
-
-func TestNodeWhoseLookupFailsIsDrainedOnlyIfTheLeadersWorks(t *testing.T) {
-	for err, want := range map[error]string{nil: "no answer", nameservice.ErrNoAnswer: "", os.ErrNotExist: ""} {
-		job := &core.Job{Spec: &core.JobSpec{User: "ann", UID: 7050}}
-		known := users{names: failingNames{err: err}}
-		failed := core.JobReport{State: core.JobBootFail, Message: "no answer", Drain: "no answer", FaultyNode: "n1", UnknownUser: true}
-		if report := known.classify(state.New().View(), "n1", job, failed); report.Drain != want || report.FaultyNode != "n1" {
-			t.Errorf("%v: the report is %+v", err, report)
-		}
+func (m missingUsers) Confirm(uid uint32) error {
+	if m[uid] {
+		return user.UnknownUserIdError(uid)
 	}
+	return nil
 }
 
-func TestNoNodeIsDrainedWhileTheLeadersLookupFails(t *testing.T) {
-	for _, err := range []error{nameservice.ErrNoAnswer, errors.New("connection timed out")} {
-		for _, ran := range []bool{false, true} {
-			job := &core.Job{Spec: &core.JobSpec{User: "ann", UID: 7050}}
-			known := users{names: failingNames{err: err}, byUID: map[uint32]*userFacts{job.Spec.UID: {ran: ran}}}
-			unknown := core.JobReport{State: core.JobFailed, Message: "unknown user", UnknownUser: true}
-			report := known.classify(state.New().View(), "n1", job, unknown)
-			isRequeued := report.State == core.JobBootFail && report.Unstarted && report.FaultyNode == "n1"
-			if report.Drain != "" || !isRequeued {
-				t.Errorf("%v, and a job has run: %t: the report is %+v", err, ran, report)
-			}
+func TestNoNodeIsDrainedForRecoveringAfterTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ann, bob = 1001, 1002
+		missing := missingUsers{ann: true}
+		u := users{names: missing}
+		drains := func(uid uint32) bool {
+			job := &core.Job{Spec: &core.JobSpec{User: "name", UID: uid}}
+			report := core.JobReport{State: core.JobFailed, Message: "unknown user", UnknownUser: true}
+			return u.classify(state.New().View(), "n1", job, report).Drain != ""
 		}
-	}
+		if drains(ann) || !drains(bob) {
+			t.Error("while one user is missing on the leader, only the other's job should drain a node")
+		}
+		delete(missing, ann)
+		time.Sleep(outageAftermath - time.Second)
+		if drains(ann) || drains(bob) {
+			t.Error("a node was drained just after the outage")
+		}
+		time.Sleep(time.Second)
+		if !drains(ann) {
+			t.Error("no node is drained long after the outage")
+		}
+	})
 }
