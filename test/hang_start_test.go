@@ -9,19 +9,29 @@ import (
 	"testing"
 )
 
-func TestDaemonsStopWhileTheirCertificatesHangAtTheStart(t *testing.T) {
+func TestDaemonsStopWhileTheirFilesHangAtTheStart(t *testing.T) {
 	t.Parallel()
-	for name, block := range map[string]string{
-		"controller": "",
-		"agent":      `agent { controllers = ["127.0.0.1:6817"] }`,
+	const agentBlock = `agent { controllers = ["127.0.0.1:6817"] }`
+	for title, test := range map[string]struct {
+		daemon, block string
+		configHangs   bool // otherwise only the certificates
+	}{
+		"controller's certificates":  {daemon: "controller"},
+		"controller's configuration": {daemon: "controller", configHangs: true},
+		"agent's certificates":       {daemon: "agent", block: agentBlock},
+		"agent's configuration":      {daemon: "agent", block: agentBlock, configHangs: true},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(title, func(t *testing.T) {
 			t.Parallel()
+			name := test.daemon
 			h := newHangCluster(t)
 			dir := h.mounts[0].mountRemote(h.secure.dir)
 			tls := strings.ReplaceAll(h.secure.settings(name, "h1"), h.secure.dir, dir.path)
-			text := fmt.Sprintf("name = \"h1\"\ndata_dir = %q\n%s\n%s\n", filepath.Join(h.dir, "h1"), tls, block)
+			text := fmt.Sprintf("name = \"h1\"\ndata_dir = %q\n%s\n%s\n", filepath.Join(h.dir, "h1"), tls, test.block)
 			config := writeFile(t, h.dir, "h1.hcl", text, 0o644)
+			if test.configHangs {
+				config = filepath.Join(dir.path, "h1.hcl")
+			}
 			end := dir.hang()
 			var daemon *process
 			h.launch(0, func() { daemon = start(t, "h1", name, "-config", config) })

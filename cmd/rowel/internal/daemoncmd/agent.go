@@ -55,13 +55,13 @@ func runAgent(c *cli.Context) error {
 	if c.Bool("kill-jobs") && !c.Bool("reset") {
 		return command.UsageErrorf("%s: --kill-jobs requires --reset", command.Name(c))
 	}
+	if c.Bool("reset") {
+		return resetAgent(c)
+	}
 	stderr := queueStderr(c)
-	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
+	loaded, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckAgent)
 	if err != nil {
 		return err
-	}
-	if c.Bool("reset") {
-		return resetAgent(c, loaded)
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
@@ -111,7 +111,11 @@ func openAgent(ctx context.Context, loaded *config.Config, version string, logge
 	return node.Run, nil
 }
 
-func resetAgent(c *cli.Context, loaded *config.Config) error {
+func resetAgent(c *cli.Context) error {
+	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
+	if err != nil {
+		return err
+	}
 	archive, err := agent.Reset(loaded.Spool(), loaded.Agent.TmpDir, c.Bool("kill-jobs"))
 	if core.KindOf(err) == core.Conflict {
 		return err

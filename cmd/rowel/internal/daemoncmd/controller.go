@@ -51,7 +51,7 @@ const (
 
 func runController(c *cli.Context, slurmConf SlurmConf) error {
 	stderr := queueStderr(c)
-	loaded, err := loadConfig(c, (*config.Config).CheckController)
+	loaded, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckController)
 	if err != nil {
 		return err
 	}

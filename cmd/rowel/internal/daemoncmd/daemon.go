@@ -35,6 +35,17 @@ func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Confi
 	return loaded, nil
 }
 
+// loadDaemonConfig is loadConfig for a daemon's start. A signal meanwhile ends the daemon with code 0, even if the file hangs.
+func loadDaemonConfig(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, error) {
+	ctx, stop := command.SignalContext(ctx)
+	defer stop()
+	loaded, err := awaitUnlessStopped(ctx, hclog.NewNullLogger(), func() (*config.Config, error) { return loadConfig(c, check) })
+	if ctx.Err() != nil {
+		return nil, &command.ExitError{Code: core.ExitOK}
+	}
+	return loaded, err
+}
+
 func badConfig(err error) error { return &command.ExitError{Code: core.ExitBadConfig, Err: err} }
 
 // queueStderr keeps a daemon from waiting for its standard error, also with the error that ends it. The command framework
@@ -53,7 +64,7 @@ func newLogger(c *config.Config, to *supervisor.LogQueue) hclog.Logger {
 // Configure is for a daemon in another package. It loads the --config file, and reloads it on SIGHUP until ctx is done.
 func Configure(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, hclog.Logger, error) {
 	stderr := queueStderr(c)
-	loaded, err := loadConfig(c, check)
+	loaded, err := loadDaemonConfig(ctx, c, check)
 	if err != nil {
 		return nil, nil, err
 	}
