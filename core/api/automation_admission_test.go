@@ -157,7 +157,24 @@ func TestRecurringJobOutlastsALongOutage(t *testing.T) {
 		f.config.Plugins = requiringGroups{admitting{admit: func(*core.Submission) error { return core.Errorf(core.Denied, "no member") }}}
 		f.server.fakeNames().groups.set(ownerUID, nil, longMissing)
 		if refusal, err := f.admitAction(core.Action{Update: &next}); refusal != nil || err != nil {
-			t.Errorf("the refusal is %v, and the temporary error %v", refusal, err)
+			t.Errorf("without the user: the refusal is %v, and the temporary error %v", refusal, err)
+		}
+
+		f.respecify(func(s *core.ClusterSpec) { s.Partitions[0].Allow.Groups = []string{"lab"} })
+		valueOf(f.Propose(t.Context(), core.UpdateJobs{JobSelection: next.JobSelection, Changes: core.JobChanges{Groups: new("lab")}, By: "root"}))
+		f.server.fakeNames().groups.set(ownerUID, []uint32{ownerUID}, nil)
+		f.server.fakeNames().gids.set("lab", nameservice.Group{}, longMissing)
+		if refusal, err := f.admitAction(core.Action{Update: &next}); refusal != nil || err != nil {
+			t.Errorf("without a local user's group: the refusal is %v, and the temporary error %v", refusal, err)
+		}
+
+		rename := core.UpdateJobs{JobSelection: next.JobSelection, Changes: core.JobChanges{Name: new("later")}, By: "root"}
+		if refusal, _ := f.admitAction(core.Action{Update: &rename}); refusal == nil {
+			t.Error("the rule was not asked about another update")
+		}
+		f.server.fakeNames().gids.set("lab", nameservice.Group{}, errNoSuchUser)
+		if refusal, err := f.admitAction(core.Action{Update: &rename}); refusal != nil || err == nil {
+			t.Errorf("another update in a short outage: the refusal is %v, and the temporary error %v", refusal, err)
 		}
 	})
 }
