@@ -59,6 +59,22 @@ func TestVoterWithAFaultIsNotPreferred(t *testing.T) {
 	}
 }
 
+func TestLeaderWithoutNamesHandsOverOnlyToAVoterThatWatchesItsOwn(t *testing.T) {
+	for _, watches := range []bool{false, true} {
+		withTrio(t, func(t *testing.T, nodes []*virtualNode) {
+			proposeVirtual(t, nodes[0], "on both followers")
+			time.Sleep(time.Second)
+			report(nodes, nodes[0], reach.Report{Condition: reach.Condition{NoNames: true, WatchesNames: true}})
+			for _, follower := range nodes[1:] {
+				report(nodes, follower, reach.Report{Condition: reach.Condition{WatchesNames: watches}})
+			}
+			if can := nodes[0].CanMakeRoom(); can != watches {
+				t.Errorf("followers watch: %t, but it can hand over: %t", watches, can)
+			}
+		})
+	}
+}
+
 func TestTransferPrefersAVoterThatHasItsPlugins(t *testing.T) {
 	for loading := 1; loading <= 2; loading++ {
 		withTrio(t, func(t *testing.T, nodes []*virtualNode) {

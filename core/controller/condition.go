@@ -25,7 +25,7 @@ func (c *Controller) condition() reach.Condition {
 	if !c.running.Load() { // Raft starts while the other components are still being made
 		return reach.Condition{Loading: true}
 	}
-	own := reach.Condition{Loading: c.registry.IsBehind()}
+	own := reach.Condition{Loading: c.registry.IsBehind(), WatchesNames: true}
 	for _, s := range c.loops.Stalls() {
 		own.Stuck = own.Stuck || (s.Role != watchdog.Background && !s.Slow)
 		own.Warnings = append(own.Warnings, describeStall(s)+"; "+effectOf(s))

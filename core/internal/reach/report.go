@@ -35,6 +35,8 @@ type Condition struct {
 	Stuck bool `json:"stuck,omitempty"`
 	// NoNames is set likewise while a lookup of a user or a group hangs.
 	NoNames bool `json:"no_names,omitempty"`
+	// WatchesNames is set by every version that can set NoNames.
+	WatchesNames bool `json:"watches_names,omitempty"`
 	// Lookup names a lookup that is overdue on the leader. The others try it too, and set NoNames until they have an
 	// answer: they may use the same directory server.
 	Lookup string `json:"lookup,omitempty"`
@@ -42,6 +44,13 @@ type Condition struct {
 	Loading bool `json:"loading,omitempty"`
 	// Warnings describe these and lesser faults, for "rowel status" on every controller.
 	Warnings []string `json:"warnings,omitempty"`
+}
+
+// UnfitnessBeside is Unfitness as a leader with its own faults sees it. A version that does not watch its name service
+// may well share the leader's, and would then hang without a warning.
+func (r Report) UnfitnessBeside(leader Report) int {
+	r.NoNames = r.NoNames || (leader.NoNames && !r.WatchesNames)
+	return r.Unfitness()
 }
 
 // Unfitness ranks how unfit the controller is as a leader: 0 for not at all. With a stuck loop a leader runs no jobs.

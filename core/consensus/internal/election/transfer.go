@@ -171,10 +171,10 @@ func (m *Manager) CanMakeRoom() bool {
 	if r == nil {
 		return false
 	}
-	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults().Unfitness()
+	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults()
 	return slices.ContainsFunc(matrix.Voters, func(id string) bool {
 		report, known := matrix.Reports[id]
-		isFitter := id != m.Server.ID && known && !report.Legacy && report.Unfitness() < own
+		isFitter := id != m.Server.ID && known && !report.Legacy && report.UnfitnessBeside(own) < own.Unfitness()
 		isConnected := report.Stranded == 0 && !matrix.CutOff(id) && m.Contacts.IsAnswering(id)
 		return isFitter && isConnected && m.Contacts.Lag(r, id) <= raftstate.MaxLag
 	})
@@ -193,11 +193,11 @@ func (m *Manager) MakeRoom(ctx context.Context) error {
 		}
 	}
 	reason := core.Errorf(core.Conflict, "no other controller is better off")
-	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults().Unfitness()
+	matrix, own := m.Matrix(raftstate.Latest(r)), m.Faults()
 	others := slices.DeleteFunc(m.Client.Survey(addresses), func(other local.Answer) bool {
 		report := matrix.Reports[other.ServerID]
 		report.LowSpace = other.Short // which is newer, and which every version tells
-		isBetterOff := report.Unfitness() < max(own, 1)
+		isBetterOff := report.UnfitnessBeside(own) < max(own.Unfitness(), 1)
 		return other.Err != nil || other.Cluster != m.Server.ClusterID() || report.Stranded > 0 || !isBetterOff
 	})
 	slices.SortStableFunc(others, func(a, b local.Answer) int { return matrix.CompareSuccessors(a.ServerID, b.ServerID) })
