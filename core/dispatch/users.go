@@ -65,7 +65,8 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 		}
 		return report
 	}
-	report.UnknownUser = false
+	lookupFailed := report.Drain != "" // with a hang or another error, for which the node blames itself
+	report.UnknownUser, report.FaultyNode, report.Drain = false, "", ""
 	exists, beyondNode := u.lookUp(job.Spec)
 
 	u.mu.Lock()
@@ -74,14 +75,13 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	if exists || beyondNode || facts.ran || job.Spec.Requeue {
 		report.State, report.Unstarted = core.JobBootFail, true
 	}
-	mayPass := beyondNode || (exists && facts.ran)
+	mayPass := beyondNode || lookupFailed || (exists && facts.ran)
 	if mayPass && job.Restarts() < outageStarts {
 		report.FaultyNode = node // so that the job is not held
 	}
-	switch {
-	case beyondNode:
-		report.Drain = ""
-	case (exists || facts.ran) && facts.claimDrain(view, node, job):
+
+	isSuspect := !beyondNode && (exists || facts.ran || lookupFailed)
+	if isSuspect && facts.claimDrain(view, node, job) {
 		report.FaultyNode, report.Drain = node, report.Message
 	}
 	return report
