@@ -23,6 +23,7 @@ type fakeNames struct {
 	gids       answers[string, nameservice.Group]
 	groupNames answers[uint32, nameservice.Group]
 	groups     answers[uint32, []uint32]
+	vanished   error // for every user
 }
 
 func newFakeNames() *fakeNames { return &fakeNames{system: nameservice.New(nameservice.Wait)} }
@@ -58,6 +59,8 @@ func (n *fakeNames) Group(name string) (nameservice.Group, error) {
 func (n *fakeNames) GroupByID(gid uint32) (nameservice.Group, error) {
 	return n.groupNames.get(gid, n.system.GroupByID)
 }
+
+func (n *fakeNames) VanishedGroup(uint32) error { return n.vanished }
 
 func (n *fakeNames) GroupIDs(uid uint32) ([]uint32, error) {
 	return n.groups.get(uid, n.system.GroupIDs)

@@ -128,7 +128,7 @@ func (s *Server) keepsAdmission(view *state.View, update *core.UpdateJobs, previ
 	}
 	job := preview.Jobs[0].Spec
 	groups, err := s.config.Names.GroupIDs(job.UID)
-	isMissing := (groups == nil && err != nil) || s.findRecordedGroups(view, job) != nil // also beyond outageLimit
+	isMissing := (groups == nil && err != nil) || s.vanishedGroup(view, job) != nil // also beyond outageLimit
 	return isMissing || s.checkGroupsOfAction(view, job) != nil
 }
 

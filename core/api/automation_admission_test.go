@@ -106,9 +106,16 @@ func TestActionsWaitForAnOutage(t *testing.T) {
 			action: submit(), waits: true,
 			setUp: func(f *fixture) { f.full = core.Errorf(core.Exhausted, "full") },
 		},
-		"the groups of a copy hang":    {action: submit(), setUp: groupsFail(nil, hangs), waits: true},
-		"the groups of a move hang":    {action: move, setUp: groupsFail(nil, hangs), waits: true},
-		"the groups for a rule hang":   {action: update, setUp: ruleLacksGroups, waits: true},
+		"the groups of a copy hang":  {action: submit(), setUp: groupsFail(nil, hangs), waits: true},
+		"the groups of a move hang":  {action: move, setUp: groupsFail(nil, hangs), waits: true},
+		"the groups for a rule hang": {action: update, setUp: ruleLacksGroups, waits: true},
+		"a group has just vanished": {
+			action: update, waits: true,
+			setUp: func(f *fixture) {
+				f.config.Plugins = readingGroups{}
+				f.server.fakeNames().vanished = errNoSuchUser
+			},
+		},
 		"the user has just vanished":   {action: move, setUp: groupsFail(nil, errNoSuchUser), waits: true},
 		"the last groups are known":    {action: move, setUp: groupsFail([]uint32{ownerUID}, errNoSuchUser)},
 		"only the begin time changes":  {action: updating(core.JobChanges{Begin: new(time.Now().Add(time.Hour))}), setUp: ruleLacksGroups},

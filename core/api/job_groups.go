@@ -97,21 +97,21 @@ func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error 
 	if groups, err := s.config.Names.GroupIDs(job.UID); groups == nil && mayRecover(err) {
 		return s.accountUnavailable(job.User)
 	}
-	if s.rulesReadGroups() && mayRecover(s.findRecordedGroups(view, job)) {
+	if s.rulesReadGroups() && mayRecover(s.vanishedGroup(view, job)) {
 		return s.accountUnavailable(job.User)
 	}
 	return s.checkGroupNames(job)
 }
 
-// findRecordedGroups returns the error for a group that a job was found to have, and that cannot be looked up now. That is
-// the only sign of an outage for a local account, whose list then lacks the directory's groups.
-func (s *Server) findRecordedGroups(view *state.View, job *core.JobSpec) error {
+// vanishedGroup returns the error for a group that a job or its user was found to have, and that cannot be looked up now.
+// That is the only sign of an outage for a local account, whose list then lacks the directory's groups.
+func (s *Server) vanishedGroup(view *state.View, job *core.JobSpec) error {
 	for _, name := range view.Rules().Groups() {
 		if _, err := s.config.Names.Group(name); err != nil && job.InGroup([]string{name}) {
 			return err
 		}
 	}
-	return nil
+	return s.config.Names.VanishedGroup(job.UID)
 }
 
 // checkGroupsForRules is checkGroupsOfAction for an update that leaves a job where it is. The groups that are recorded

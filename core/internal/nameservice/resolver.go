@@ -63,6 +63,7 @@ type Resolver struct {
 	groupsByName cache[string, Group]
 	groupsByID   cache[uint32, Group]
 	memberships  cache[uint32, []uint32]
+	vanished     vanishedGroups
 }
 
 // New returns a resolver whose callers wait for a lookup for at most so long.
@@ -100,9 +101,21 @@ func (r *Resolver) GroupByID(gid uint32) (Group, error) {
 
 // GroupIDs lists all groups of a user. The caller must not change the result.
 func (r *Resolver) GroupIDs(uid uint32) ([]uint32, error) {
-	q := query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: findGroupIDs}
+	q := query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: r.findGroupIDs}
 	return r.memberships.get(&r.backlog, q)
 }
+
+func (r *Resolver) findGroupIDs(uid uint32) ([]uint32, error) {
+	groups, err := groupsOfAccount(user.LookupId(decimal(uid)))
+	if err == nil {
+		r.vanished.note(uid, groups, findGID)
+	}
+	return groups, err
+}
+
+// VanishedGroup returns the error for a group that GroupIDs has stopped listing for a user within the last hour, and that
+// could not be looked up either. It reads memory only.
+func (r *Resolver) VanishedGroup(uid uint32) error { return r.vanished.get(uid).err }
 
 // UserName returns the present or last known name of a user, or else the UID in decimal.
 func (r *Resolver) UserName(uid uint32) string {
@@ -162,8 +175,6 @@ func findUID(uid uint32) (User, error) { return toUser(user.LookupId(decimal(uid
 func findGroup(name string) (Group, error) { return toGroup(user.LookupGroup(name)) }
 
 func findGID(gid uint32) (Group, error) { return toGroup(user.LookupGroupId(decimal(gid))) }
-
-func findGroupIDs(uid uint32) ([]uint32, error) { return groupsOfAccount(user.LookupId(decimal(uid))) }
 
 func groupsOfAccount(account *user.User, err error) ([]uint32, error) {
 	if err != nil {
