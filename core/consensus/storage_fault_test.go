@@ -64,12 +64,10 @@ func TestLeaderWithoutNamesHandsOverOnlyToAVoterThatWatchesItsOwn(t *testing.T) 
 		withTrio(t, func(t *testing.T, nodes []*virtualNode) {
 			proposeVirtual(t, nodes[0], "on both followers")
 			time.Sleep(time.Second)
-			report(nodes, nodes[0], reach.Report{Condition: reach.Condition{NoNames: true, WatchesNames: true}})
-			for _, follower := range nodes[1:] {
-				report(nodes, follower, reach.Report{Condition: reach.Condition{WatchesNames: watches}})
-			}
+			nodes[0].elections.Faults = func() reach.Report { return reach.Report{Condition: reach.Condition{NoNames: true}} }
+			report(nodes, nodes[1], reach.Report{Condition: reach.Condition{WatchesNames: watches}})
 			if can := nodes[0].CanMakeRoom(); can != watches {
-				t.Errorf("followers watch: %t, but it can hand over: %t", watches, can)
+				t.Errorf("the follower watches: %t, but it can hand over: %t", watches, can)
 			}
 		})
 	}

@@ -6,6 +6,15 @@ import (
 	"testing"
 )
 
+func TestFollowedCheckKeepsAWordThatWasSet(t *testing.T) {
+	p := New(nil)
+	p.Check("process", OK)
+	p.Check("raft", Dead).Follow(func() Word { return Stalled })
+	if p.Live() != Dead {
+		t.Errorf("it is %s", p.Live())
+	}
+}
+
 func TestFollowedCheckFailsWithoutACallOfSet(t *testing.T) {
 	p := New(nil)
 	check, word := p.Check("raft", OK), OK

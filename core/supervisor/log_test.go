@@ -103,6 +103,67 @@ func TestBlockedLogCostsOnlyLinesAndTheyAreCounted(t *testing.T) {
 	})
 }
 
+func TestLogRecoversFromEachBlockage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &sink{}
+		queue := NewLogQueue(to)
+		line := []byte(strings.Repeat("x", 1024-len("ordinary\n")) + "ordinary\n")
+		const fitting = maxQueuedBytes / 1024
+		for blockage := 1; blockage <= 2; blockage++ {
+			read := make(chan struct{})
+			to.set(func() error {
+				<-read
+				time.Sleep(promptWrite / 2)
+				return nil
+			})
+			began := time.Now()
+			for range fitting + 7 {
+				_, _ = queue.Write(line)
+			}
+			if waited := time.Since(began); waited != maxAllowance+promptWrite {
+				t.Errorf("blockage %d: the daemon has waited for %v", blockage, waited)
+			}
+
+			close(read)
+			began = time.Now()
+			queue.Flush(time.Hour)
+			if waited := time.Since(began); waited == time.Hour {
+				t.Errorf("blockage %d: the flush has missed the end", blockage)
+			}
+			_, _ = queue.Write(line)
+			if written, dropped := to.counts(); written != blockage*(fitting+1) || dropped != blockage*7 {
+				t.Errorf("blockage %d: %d lines were written and %d reported", blockage, written, dropped)
+			}
+			time.Sleep(time.Minute)
+		}
+	})
+}
+
+func TestLineThatIsLongerThanTheQueueIsWritten(t *testing.T) {
+	to := &sink{}
+	queue := NewLogQueue(to)
+	fmt.Fprintln(queue, "ordinary", strings.Repeat("x", maxQueuedBytes))
+	queue.Flush(time.Minute)
+	if written, _ := to.counts(); written != 1 {
+		t.Error("it was dropped")
+	}
+}
+
+func TestDroppedLinesAreReportedInTheFormatOfTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := &smallDisk{}
+		logger := NewLogQueue(disk).Logger(hclog.LoggerOptions{JSONFormat: true})
+		logger.Info("dropped")
+		synctest.Wait()
+		disk.room = 1000
+		logger.Info("written")
+		synctest.Wait()
+		if text := disk.text.String(); !strings.Contains(text, `"lines":1`) {
+			t.Errorf("the log is %q", text)
+		}
+	})
+}
+
 func TestSlowLogTakesASmallShareOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		to := &sink{}

@@ -57,6 +57,22 @@ func TestOneCallInEachLimitWaitsForAResourceThatHangs(t *testing.T) {
 	})
 }
 
+func TestCallsGoOnAtOnceWhenTheResourceAnswersAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		gate := &Gate{Limit: limit}
+		_, _ = Call(t.Context(), gate, func() (int, error) {
+			time.Sleep(2 * limit)
+			return 0, nil
+		})
+		for call := range 3 {
+			if _, err := Call(t.Context(), gate, func() (int, error) { return 0, nil }); err != nil {
+				t.Errorf("call %d: %v", call, err)
+			}
+		}
+		time.Sleep(limit)
+	})
+}
+
 func TestLateResultIsDiscarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -54,6 +55,80 @@ func TestHostGetsPastADeadNameServerAndFollowsAMove(t *testing.T) {
 	})
 }
 
+func TestHostWithoutLastAddresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := &hosts{lookup: func(_ context.Context, name string) ([]string, error) {
+			if name == "slow" {
+				time.Sleep(time.Second)
+			}
+			return nil, errDown
+		}}
+		for _, literal := range []string{"10.0.0.1", "::1", ""} {
+			if addresses, err := h.addresses(t.Context(), literal); err != nil || addresses[0] != literal {
+				t.Errorf("%q gives %v, %v", literal, addresses, err)
+			}
+		}
+		for i := range maxHosts + 1 {
+			if _, err := h.addresses(t.Context(), "n"+strconv.Itoa(i)); err != errDown {
+				t.Fatalf("a failed lookup gives %v", err)
+			}
+		}
+		if len(h.byName) > maxHosts {
+			t.Errorf("%d hosts are remembered", len(h.byName))
+		}
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		_, err := h.addresses(ctx, "slow")
+		failed, _ := errors.AsType[*net.DNSError](err)
+		if !errors.Is(err, context.DeadlineExceeded) || !failed.Timeout() || err.Error() != "lookup slow: "+ErrNoAnswer.Error() {
+			t.Errorf("a slow lookup gives %v", err)
+		}
+		time.Sleep(time.Second)
+	})
+}
+
+func TestConnectionThatComesSecondIsClosed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		late, peer := net.Pipe()
+		connect := func(_ context.Context, ip string) (net.Conn, error) {
+			if ip == "slow" {
+				time.Sleep(2 * nextAddressAfter)
+				return late, nil
+			}
+			conn, _ := net.Pipe()
+			return conn, nil
+		}
+		if conn, err := connectToAny(t.Context(), []string{"slow", "open"}, connect); conn == late || err != nil {
+			t.Errorf("got the slow one, or %v", err)
+		}
+		if _, err := peer.Read(make([]byte, 1)); err != io.EOF {
+			t.Errorf("its peer reads %v", err)
+		}
+	})
+}
+
+func TestTransportRemembersTheAddressesOfItsHosts(t *testing.T) {
+	const name = "transport.invalid"
+	known := &hostLookup{last: []string{"127.0.0.1"}} // of a lookup that never ends
+	systemHosts().mu.Lock()
+	systemHosts().byName = map[string]*hostLookup{name: known}
+	systemHosts().mu.Unlock()
+
+	server := httptest.NewServer(http.NotFoundHandler())
+	url := strings.Replace(server.URL, "127.0.0.1", name, 1)
+	client := http.Client{Transport: TimedTransport(time.Minute)}
+	response, err := client.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response.Body.Close()
+	server.Close()
+	if _, err := client.Get(url); err == nil {
+		t.Error("a server that has closed gives no error")
+	}
+}
+
 func TestDialTriesTheNextAddressOfOneThatIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		errRefused, errOther := errors.New("refused"), errors.New("other")
@@ -84,7 +159,7 @@ func TestDialTriesTheNextAddressOfOneThatIsSilent(t *testing.T) {
 func TestDialErrorsAreThoseOfADial(t *testing.T) {
 	for _, address := range []string{"no port", "127.0.0.1:0", "no host:1"} {
 		_, err := Dial(t.Context(), address)
-		if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" {
+		if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || failed.Net != "tcp" || failed.Err == nil {
 			t.Errorf("%s: %v", address, err)
 		}
 	}

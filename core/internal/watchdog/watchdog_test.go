@@ -3,11 +3,13 @@ package watchdog
 import (
 	"context"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -279,6 +281,186 @@ func TestBesideGivesAGoroutineALoopOfItsOwn(t *testing.T) {
 	if stall := b.awaitStuck("waitForever"); stall.Loop != "job reports" || stall.Role != Leading {
 		t.Errorf("got %+v", stall)
 	}
+}
+
+func TestLoopHasNoWorkOnceItsTaskHasEnded(t *testing.T) {
+	b := newBench(t)
+	loop := b.Loop("scheduler", Leading)
+	if b.Loop("scheduler", Background) != loop {
+		t.Error("a name has two loops")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	_ = loop.Run(ctx, func(ctx context.Context) error {
+		Busy(ctx)
+		cancel()
+		for loop.ending.Load() == 0 {
+			time.Sleep(time.Millisecond)
+		}
+		return nil
+	})
+	if loop.hasWork() {
+		t.Error("it has work after its task")
+	}
+	_, finish := loop.Request(ctx)
+	finish()
+	if loop.hasWork() {
+		t.Error("it has work after its only caller has given up")
+	}
+}
+
+func TestEachMarkIsProgress(t *testing.T) {
+	for name, mark := range map[string]func(work context.Context, requests *Loop){
+		"new work":      func(work context.Context, _ *Loop) { Busy(work) },
+		"a short pause": func(work context.Context, _ *Loop) { Pause(work)() },
+		"a step in a request": func(work context.Context, requests *Loop) {
+			request, finish := requests.Request(work)
+			defer finish()
+			Advance(request)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			var work context.Context
+			b.start(t.Context(), b.Loop("automation", Leading), func(ctx context.Context, begun func()) {
+				work = ctx
+				Busy(ctx)
+				begun()
+				b.waitForever()
+			})
+			stall := b.awaitStuck("waitForever")
+			if time.Since(stall.Since) > time.Hour {
+				t.Errorf("it is stuck since %v", stall.Since)
+			}
+			mark(work, b.Loop("admission", Leading))
+			b.expectNone("afterwards", limit)
+		})
+	}
+}
+
+func TestLoopThatComputesAgainIsNoLongerStuck(t *testing.T) {
+	b := newBench(t)
+	resumed := make(chan struct{})
+	b.start(t.Context(), b.Loop("scheduler", Leading), func(ctx context.Context, begun func()) {
+		Busy(ctx)
+		begun()
+		<-resumed
+		b.spin()
+	})
+	b.awaitStuck("TestLoopThatComputesAgain")
+	close(resumed)
+	for range 100 {
+		if stalls := b.pass(limit); len(stalls) == 0 || stalls[0].Slow {
+			return
+		}
+	}
+	t.Errorf("got %+v", b.Stalls())
+}
+
+func TestExcuseHoldsOnlyWhileItIsTrueAndHidesNoStall(t *testing.T) {
+	b := newBench(t)
+	excused := false
+	b.Excused = func() bool { return excused }
+	b.start(t.Context(), b.Loop("dispatch", Leading), func(ctx context.Context, begun func()) {
+		Busy(ctx)
+		begun()
+		b.waitForever()
+	})
+	b.awaitStuck("waitForever")
+	excused = true
+	if stalls := b.pass(tick); len(stalls) != 1 {
+		t.Errorf("got %+v", stalls)
+	}
+}
+
+func TestRunReportsAnotherDetectorsStallWithItsStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stuck atomic.Bool
+		w := &Watchdog{Limit: limit}
+		w.Loop("raft store", Core).With(Rules{Stuck: func() (string, bool) { return "append", stuck.Load() }})
+		if w.Stalls() != nil || !slices.Equal(w.Names(), []string{"raft store"}) {
+			t.Errorf("at first: %+v of %v", w.Stalls(), w.Names())
+		}
+		go func() { _ = w.Run(t.Context()) }()
+		time.Sleep(tick / 2)
+		for range 2 {
+			stuck.Store(true)
+			want := Stall{Loop: "raft store", Role: Core, Where: "append", Since: time.Now().Add(tick / 2)}
+			time.Sleep(limit)
+			if !slices.Equal(w.Stalls(), []Stall{want}) {
+				t.Errorf("got %+v, want %+v", w.Stalls(), want)
+			}
+			stuck.Store(false)
+			time.Sleep(limit)
+		}
+	})
+}
+
+func TestWithoutAWatchdogNothingIsSupervised(t *testing.T) {
+	var w *Watchdog
+	loop := w.Loop("dispatch", Leading).With(Rules{})
+	_, finish := loop.Request(t.Context())
+	finish()
+	err := loop.Run(t.Context(), func(context.Context) error { return os.ErrClosed })
+	if err != os.ErrClosed || w.Names() != nil || w.Stalls() != nil {
+		t.Errorf("got %v, with %v and %v", err, w.Names(), w.Stalls())
+	}
+}
+
+func stackOf(count int, functions ...string) stack {
+	s := stack{count: count}
+	for _, function := range functions {
+		s.frames = append(s.frames, runtime.Frame{Function: function, File: "/src/f.go", Line: 1})
+	}
+	return s
+}
+
+func TestWaitsInCAreBlockedButNotThoseForTheCollector(t *testing.T) {
+	for calls, want := range map[string]bool{
+		"runtime.cgocall os/user.lookupUser":        true,
+		"golang.org/x/sys/unix.Statfs":              true,
+		"runtime.gopark runtime.gcParkAssist":       false,
+		"runtime.gopark runtime.mallocgc main.work": false,
+	} {
+		if got := stackOf(1, strings.Fields(calls)...).isBlocked(); got != want {
+			t.Errorf("%s is blocked: %t", calls, got)
+		}
+	}
+}
+
+func TestPlaceNamesThreeCallsOutsideTheStandardLibrary(t *testing.T) {
+	s := stackOf(1, "syscall.read", "os.ReadFile", "x.org/p.a", "x.org/p.b", "sync.Do", "x.org/p.c", "x.org/p.d")
+	if want := "os.ReadFile < p.a (f.go:1) < p.b (f.go:1) < p.c (f.go:1)"; s.place() != want {
+		t.Errorf("got %q", s.place())
+	}
+}
+
+func TestProfileGivesTheNumberOfGoroutines(t *testing.T) {
+	stacks := parseProfile("goroutine profile: total 7\n7 @ 0x1\n#\t0x1\tmain.f @ x\n3\n")
+	if len(stacks) != 1 || stacks[0].count != 7 {
+		t.Errorf("got %+v", stacks)
+	}
+}
+
+func TestSamplesAreFreshAndTakeASmallShareOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var s sampler
+		s.last.Store(&sample{began: time.Now().Add(-time.Second), ended: time.Now()})
+		asked := time.Now()
+		isTaken := func() bool {
+			s.since(asked)
+			synctest.Wait()
+			_, taken := s.since(asked)
+			return taken
+		}
+		time.Sleep(sampleShare*time.Second - time.Nanosecond)
+		if isTaken() {
+			t.Error("a sample was taken too soon after one that took a second")
+		}
+		time.Sleep(time.Nanosecond)
+		if !isTaken() {
+			t.Error("no sample was taken after the rest")
+		}
+	})
 }
 
 func FuzzParseProfile(f *testing.F) {
