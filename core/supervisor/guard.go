@@ -106,8 +106,8 @@ func watchOver(o GuardOptions) (int, error) {
 		return 0, err
 	}
 	defer reports.Close()
-	counted := &reportCounter{Reader: reports}
-	if err := o.Prepare(counted); err != nil {
+	timed := &reportTimer{Reader: reports}
+	if err := o.Prepare(timed); err != nil {
 		reporter.Close()
 		return 0, err
 	}
@@ -127,8 +127,8 @@ func watchOver(o GuardOptions) (int, error) {
 
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
-	freeze := freezeDetector{pid: child.Process.Pid, limit: o.FrozenAfter, reports: counted}
-	looks := time.Tick(min(frozenEvery, o.FrozenAfter)) // nil for 0
+	freeze := freezeDetector{pid: child.Process.Pid, limit: o.FrozenAfter, reports: timed}
+
 	stopping := false
 	for running := true; running; {
 		select {
@@ -137,7 +137,7 @@ func watchOver(o GuardOptions) (int, error) {
 			_ = child.Process.Signal(s) // it has ended: Wait tells
 		case code := <-late:
 			return code, nil
-		case <-looks:
+		case <-freeze.due():
 			if reason := freeze.check(); reason != "" {
 				return o.endFrozen(child.Process, reason, stopping), nil
 			}
