@@ -138,6 +138,29 @@ func TestEachLoopFreezes(t *testing.T) {
 	}
 }
 
+func TestLongCycleIsNoHang(t *testing.T) {
+	t.Parallel()
+	const cycle = 15 * time.Second // three times the limit of a loop that is blocked
+	plugins := fmt.Sprintf("plugins {\npolicy = %q\ndeadline = %q\nfuel = 1000000\n}\n", buildPolicy(t, "loop"), cycle)
+	c := newCluster(t, 3, plugins)
+	for _, r := range c.replicas {
+		r.awaitLogged("policy loaded")
+	}
+	c.addAgent("n1", 1)
+	began := time.Now()
+	if job := c.finish(c.submit(c.script("placed by the fallback", ""))[0], hangTimeout); job.State != core.JobCompleted {
+		t.Errorf("the job ended %s", job.State)
+	}
+	if took := time.Since(began); took < cycle/2 {
+		t.Fatalf("the cycle took only %v", took)
+	}
+	for _, r := range c.replicas {
+		if log := r.log.String(); r.exited() || strings.Contains(log, "loop is stuck") || strings.Contains(log, "better off") {
+			t.Errorf("%s took the cycle for a hang", r.name)
+		}
+	}
+}
+
 func TestTimedFrozenScheduler(t *testing.T) {
 	testenv.Timed(t)
 	if !testFrozenLoop(t, "scheduler", promisedBounds) {
