@@ -49,8 +49,8 @@ func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 		"deleted user":           {user: "ann", uid: missing, ran: true, state: core.JobPending},
 		"only on the nodes":      {user: "3999999123", uid: missing, ran: true, state: core.JobPending, drained: 1},
 		"only on the controller": {user: "root", state: core.JobPending, drained: 1},
-		"removed from all nodes": {user: "root", ran: true, state: core.JobPending, drained: 1},
-		"outage on two nodes":    {user: "root", ran: true, stillRuns: true, state: core.JobPending, drained: 2},
+		"removed from all nodes": {user: "root", ran: true, state: core.JobPending, drained: 3},
+		"outage on five nodes":   {user: "root", ran: true, stillRuns: true, state: core.JobPending, drained: 5},
 	} {
 		inRoom(t, func(t *testing.T, r *room) {
 			run := func(node string, report core.JobReport) core.JobState {
@@ -70,7 +70,8 @@ func TestUnknownUserDrainsNodesOnlyIfTheUserExists(t *testing.T) {
 				run("n0", core.JobReport{State: core.JobCompleted, Usage: core.Usage{MaxRSS: 1}})
 			}
 			drained := 0
-			for _, node := range []string{"n1", "n2"} {
+			for _, node := range []string{"n1", "n2", "n3", "n4", "n5"} {
+				time.Sleep(time.Minute)
 				if got := run(node, core.JobReport{State: core.JobFailed, Message: "unknown user", UnknownUser: true}); got != test.state {
 					t.Errorf("%s: the job on %s is %s, want %s", name, node, got, test.state)
 				}

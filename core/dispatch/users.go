@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -19,9 +20,14 @@ const (
 	// between requeues they take about an hour.
 	outageStarts = 20
 
-	// outageAftermath is how much later than the leader a node may notice that the name service is back. It also covers the
-	// longest delay between two requeues, by which the leader learns of the outage.
-	outageAftermath = 15 * time.Minute
+	// outageAftermath is how much later than the leader a node may notice that the name service is back. A node that is
+	// really broken attracts jobs for that long.
+	outageAftermath = 2 * time.Minute
+	// outageMemory exceeds the longest delay between two requeues, by which the leader learns of an outage.
+	outageMemory = 15 * time.Minute
+
+	// maxDrains bounds the nodes that are drained for a user whom they may all have lost.
+	maxDrains = 3
 )
 
 // users decides whose fault it is that a node cannot find a job's user. The node cannot tell: NSS
@@ -36,16 +42,17 @@ type users struct {
 }
 
 type missedUser struct {
-	uid uint32
-	at  time.Time
+	uid     uint32
+	at      time.Time
+	foundAt time.Time // when the leader first found it again; zero: not yet
 }
 
 type userFacts struct {
 	ran bool // a job of the user's has run during this leadership
 
-	drained    string // the last node that was drained, unless a later job has run since
-	drainedAt  time.Time
-	drainedFor time.Time // the start of that job, in cluster time
+	drained    []string  // the nodes that were drained, unless a later job has run since
+	drainedAt  time.Time // of the last one
+	drainedFor time.Time // the start of its job, in cluster time
 }
 
 // facts returns the entry of a user; the caller holds mu.
@@ -81,7 +88,11 @@ func (u *users) classify(view *state.View, node string, job *core.Job, report co
 	}
 
 	isSuspect := !beyondNode && (exists || facts.ran || lookupFailed)
-	if isSuspect && facts.claimDrain(view, node, job) {
+	limit := 1 // the account may exist only on the controller, or on some nodes
+	if mayPass {
+		limit = maxDrains
+	}
+	if isSuspect && facts.claimDrain(view, node, job, limit) {
 		report.FaultyNode, report.Drain = node, report.Message
 	}
 	return report
@@ -93,7 +104,7 @@ func (u *users) noteRun(job *core.Job) {
 	facts := u.facts(job.Spec.UID)
 	facts.ran = true
 	if job.StartedAt.After(facts.drainedFor) {
-		facts.drained = ""
+		facts.drained = nil
 	}
 }
 
@@ -102,8 +113,7 @@ func (u *users) noteRun(job *core.Job) {
 func (u *users) lookUp(job *core.JobSpec) (exists, beyondNode bool) {
 	err := u.names.Confirm(job.UID)
 	if err == nil {
-		last := u.lastMissed.Load()
-		return true, last != nil && time.Since(last.at) < outageAftermath && u.names.Confirm(last.uid) == nil
+		return true, u.outageHasJustEnded()
 	}
 	neverHadAccount := job.User == strconv.FormatUint(uint64(job.UID), 10)
 	if neverHadAccount && nameservice.IsNotFound(err) {
@@ -113,15 +123,45 @@ func (u *users) lookUp(job *core.JobSpec) (exists, beyondNode bool) {
 	return false, true
 }
 
-// claimDrain allows a further drained node only once a later job has run, so that the queue of a user whom no node knows
-// cannot drain the cluster.
-func (f *userFacts) claimDrain(view *state.View, node string, job *core.Job) bool {
-	other := view.Node(f.drained)
-	if other != nil && other.Name != node && (other.Drain || time.Since(f.drainedAt) < proposeTimeout) {
+func (u *users) outageHasJustEnded() bool {
+	last := u.lastMissed.Load()
+	switch {
+	case last == nil:
+		return false
+	case !last.foundAt.IsZero():
+		return time.Since(last.foundAt) < outageAftermath
+	case time.Since(last.at) >= outageMemory, u.names.Confirm(last.uid) != nil:
 		return false
 	}
-	f.drained = node
+	u.lastMissed.CompareAndSwap(last, &missedUser{uid: last.uid, at: last.at, foundAt: time.Now()})
+	return true
+}
+
+// claimDrain limits the nodes that are drained until a later job has run, and spares the last one of several, so that the
+// queue of a user whom no node knows cannot drain the cluster.
+func (f *userFacts) claimDrain(view *state.View, node string, job *core.Job, limit int) bool {
+	mayBeProposed := time.Since(f.drainedAt) < proposeTimeout
+	f.drained = slices.DeleteFunc(f.drained, func(name string) bool {
+		other := view.Node(name)
+		isBack := other == nil || (!other.Drain && !mayBeProposed)
+		return isBack || name == node
+	})
+	drained := append(slices.Clip(f.drained), node)
+	if len(drained) > limit || (len(drained) > 1 && !hasNodeBesides(view, drained)) {
+		return false
+	}
+	f.drained = drained
 	f.drainedAt = time.Now()
 	f.drainedFor = job.StartedAt
 	return true
+}
+
+// hasNodeBesides reports whether any other node takes jobs.
+func hasNodeBesides(view *state.View, names []string) bool {
+	for node := range view.Nodes() {
+		if node.Schedulable() && !slices.Contains(names, node.Name) {
+			return true
+		}
+	}
+	return false
 }

@@ -77,7 +77,7 @@ func TestWhoIsBlamedForAnUnknownUser(t *testing.T) {
 		u.facts(1001).ran = c.ran
 		view := viewWithNode(t, "n2")
 		if c.otherDrained {
-			u.facts(1001).claimDrain(view, "n2", job)
+			u.facts(1001).claimDrain(view, "n2", job, 1)
 		}
 		report = u.classify(view, "n1", job, report)
 		got := verdict{requeued: report.State == core.JobBootFail, uncounted: report.FaultyNode != "", drained: report.Drain != ""}
@@ -101,13 +101,25 @@ func TestNoNodeIsDrainedForRecoveringAfterTheLeader(t *testing.T) {
 			t.Error("while one user is missing on the leader, only the other's job should drain a node")
 		}
 		delete(missing, ann)
+		time.Sleep(outageMemory - time.Second)
+		if drains(bob) {
+			t.Error("a node was drained when the leader saw the end of the outage")
+		}
 		time.Sleep(outageAftermath - time.Second)
-		if drains(ann) || drains(bob) {
+		if drains(ann) {
 			t.Error("a node was drained just after the outage")
 		}
 		time.Sleep(time.Second)
 		if !drains(ann) {
 			t.Error("no node is drained long after the outage")
+		}
+
+		missing[ann] = true
+		drains(ann)
+		delete(missing, ann)
+		time.Sleep(outageMemory)
+		if !drains(bob) {
+			t.Error("an old outage spares a node")
 		}
 	})
 }
