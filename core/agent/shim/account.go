@@ -62,8 +62,9 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 	return acc, nil
 }
 
-// lookupTimeout bounds the wait for NSS, which hangs while its directory server does.
-const lookupTimeout = time.Minute
+// lookupTimeout bounds the wait for NSS, which hangs while its directory server does. A minute would count as a run
+// that resets the requeue delay, and one user's jobs would take the same nodes again and again.
+const lookupTimeout = 45 * time.Second
 
 // awaitAccount is resolveAccount for this process, with a timeout.
 func awaitAccount(spec *core.JobSpec) (account, error) {

@@ -8,10 +8,18 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
+
+func TestHungLookupDoesNotResetTheRequeueDelay(t *testing.T) {
+	const launch = 10 * time.Second
+	if after := (core.Backoff{Requeues: 3}).After(launch+lookupTimeout, time.Now(), time.Hour); after.Until.IsZero() {
+		t.Errorf("the job may start again at once: %+v", after)
+	}
+}
 
 func TestAccountIsRefusedWhenItCannotBeTakenOn(t *testing.T) {
 	tests := []struct {
