@@ -206,3 +206,15 @@ func TestAccountFromJobsCountsOnlyWhileItsUIDIsTheUsers(t *testing.T) {
 	f.server.fakeNames().fail("tenant", nobodyID, account{}, errNoSuchUser)
 	same(t, "a job that ran as nobody", f.server.accountNamed("tenant").uid, noID)
 }
+
+func TestSubmissionWaitsForAVanishedGroupThatARuleReads(t *testing.T) {
+	f := newFixture(t)
+	id := f.pending()
+	job := f.store.View().Job(id).Spec
+	f.server.fakeNames().vanished = errNoSuchUser
+	if err := f.server.checkGroups(f.store.View(), job); err != nil {
+		t.Errorf("without a rule: %v", err)
+	}
+	f.config.Plugins = readingGroups{}
+	coded(t, "with a rule", f.server.checkGroups(f.store.View(), job), "account_unavailable")
+}

@@ -34,7 +34,8 @@ func (s *Server) inOwnGroup(job *core.JobSpec) (bool, error) {
 // checkGroups returns Unavailable if a job's admission may depend on groups that cannot be looked up now.
 func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 	named := view.Rules().Groups()
-	if len(named) == 0 && len(view.ActiveSlots(core.PluginAdmission)) == 0 {
+	hasRules := s.rulesReadGroups() || len(view.ActiveSlots(core.PluginAdmission)) > 0
+	if len(named) == 0 && !hasRules {
 		return nil
 	}
 	for _, name := range named {
@@ -47,6 +48,9 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 	}
 	if _, err := s.inOwnGroup(job); err != nil {
 		return err
+	}
+	if s.rulesReadGroups() && mayRecover(s.config.Names.VanishedGroup(job.UID)) {
+		return s.accountUnavailable(job.User)
 	}
 	return s.checkGroupNames(job)
 }
