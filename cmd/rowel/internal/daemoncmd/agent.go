@@ -108,7 +108,9 @@ func openAgent(ctx context.Context, loaded *config.Config, version string, logge
 	if err != nil {
 		return nil, agentError(err)
 	}
-	return node.Run, nil
+	return func(ctx context.Context) error {
+		return serveWithGrace(ctx, logger, nodeStopGrace, func() error { return node.Run(ctx) })
+	}, nil
 }
 
 func resetAgent(c *cli.Context) error {

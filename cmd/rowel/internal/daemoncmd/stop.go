@@ -22,8 +22,15 @@ func init() {
 // stopGrace is how long a stop waits for work that may hang on a file.
 const stopGrace = 5 * time.Second
 
+// nodeStopGrace also leaves a compute node's agent time for its last reports.
+const nodeStopGrace = 15 * time.Second
+
 // awaitUnlessStopped returns the result of work, or the error of ctx soon after that is done. The process must then end.
 func awaitUnlessStopped[T any](ctx context.Context, logger hclog.Logger, work func() (T, error)) (T, error) {
+	return awaitWithGrace(ctx, logger, stopGrace, work)
+}
+
+func awaitWithGrace[T any](ctx context.Context, logger hclog.Logger, grace time.Duration, work func() (T, error)) (T, error) {
 	var result, none T
 	done := make(chan error, 1)
 	go func() {
@@ -39,8 +46,8 @@ func awaitUnlessStopped[T any](ctx context.Context, logger hclog.Logger, work fu
 	select {
 	case err := <-done:
 		return result, err
-	case <-time.After(stopGrace):
-		logger.Warn("stopping without waiting for a call that hangs", "duration", stopGrace)
+	case <-time.After(grace):
+		logger.Warn("stopping without waiting for a call that hangs", "duration", grace)
 		return none, ctx.Err()
 	}
 }
@@ -48,7 +55,11 @@ func awaitUnlessStopped[T any](ctx context.Context, logger hclog.Logger, work fu
 // ServeUntilStopped runs a daemon that has nothing to save. It returns nil soon after ctx is done, even if serve hangs.
 // The process must then end.
 func ServeUntilStopped(ctx context.Context, logger hclog.Logger, serve func() error) error {
-	_, err := awaitUnlessStopped(ctx, logger, func() (struct{}, error) { return struct{}{}, serve() })
+	return serveWithGrace(ctx, logger, stopGrace, serve)
+}
+
+func serveWithGrace(ctx context.Context, logger hclog.Logger, grace time.Duration, serve func() error) error {
+	_, err := awaitWithGrace(ctx, logger, grace, func() (struct{}, error) { return struct{}{}, serve() })
 	if ctx.Err() != nil {
 		return nil
 	}
