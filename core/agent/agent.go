@@ -65,6 +65,8 @@ type Agent struct {
 	series   *usageSeries
 	commands commandRuns
 
+	obstacles *obstacles
+
 	// unreadable holds the attempts whose record could not be read. Filled by Run before
 	// anything else runs; constant afterwards.
 	unreadable map[spool.Attempt]bool
@@ -119,6 +121,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		outbox:      newOutbox(),
 		records:     newStepOutbox(dir, logger),
 		series:      newUsageSeries(dir, logger),
+		obstacles:   newObstacles(logger),
 		unreadable:  map[spool.Attempt]bool{},
 	}
 	a.gpuMeter.jobs, a.gpuMeter.rapl = map[spool.Attempt]spool.GPUUsage{}, findRAPL(machine.Root)
@@ -221,6 +224,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	tasks.Go(func() { a.relay.serveLinks(linked) })
 	tasks.Go(func() { a.records.run(ctx, func(key spool.Attempt) bool { return a.registry.find(key) != nil }) })
 	tasks.Go(func() { a.sweepOutput(ctx) })
+	tasks.Go(func() { a.obstacles.retryUsers(ctx) })
 	tasks.Go(func() { a.measureVitalsLoop(ctx) })
 	tasks.Go(func() { a.measureUsageLoop(ctx) })
 	tasks.Go(func() { a.measureGPUsLoop(ctx) })
@@ -300,7 +304,7 @@ func (a *Agent) acknowledge(key spool.Attempt) {
 	if a.unreadable[key] {
 		drop = a.spool.SetAside
 	}
-	if err := drop(key); err != nil {
+	if err := a.obstacles.useSpool(func() error { return drop(key) }); err != nil {
 		a.logger.Warn("spool record not removed", "job", key.Job, "attempt", key.Number, "error", err)
 	}
 }

@@ -85,7 +85,8 @@ func (a *Agent) launch(launch *wire.Launch) {
 			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
-		a.logSpoolFailure(attempt, a.spool.KeepLaunch(launch.GetJob()))
+		err := a.obstacles.useSpool(func() error { return a.spool.KeepLaunch(launch.GetJob()) })
+		a.logSpoolFailure(attempt, err)
 		order := a.shimRequest(launch, attempt, here)
 		order.Host = host
 		if report, mustReport := a.runInShim(j, order); mustReport {
@@ -139,6 +140,10 @@ func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, mu
 		}
 		a.logger.Debug("job handed to a shim", "job", j.attempt.Job, "attempt", j.attempt.Number)
 		report, err := c.Follow(a.stepUpdates(j))
+		if report.UnknownUser {
+			spec := order.GetLaunch().GetJob().GetSpec()
+			a.obstacles.noteMissing(spec.GetUid(), spec.GetUser(), report.Message)
+		}
 		switch {
 		case err == nil && report.Drain != "":
 			c.Dismiss() // unkillable children or a broken cgroup must not pass to another job
@@ -275,7 +280,7 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	if report.EndedAt.IsZero() {
 		report.EndedAt = time.Now()
 	}
-	if report.Drain != "" {
+	if report.Drain != "" && !report.UnknownUser {
 		a.logger.Error("node fault, the node will be drained", "job", attempt.Job, "error", report.Drain)
 	}
 	a.epilogs.end(attempt)

@@ -139,6 +139,7 @@ func (a *Agent) hello() *wire.AgentHello {
 		Cluster: a.cluster.Load(),
 		Steps:   a.relay.support(),
 
+		Obstacles:  a.obstacles.message(),
 		TimeLimits: a.timeLimitSupport(),
 		Settings: &wire.AgentSettings{
 			KillWaitSeconds: uint32(a.killWait.Seconds()), Uid: uint32(os.Geteuid()), Cgroups: a.groups,

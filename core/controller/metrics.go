@@ -155,6 +155,11 @@ func newMetrics(c *Controller) *metrics {
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)
 	gauge("agent_certificates", "Agent certificates that are valid, expiring, expired or revoked.", "state", agentCertificatesByState)
+	gauge("nodes_avoided", "Nodes that jobs avoid, because they cannot find a user or their spool hangs. Leader only.", "",
+		func(c *Controller) map[string]float64 {
+			_, nodes := c.dispatch.AvoidedNodes().Warnings(c.store.View())
+			return one(float64(nodes))
+		})
 	gauge("agents_connected", "Agents connected to this controller.", "", func(c *Controller) map[string]float64 { return one(float64(c.dispatch.Sessions())) })
 	counter("step_relay_messages", "Job step messages that this controller relayed.", "", func(c *Controller) map[string]float64 {
 		messages, _ := c.dispatch.RelayedSteps()

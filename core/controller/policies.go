@@ -23,16 +23,17 @@ type policy struct{ *plugin.Plugin }
 
 // The scheduler finds the optional methods by type assertions.
 var (
-	_ scheduler.Policy      = policy{}
-	_ scheduler.InputReader = observedPolicy{}
-	_ scheduler.InputReader = policy{}
-	_ scheduler.Waiter      = observedPolicy{}
-	_ scheduler.Prober      = observedPolicy{}
-	_ scheduler.Observed    = observedPolicy{}
-	_ scheduler.Waiter      = unloadedPolicy{}
-	_ scheduler.FaultError  = (*plugin.Fault)(nil)
-	_ scheduler.ShareAgents = (*dispatch.Dispatch)(nil)
-	_ scheduler.NodeValues  = (*health.Monitor)(nil)
+	_ scheduler.Policy         = policy{}
+	_ scheduler.InputReader    = observedPolicy{}
+	_ scheduler.InputReader    = policy{}
+	_ scheduler.Waiter         = observedPolicy{}
+	_ scheduler.Prober         = observedPolicy{}
+	_ scheduler.Observed       = observedPolicy{}
+	_ scheduler.Waiter         = unloadedPolicy{}
+	_ scheduler.FaultError     = (*plugin.Fault)(nil)
+	_ scheduler.ShareAgents    = (*dispatch.Dispatch)(nil)
+	_ scheduler.AvoidingAgents = (*dispatch.Dispatch)(nil)
+	_ scheduler.NodeValues     = (*health.Monitor)(nil)
 )
 
 // Name identifies the policy in job records, such as "backfill@1.0.0".

@@ -107,6 +107,8 @@ func (c *Controller) componentStatus(raft consensus.Status) *wire.StatusResponse
 		status.Policy = c.policyStatus()
 		status.Warnings = append(status.Warnings, c.automationWarnings()...)
 		status.Warnings = append(status.Warnings, c.dispatch.Warnings()...)
+		avoided, _ := c.dispatch.AvoidedNodes().Warnings(c.store.View())
+		status.Warnings = append(status.Warnings, avoided...)
 		if c.archive != nil && c.archive.Trouble() != "" {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}

@@ -54,6 +54,7 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 		s.spool.list(attempt{core.JobID(run.GetJob()), run.GetAttempt()})
 	}
 	registration.Spooled = s.noteReboot(hello)
+	s.takeObstacles(hello.GetObstacles())
 	if err := s.term.addSession(s); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/avoid"
 	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -26,6 +27,7 @@ type leaderTerm struct {
 	steps        *steps
 	clients      *clients
 	users        users
+	avoided      avoid.Table
 	endings      endings
 	launches     heldLaunches
 	refusals     loglimit.Refusals
@@ -63,6 +65,7 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 		progress:   newRouterProgress(),
 		sessions:   make(map[string]*session),
 		users:      users{names: d.config.Names},
+		avoided:    avoid.Table{Lease: obstacleHeartbeats * d.config.Heartbeat},
 		began:      time.Now(),
 		evenOnly:   make(map[string]bool),
 		duplicates: make(map[string]string),

@@ -230,6 +230,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 	switch kind := message.GetKind().(type) {
 	case *wire.AgentMessage_Heartbeat:
 		s.term.heartbeats.Heard(s.node, s.agent, vitals(kind.Heartbeat))
+		s.takeObstacles(kind.Heartbeat.GetObstacles())
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
 		}

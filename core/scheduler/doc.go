@@ -21,7 +21,7 @@
 // The fallback policy gets a pass for the heterogeneous jobs that no active policy can schedule (components.go), on
 // the nodes that their own policies accept (probe.go).
 //
-// Some methods of the caller's types are optional: see InputReader, Waiter, Observed, FaultError, ShareAgents and NodeValues. Assert
+// Some methods of the caller's types are optional: see InputReader, Waiter, Observed, FaultError, ShareAgents, AvoidingAgents and NodeValues. Assert
 // them at compile time, because scheduling changes silently without them.
 //
 // The loop runs only on the leader and is level-triggered: work left undone by a leader change or a timeout

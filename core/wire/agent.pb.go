@@ -385,6 +385,7 @@ type AgentHello struct {
 	ReadsForOthers    bool                   `protobuf:"varint,55,opt,name=reads_for_others,json=readsForOthers,proto3" json:"reads_for_others,omitempty"`          // the agent reads the output of a job whose first node is another
 	Recalls           bool                   `protobuf:"varint,141,opt,name=recalls,proto3" json:"recalls,omitempty"`                                               // the agent answers Recall
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
+	Obstacles         *LaunchObstacles       `protobuf:"bytes,142,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -531,6 +532,13 @@ func (x *AgentHello) GetCommands() []string {
 	return nil
 }
 
+func (x *AgentHello) GetObstacles() *LaunchObstacles {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
+}
+
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
 type ClusterBinding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -654,6 +662,7 @@ type Heartbeat struct {
 	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
 	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
 	Measured      *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
+	Obstacles     *LaunchObstacles       `protobuf:"bytes,81,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -744,6 +753,119 @@ func (x *Heartbeat) GetMeasured() *Measurements {
 	return nil
 }
 
+func (x *Heartbeat) GetObstacles() *LaunchObstacles {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
+}
+
+// What keeps jobs from starting on a node. The agent repeats it until it has passed.
+type LaunchObstacles struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	MissingUsers  []*MissingUser         `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"`
+	SpoolHangs    bool                   `protobuf:"varint,2,opt,name=spool_hangs,json=spoolHangs,proto3" json:"spool_hangs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LaunchObstacles) Reset() {
+	*x = LaunchObstacles{}
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LaunchObstacles) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LaunchObstacles) ProtoMessage() {}
+
+func (x *LaunchObstacles) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LaunchObstacles.ProtoReflect.Descriptor instead.
+func (*LaunchObstacles) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LaunchObstacles) GetMissingUsers() []*MissingUser {
+	if x != nil {
+		return x.MissingUsers
+	}
+	return nil
+}
+
+func (x *LaunchObstacles) GetSpoolHangs() bool {
+	if x != nil {
+		return x.SpoolHangs
+	}
+	return false
+}
+
+// A user whom a node's name service does not find.
+type MissingUser struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Uid           uint32                 `protobuf:"varint,1,opt,name=uid,proto3" json:"uid,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // as in the job
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MissingUser) Reset() {
+	*x = MissingUser{}
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MissingUser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MissingUser) ProtoMessage() {}
+
+func (x *MissingUser) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MissingUser.ProtoReflect.Descriptor instead.
+func (*MissingUser) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *MissingUser) GetUid() uint32 {
+	if x != nil {
+		return x.Uid
+	}
+	return 0
+}
+
+func (x *MissingUser) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // The usage of the jobs that have processes on a node.
 type Measurements struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -755,7 +877,7 @@ type Measurements struct {
 
 func (x *Measurements) Reset() {
 	*x = Measurements{}
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +889,7 @@ func (x *Measurements) String() string {
 func (*Measurements) ProtoMessage() {}
 
 func (x *Measurements) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[5]
+	mi := &file_core_wire_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +902,7 @@ func (x *Measurements) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Measurements.ProtoReflect.Descriptor instead.
 func (*Measurements) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Measurements) GetAge() *durationpb.Duration {
@@ -810,7 +932,7 @@ type JobMeasurement struct {
 
 func (x *JobMeasurement) Reset() {
 	*x = JobMeasurement{}
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -822,7 +944,7 @@ func (x *JobMeasurement) String() string {
 func (*JobMeasurement) ProtoMessage() {}
 
 func (x *JobMeasurement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[6]
+	mi := &file_core_wire_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -835,7 +957,7 @@ func (x *JobMeasurement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobMeasurement.ProtoReflect.Descriptor instead.
 func (*JobMeasurement) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *JobMeasurement) GetJob() uint64 {
@@ -886,7 +1008,7 @@ type JobReports struct {
 
 func (x *JobReports) Reset() {
 	*x = JobReports{}
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -898,7 +1020,7 @@ func (x *JobReports) String() string {
 func (*JobReports) ProtoMessage() {}
 
 func (x *JobReports) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[7]
+	mi := &file_core_wire_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -911,7 +1033,7 @@ func (x *JobReports) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReports.ProtoReflect.Descriptor instead.
 func (*JobReports) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JobReports) GetReports() []*JobReport {
@@ -961,7 +1083,7 @@ type JobExit struct {
 
 func (x *JobExit) Reset() {
 	*x = JobExit{}
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1095,7 @@ func (x *JobExit) String() string {
 func (*JobExit) ProtoMessage() {}
 
 func (x *JobExit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[8]
+	mi := &file_core_wire_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1108,7 @@ func (x *JobExit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobExit.ProtoReflect.Descriptor instead.
 func (*JobExit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JobExit) GetJob() *RunningJob {
@@ -1040,7 +1162,7 @@ type ControllerMessage struct {
 
 func (x *ControllerMessage) Reset() {
 	*x = ControllerMessage{}
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1174,7 @@ func (x *ControllerMessage) String() string {
 func (*ControllerMessage) ProtoMessage() {}
 
 func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[9]
+	mi := &file_core_wire_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1187,7 @@ func (x *ControllerMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerMessage.ProtoReflect.Descriptor instead.
 func (*ControllerMessage) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ControllerMessage) GetKind() isControllerMessage_Kind {
@@ -1373,7 +1495,7 @@ type ControllerList struct {
 
 func (x *ControllerList) Reset() {
 	*x = ControllerList{}
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +1507,7 @@ func (x *ControllerList) String() string {
 func (*ControllerList) ProtoMessage() {}
 
 func (x *ControllerList) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[10]
+	mi := &file_core_wire_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +1520,7 @@ func (x *ControllerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerList.ProtoReflect.Descriptor instead.
 func (*ControllerList) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ControllerList) GetAddresses() []string {
@@ -1421,7 +1543,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1555,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[11]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1568,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1497,7 +1619,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1631,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1644,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1565,7 +1687,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1699,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1712,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1632,7 +1754,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1644,7 +1766,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1657,7 +1779,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1689,7 +1811,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1701,7 +1823,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1714,7 +1836,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1778,7 +1900,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1790,7 +1912,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1803,7 +1925,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -1846,7 +1968,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1858,7 +1980,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1871,7 +1993,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -1953,7 +2075,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2087,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2100,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -2036,7 +2158,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2170,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2183,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -2102,7 +2224,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2114,7 +2236,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2127,7 +2249,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -2149,7 +2271,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2161,7 +2283,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2174,7 +2296,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -2211,7 +2333,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2345,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2358,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -2278,7 +2400,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2412,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2425,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2335,7 +2457,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2469,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2482,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2414,7 +2536,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2548,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2561,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2463,7 +2585,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2597,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2610,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2542,7 +2664,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2554,7 +2676,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2567,7 +2689,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
 }
 
 type Recalled struct {
@@ -2579,7 +2701,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2713,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2726,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Recalled) GetResults() []*KeptResult {
@@ -2625,7 +2747,7 @@ type KeptResult struct {
 
 func (x *KeptResult) Reset() {
 	*x = KeptResult{}
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2759,7 @@ func (x *KeptResult) String() string {
 func (*KeptResult) ProtoMessage() {}
 
 func (x *KeptResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2650,7 +2772,7 @@ func (x *KeptResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResult.ProtoReflect.Descriptor instead.
 func (*KeptResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *KeptResult) GetJob() *Job {
@@ -2683,7 +2805,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
 	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\x9a\x05\n" +
+	"\x04kind\"\xd4\x05\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2703,7 +2825,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\rconfirms_ends\x186 \x01(\bR\fconfirmsEnds\x12(\n" +
 	"\x10reads_for_others\x187 \x01(\bR\x0ereadsForOthers\x12\x19\n" +
 	"\arecalls\x18\x8d\x01 \x01(\bR\arecalls\x12\x1a\n" +
-	"\bcommands\x18n \x03(\tR\bcommands\"a\n" +
+	"\bcommands\x18n \x03(\tR\bcommands\x128\n" +
+	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -2711,7 +2834,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xb5\x02\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xee\x02\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
@@ -2721,7 +2844,15 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	" \x03(\v2\x15.rowel.v1.CheckReportR\x06checks\x12\x14\n" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
 	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
-	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\"i\n" +
+	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\x127\n" +
+	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"n\n" +
+	"\x0fLaunchObstacles\x12:\n" +
+	"\rmissing_users\x18\x01 \x03(\v2\x15.rowel.v1.MissingUserR\fmissingUsers\x12\x1f\n" +
+	"\vspool_hangs\x18\x02 \x01(\bR\n" +
+	"spoolHangs\"3\n" +
+	"\vMissingUser\x12\x10\n" +
+	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +
 	"\fMeasurements\x12+\n" +
 	"\x03age\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\x03age\x12,\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x18.rowel.v1.JobMeasurementR\x04jobs\"\xb0\x01\n" +
@@ -2905,7 +3036,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 30)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 32)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -2915,130 +3046,135 @@ var (
 		(*ClusterBinding)(nil),        // 5: rowel.v1.ClusterBinding
 		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
 		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
-		(*Measurements)(nil),          // 8: rowel.v1.Measurements
-		(*JobMeasurement)(nil),        // 9: rowel.v1.JobMeasurement
-		(*JobReports)(nil),            // 10: rowel.v1.JobReports
-		(*JobExit)(nil),               // 11: rowel.v1.JobExit
-		(*ControllerMessage)(nil),     // 12: rowel.v1.ControllerMessage
-		(*ControllerList)(nil),        // 13: rowel.v1.ControllerList
-		(*Welcome)(nil),               // 14: rowel.v1.Welcome
-		(*Checks)(nil),                // 15: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 16: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 17: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 18: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 19: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 20: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 21: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 22: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 23: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 24: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 25: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 26: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 27: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 28: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 29: rowel.v1.OutputChunk
-		(*Recall)(nil),                // 30: rowel.v1.Recall
-		(*Recalled)(nil),              // 31: rowel.v1.Recalled
-		(*KeptResult)(nil),            // 32: rowel.v1.KeptResult
-		(*StepTransit)(nil),           // 33: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 34: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 35: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 37: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 38: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 39: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 40: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 41: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 42: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 43: rowel.v1.JobReport
-		(*StepReport)(nil),            // 44: rowel.v1.StepReport
-		(*StepJob)(nil),               // 45: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 46: rowel.v1.StepQuery
-		(*Job)(nil),                   // 47: rowel.v1.Job
-		(*CommandCall)(nil),           // 48: rowel.v1.CommandCall
-		(*Activation)(nil),            // 49: rowel.v1.Activation
-		(*Payload)(nil),               // 50: rowel.v1.Payload
-		(*StepRange)(nil),             // 51: rowel.v1.StepRange
+		(*LaunchObstacles)(nil),       // 8: rowel.v1.LaunchObstacles
+		(*MissingUser)(nil),           // 9: rowel.v1.MissingUser
+		(*Measurements)(nil),          // 10: rowel.v1.Measurements
+		(*JobMeasurement)(nil),        // 11: rowel.v1.JobMeasurement
+		(*JobReports)(nil),            // 12: rowel.v1.JobReports
+		(*JobExit)(nil),               // 13: rowel.v1.JobExit
+		(*ControllerMessage)(nil),     // 14: rowel.v1.ControllerMessage
+		(*ControllerList)(nil),        // 15: rowel.v1.ControllerList
+		(*Welcome)(nil),               // 16: rowel.v1.Welcome
+		(*Checks)(nil),                // 17: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 18: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 19: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 20: rowel.v1.Launch
+		(*LaunchComponent)(nil),       // 21: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 22: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 23: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 24: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 25: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 26: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 27: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 28: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 29: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 30: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 31: rowel.v1.OutputChunk
+		(*Recall)(nil),                // 32: rowel.v1.Recall
+		(*Recalled)(nil),              // 33: rowel.v1.Recalled
+		(*KeptResult)(nil),            // 34: rowel.v1.KeptResult
+		(*StepTransit)(nil),           // 35: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 36: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 37: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 39: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 40: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 41: rowel.v1.StepSupport
+		(*CheckReport)(nil),           // 42: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 43: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 44: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 45: rowel.v1.JobReport
+		(*StepReport)(nil),            // 46: rowel.v1.StepReport
+		(*StepJob)(nil),               // 47: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 48: rowel.v1.StepQuery
+		(*Job)(nil),                   // 49: rowel.v1.Job
+		(*CommandCall)(nil),           // 50: rowel.v1.CommandCall
+		(*Activation)(nil),            // 51: rowel.v1.Activation
+		(*Payload)(nil),               // 52: rowel.v1.Payload
+		(*StepRange)(nil),             // 53: rowel.v1.StepRange
 	}
 )
 
 var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	10, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	29, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	33, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	34, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	35, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	31, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
-	36, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	37, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	12, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	31, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	35, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	36, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	37, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	33, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	38, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	39, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	23, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	38, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	39, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	36, // 15: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	40, // 16: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	8,  // 17: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	41, // 18: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	9,  // 19: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	42, // 20: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	43, // 21: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	44, // 22: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	43, // 23: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 24: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	11, // 25: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	6,  // 26: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	14, // 27: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	18, // 28: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	21, // 29: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	26, // 30: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	27, // 31: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	28, // 32: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	24, // 33: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	25, // 34: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	33, // 35: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	45, // 36: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	15, // 37: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	17, // 38: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	46, // 39: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	22, // 40: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	47, // 41: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	20, // 42: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	48, // 43: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	13, // 44: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	30, // 45: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
-	5,  // 46: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	15, // 47: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	16, // 48: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	16, // 49: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	49, // 50: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	36, // 51: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	36, // 52: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	47, // 53: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	50, // 54: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	20, // 55: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	19, // 56: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	47, // 57: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 58: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	11, // 59: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 60: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 61: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 62: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	51, // 63: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	47, // 64: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 65: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	32, // 66: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	47, // 67: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	43, // 68: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 69: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	12, // 70: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	70, // [70:71] is the sub-list for method output_type
-	69, // [69:70] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	25, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	40, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	41, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	8,  // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
+	38, // 16: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	42, // 17: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	10, // 18: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	8,  // 19: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
+	9,  // 20: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.MissingUser
+	43, // 21: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	11, // 22: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	44, // 23: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	45, // 24: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	46, // 25: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	45, // 26: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 27: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	13, // 28: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	6,  // 29: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	16, // 30: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	20, // 31: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	23, // 32: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	28, // 33: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	29, // 34: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	30, // 35: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	26, // 36: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	27, // 37: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	35, // 38: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	47, // 39: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	17, // 40: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	19, // 41: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	48, // 42: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	24, // 43: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	49, // 44: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	22, // 45: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	50, // 46: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	15, // 47: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	32, // 48: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	5,  // 49: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	17, // 50: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	18, // 51: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	18, // 52: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	51, // 53: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	38, // 54: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	38, // 55: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	49, // 56: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	52, // 57: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	22, // 58: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	21, // 59: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	49, // 60: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 61: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 62: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 63: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 64: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 65: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	53, // 66: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	49, // 67: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 68: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	34, // 69: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	49, // 70: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	45, // 71: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 72: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 73: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	73, // [73:74] is the sub-list for method output_type
+	72, // [72:73] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3063,7 +3199,7 @@ func file_core_wire_agent_proto_init() {
 		(*AgentMessage_Outcome)(nil),
 		(*AgentMessage_Recalled)(nil),
 	}
-	file_core_wire_agent_proto_msgTypes[9].OneofWrappers = []any{
+	file_core_wire_agent_proto_msgTypes[11].OneofWrappers = []any{
 		(*ControllerMessage_Welcome)(nil),
 		(*ControllerMessage_Launch)(nil),
 		(*ControllerMessage_Terminate)(nil),
@@ -3090,7 +3226,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   30,
+			NumMessages:   32,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -210,6 +210,13 @@ groups:
         annotations:
           summary: Jobs are pending, and none is running
           description: "`rowel explain JOB` shows why a job is pending, and `rowel nodes` whether nodes are down or drained."
+      - alert: RowelNodesAvoided
+        expr: max(rowel_nodes_avoided) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} nodes cannot start some users' jobs"
+          description: "`rowel status` names the nodes and the cause: their name service or their spool."
       - alert: RowelNodesDown
         expr: max(rowel_nodes{state="DOWN"}) > 0
         for: 10m

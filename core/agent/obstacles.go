@@ -1,0 +1,119 @@
+package agent
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/internal/avoid"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	userRetry       = 10 * time.Second // between two lookups of a missing user
+	missingUserLife = 24 * time.Hour   // after which the next job tries the node again
+	spoolHangsAfter = 10 * time.Second
+)
+
+// obstacles is what keeps jobs from starting on this node. Each heartbeat repeats it until it has passed, and the leader
+// sends those jobs elsewhere meanwhile.
+type obstacles struct {
+	logger   hclog.Logger
+	findUser func(uid uint32) error
+
+	hungCalls atomic.Int32 // on the spool
+
+	mu      sync.Mutex
+	missing map[uint32]missingUser // guarded by mu; by UID
+}
+
+type missingUser struct {
+	name  string
+	since time.Time
+}
+
+func newObstacles(logger hclog.Logger) *obstacles {
+	return &obstacles{logger: logger, findUser: findUserAndGroups, missing: map[uint32]missingUser{}}
+}
+
+// findUserAndGroups makes the lookups that a launch needs.
+func findUserAndGroups(uid uint32) error {
+	_, err := nameservice.System().GroupIDs(uid)
+	return err
+}
+
+// noteMissing records that a launch has not found its user.
+func (o *obstacles) noteMissing(uid uint32, name, cause string) {
+	o.mu.Lock()
+	_, known := o.missing[uid]
+	isNew := !known && len(o.missing) < avoid.MaxUsers
+	if isNew {
+		o.missing[uid] = missingUser{name: name, since: time.Now()}
+	}
+	o.mu.Unlock()
+	if isNew {
+		o.logger.Warn("user not found, repeating the lookup", "user", name, "error", cause)
+	}
+}
+
+// retryUsers looks the missing users up again, until ctx is done.
+func (o *obstacles) retryUsers(ctx context.Context) {
+	for retry.Sleep(ctx, userRetry) {
+		for uid, user := range o.missingUsers() {
+			if ctx.Err() != nil {
+				return
+			}
+			found := o.findUser(uid) == nil
+			if found {
+				o.logger.Info("user found again", "user", user.name)
+			}
+			if found || time.Since(user.since) >= missingUserLife {
+				o.forget(uid)
+			}
+		}
+	}
+}
+
+func (o *obstacles) missingUsers() map[uint32]missingUser {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return maps.Clone(o.missing)
+}
+
+func (o *obstacles) forget(uid uint32) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.missing, uid)
+}
+
+// useSpool returns the result of a call on the spool. While that is overdue, the spool counts as hanging.
+func (o *obstacles) useSpool(call func() error) error {
+	overdue := time.AfterFunc(spoolHangsAfter, func() {
+		if o.hungCalls.Add(1) == 1 {
+			o.logger.Error("the spool directory hangs, no job can start", "duration", spoolHangsAfter)
+		}
+	})
+	err := call()
+	if !overdue.Stop() {
+		o.hungCalls.Add(-1)
+	}
+	return err
+}
+
+// message returns nil if there is no obstacle.
+func (o *obstacles) message() *wire.LaunchObstacles {
+	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0}
+	for uid, user := range o.missingUsers() {
+		m.MissingUsers = append(m.MissingUsers, &wire.MissingUser{Uid: uid, Name: user.name})
+	}
+	if !m.SpoolHangs && len(m.MissingUsers) == 0 {
+		return nil
+	}
+	return m
+}
