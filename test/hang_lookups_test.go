@@ -3,6 +3,7 @@ package test
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -152,4 +153,29 @@ func TestUpdatesOutliveAHungLookup(t *testing.T) {
 		t.Errorf("the update was not applied (%v)", err)
 	}
 	jobs.wantJob(hangTimeout, "after the update")
+}
+
+// TestJobWaitsUntilItsNodeFindsItsUser also changes the leader, which has to learn of the missing user from the agent.
+func TestJobWaitsUntilItsNodeFindsItsUser(t *testing.T) {
+	t.Parallel()
+	h := newHangCluster(t)
+	h.startAll()
+	end := h.mounts[hangNode].bind(writeFile(t, h.dir, "local-passwd", localAccounts, 0o644), "/etc/passwd")
+	id := h.submit(h.jobOf(directoryUser, directoryUID))[0]
+	warns := func() bool { return strings.Contains(fmt.Sprint(h.warnings()), "cannot find "+directoryUser+" on n1") }
+	eventually(t, hangTimeout, "the leader warns", warns)
+
+	leader := h.leader()
+	leader.stop()
+	h.restartController(slices.Index(h.replicas, leader))
+	h.awaitReady(h.all()...)
+	eventually(t, hangTimeout, "the next leader warns", warns)
+	h.newJobStream(h.jobOf("root", 0)).wantJob(hangTimeout, "for another user")
+
+	end()
+	show := func() string { return h.rowel("scontrol", "show", "job", fmt.Sprint(id)) }
+	eventually(t, hangTimeout, "the job has run", func() bool { return strings.Contains(show(), "JobState=COMPLETED") })
+	if record := show(); !strings.Contains(record, "Restarts=1 ") {
+		t.Errorf("the job was sent to the node again during the outage:\n%s", record)
+	}
 }

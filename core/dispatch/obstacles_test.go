@@ -2,11 +2,13 @@ package dispatch_test
 
 import (
 	"crypto/rand"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/avoid"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -107,5 +109,14 @@ func TestAllJobsAvoidANodeThatMissesTwoUsersWhoRunElsewhere(t *testing.T) {
 		r.expectAvoided(t, "carl", "n1")
 		r.runAs("bob", "n2", userNotFound) // the account is being removed
 		r.expectAvoided(t, "carl", "")
+	})
+}
+
+func TestNodeReportsABoundedNumberOfUsers(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		many := slices.Repeat([]*wire.MissingUser{{Name: "ann"}}, avoid.MaxUsers)
+		r.connect("n1", "a").repeat(&wire.LaunchObstacles{MissingUsers: append(many, &wire.MissingUser{Name: "bob"})}, 1)
+		r.expectAvoided(t, "ann", "n1")
+		r.expectAvoided(t, "bob", "")
 	})
 }

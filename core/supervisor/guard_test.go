@@ -59,6 +59,9 @@ func TestMain(m *testing.M) {
 	if behaviour == "report" {
 		fmt.Fprint(guarded.Reports, "all is well")
 	}
+	if behaviour == "exit through the guard" {
+		guarded.Exit(9)
+	}
 	os.Exit(behaviours[behaviour]())
 }
 
@@ -174,7 +177,7 @@ func guardLine(t *testing.T, stderr string) string {
 }
 
 func TestGuardReturnsTheCodeOfItsChild(t *testing.T) {
-	for behaviour, want := range map[string]int{"exit 0": 0, "exit 2": 2, "exit 7": 7, "kill itself": 128 + 9} {
+	for behaviour, want := range map[string]int{"exit 0": 0, "exit 2": 2, "exit 7": 7, "kill itself": 128 + 9, "exit through the guard": 9} {
 		t.Run(behaviour, func(t *testing.T) {
 			cmd, _, stderr := guarded(t, behaviour)
 			_ = cmd.Run()

@@ -2,6 +2,7 @@ package supervisor_test
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
@@ -163,4 +165,22 @@ func TestLeaderTasksEndWithTheChannel(t *testing.T) {
 		}
 		stop()
 	})
+}
+
+func TestEveryLeaderTaskIsAWatchedLoop(t *testing.T) {
+	tasks := supervisor.NewLeaderTasks(hclog.NewNullLogger())
+	tasks.Loops = &watchdog.Watchdog{}
+	leads := make(chan bool, 1)
+	leads <- true
+	tasks.Add("mail", func(ctx context.Context) error {
+		watchdog.Busy(ctx)
+		close(leads)
+		return nil
+	})
+	if err := tasks.Run(t.Context(), leads); err != nil {
+		t.Fatal(err)
+	}
+	if names := tasks.Loops.Names(); !slices.Contains(names, "mail") {
+		t.Errorf("the watched loops are %v", names)
+	}
 }

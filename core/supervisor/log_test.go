@@ -233,3 +233,15 @@ func TestLineAfterATornOneBeginsAnew(t *testing.T) {
 		}
 	})
 }
+
+func TestLineThatArrivesInPartsStaysOneLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		to := &sink{}
+		queue := NewLogQueue(to)
+		fmt.Fprint(queue, "ordi")
+		fmt.Fprint(queue, "nary\n")
+		if written, _ := to.counts(); written != 1 {
+			t.Errorf("the log has %q", to.text.String())
+		}
+	})
+}

@@ -82,6 +82,8 @@ func TestOnlyLaterJobsShowThatANodeIsBroken(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.expect(false, 0)
 
+		s.start("carl")
+		s.start("bob").State = core.JobCompleting
 		s.start("ann")
 		time.Sleep(50 * time.Second)
 		s.expect(false, 0) // its node may still wait for the name service
