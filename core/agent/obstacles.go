@@ -27,10 +27,12 @@ type obstacles struct {
 	logger   hclog.Logger
 	findUser func(uid uint32) error
 
-	hungCalls atomic.Int32 // on the spool
+	hungCalls atomic.Int32  // on the spool
+	answered  chan struct{} // holds a token while an answer waits for a heartbeat
 
 	mu      sync.Mutex
 	missing map[uint32]missingUser // guarded by mu; by UID
+	found   []*wire.JobUser        // guarded by mu; for the next heartbeat
 }
 
 type missingUser struct {
@@ -39,16 +41,21 @@ type missingUser struct {
 }
 
 func newObstacles(logger hclog.Logger) *obstacles {
-	return &obstacles{logger: logger, findUser: findUserAndGroups, missing: map[uint32]missingUser{}}
+	return &obstacles{
+		logger: logger, findUser: findUserAndGroups, missing: map[uint32]missingUser{}, answered: make(chan struct{}, 1),
+	}
 }
 
 // findUserAndGroups makes the lookups that a launch needs.
 func findUserAndGroups(uid uint32) error {
+	if err := nameservice.System().Confirm(uid); err != nil {
+		return err
+	}
 	_, err := nameservice.System().GroupIDs(uid)
 	return err
 }
 
-// noteMissing records that a launch has not found its user.
+// noteMissing records that a lookup has failed.
 func (o *obstacles) noteMissing(uid uint32, name, cause string) {
 	o.mu.Lock()
 	_, known := o.missing[uid]
@@ -60,6 +67,18 @@ func (o *obstacles) noteMissing(uid uint32, name, cause string) {
 	if isNew {
 		o.logger.Warn("user not found, repeating the lookup", "user", name, "error", cause)
 	}
+}
+
+// answer looks a user up for the leader.
+func (o *obstacles) answer(user *wire.JobUser) {
+	defer raise(o.answered)
+	if err := o.findUser(user.GetUid()); err != nil {
+		o.noteMissing(user.GetUid(), user.GetName(), err.Error())
+		return
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.found = append(o.found, user)
 }
 
 // retryUsers looks the missing users up again, until ctx is done.
@@ -106,13 +125,16 @@ func (o *obstacles) useSpool(call func() error) error {
 	return err
 }
 
-// message returns nil if there is no obstacle.
+// message returns nil if there is nothing to say. It has each found user only once.
 func (o *obstacles) message() *wire.LaunchObstacles {
-	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0}
-	for uid, user := range o.missingUsers() {
-		m.MissingUsers = append(m.MissingUsers, &wire.MissingUser{Uid: uid, Name: user.name})
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0, FoundUsers: o.found}
+	o.found = nil
+	for uid, user := range o.missing {
+		m.MissingUsers = append(m.MissingUsers, &wire.JobUser{Uid: uid, Name: user.name})
 	}
-	if !m.SpoolHangs && len(m.MissingUsers) == 0 {
+	if !m.SpoolHangs && len(m.MissingUsers)+len(m.FoundUsers) == 0 {
 		return nil
 	}
 	return m

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/internal/avoid"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestMissingUserIsReportedUntilFound(t *testing.T) {
@@ -25,7 +26,12 @@ func TestMissingUserIsReportedUntilFound(t *testing.T) {
 		}
 		go o.retryUsers(t.Context())
 		o.noteMissing(1, "ann", "")
-		o.noteMissing(2, "bob", "")
+		o.answer(&wire.JobUser{Uid: 2, Name: "bob"})
+		o.answer(&wire.JobUser{Uid: 0, Name: "root"})
+		<-o.answered
+		if first, second := o.message(), o.message(); len(first.GetFoundUsers()) != 1 || len(second.GetFoundUsers()) != 0 {
+			t.Errorf("the answers are %v, and then %v", first, second)
+		}
 		time.Sleep(time.Hour)
 		found.Store(1)
 		time.Sleep(userRetry + time.Second)

@@ -139,8 +139,9 @@ func (a *Agent) hello() *wire.AgentHello {
 		Cluster: a.cluster.Load(),
 		Steps:   a.relay.support(),
 
-		Obstacles:  a.obstacles.message(),
-		TimeLimits: a.timeLimitSupport(),
+		LooksUpUsers: true,
+		Obstacles:    a.obstacles.message(),
+		TimeLimits:   a.timeLimitSupport(),
 		Settings: &wire.AgentSettings{
 			KillWaitSeconds: uint32(a.killWait.Seconds()), Uid: uint32(os.Geteuid()), Cgroups: a.groups,
 		},
@@ -180,6 +181,8 @@ func (c *session) sendLoop(ctx context.Context, interval time.Duration) error {
 			case <-heartbeat.C:
 				err = c.sendHeartbeat()
 			case <-c.agent.vitals.checkup.News():
+				err = c.sendHeartbeat()
+			case <-c.agent.obstacles.answered:
 				err = c.sendHeartbeat()
 			case <-c.agent.relay.up.Ready():
 				err = c.sendSteps()
@@ -325,6 +328,8 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		c.queries.Go(func() { c.answer(ctx, kind.StepQuery) })
 	case *wire.ControllerMessage_Call:
 		c.queries.Go(func() { c.answerCall(ctx, wire.ToCommandCall(kind.Call)) })
+	case *wire.ControllerMessage_LookUp:
+		c.queries.Go(func() { a.obstacles.answer(kind.LookUp) })
 	case *wire.ControllerMessage_Ack:
 		a.records.acknowledge(kind.Ack.GetSteps())
 		for _, key := range kind.Ack.GetJobs() {

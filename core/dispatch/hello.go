@@ -104,6 +104,7 @@ func (s *session) readCapabilities(hello *wire.AgentHello) {
 	s.calls.defined = hello.GetCommands()
 	s.queries.supported = hello.GetStepQueries()
 	s.readsForOthers = hello.GetReadsForOthers()
+	s.looksUpUsers = hello.GetLooksUpUsers()
 	s.discovers = hello.GetDiscovers()
 	s.evenOnly = !hello.GetUnequalShares()
 	s.hooksAtAllocation = hello.GetHooksAtAllocation()

@@ -70,6 +70,7 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 		evenOnly:   make(map[string]bool),
 		duplicates: make(map[string]string),
 	}
+	t.avoided.Ask = t.askAboutUser
 	t.reports.steps.history = d.config.History
 	if d.config.Terms != nil {
 		t.outage = d.config.Terms.PreviousTermEnd()

@@ -3,7 +3,6 @@ package dispatch
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/avoid"
-	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -11,40 +10,61 @@ import (
 const obstacleHeartbeats = 3
 
 // AvoidedNodes returns the nodes on which jobs would not start. It is empty on a follower.
-func (d *Dispatch) AvoidedNodes() *avoid.Summary {
+func (d *Dispatch) AvoidedNodes() *avoid.Table {
 	t := d.current()
 	if t == nil {
-		return &avoid.Summary{}
+		return &avoid.Table{}
 	}
-	return t.avoided.Summary(d.view())
+	return &t.avoided
 }
 
-// takeObstacles renews what a hello or a heartbeat says. The message may be nil.
+// askAboutUser is avoid.Table.Ask. The table repeats a question that is lost.
+func (t *leaderTerm) askAboutUser(node string, user avoid.User) bool {
+	s := t.session(node)
+	if s == nil || !s.welcomed.Load() {
+		return true
+	}
+	if s.looksUpUsers {
+		question := &wire.JobUser{Uid: user.UID, Name: user.Name}
+		s.pushIfRoom(&wire.ControllerMessage{Kind: &wire.ControllerMessage_LookUp{LookUp: question}})
+	}
+	return s.looksUpUsers
+}
+
+// takeObstacles notes what a hello or a heartbeat says.
 func (s *session) takeObstacles(obstacles *wire.LaunchObstacles) {
-	if obstacles.GetSpoolHangs() {
-		s.term.avoided.NoteHungSpool(s.node)
+	if obstacles == nil {
+		return
 	}
 	missing := obstacles.GetMissingUsers()
-	for _, user := range missing[:min(len(missing), avoid.MaxUsers)] {
-		if s.term.users.wasKnown(user.GetName(), user.GetUid()) {
-			s.term.avoided.NoteMissing(s.term.view(), s.node, cut(user.GetName(), core.MaxNameBytes))
+	s.term.avoided.Note(s.node, avoid.Report{
+		Missing:    s.knownUsers(missing[:min(len(missing), avoid.MaxUsers)]),
+		Found:      s.knownUsers(obstacles.GetFoundUsers()),
+		SpoolHangs: obstacles.GetSpoolHangs(),
+	})
+}
+
+func (s *session) knownUsers(messages []*wire.JobUser) (known []avoid.User) {
+	for _, m := range messages {
+		if user := (avoid.User{Name: cut(m.GetName(), core.MaxNameBytes), UID: m.GetUid()}); s.term.users.wasKnown(user) {
+			known = append(known, user)
 		}
 	}
+	return known
 }
 
 // interpretLaunch learns from a report whether the node has found the job's user. It does so before the report is
 // proposed, so that the requeued job already avoids the node.
-func (s *session) interpretLaunch(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
+func (s *session) interpretLaunch(job *core.Job, report core.JobReport) core.JobReport {
 	if !report.UnknownUser {
 		if report.Usage != (core.Usage{}) {
 			s.term.users.noteRun(job.Spec)
-			s.term.avoided.NoteRun(job)
 		}
 		return report
 	}
 	report, mayPass := s.term.users.classify(s.node, job, report)
 	if mayPass {
-		s.term.avoided.NoteMissing(view, s.node, job.Spec.User)
+		s.term.avoided.Note(s.node, avoid.Report{Missing: []avoid.User{avoid.UserOf(job.Spec)}, LaunchFailed: true})
 	}
 	return report
 }

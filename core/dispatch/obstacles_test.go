@@ -39,10 +39,11 @@ func (r *room) runAs(user, node string, report core.JobReport) *core.Job {
 
 func (r *room) expectAvoided(t *testing.T, user, want string) {
 	t.Helper()
-	summary := r.AvoidedNodes()
-	got := strings.Join(summary.ForUser(user).Names, ",")
-	for _, nodes := range summary.ForAll {
-		got += strings.Join(nodes.Names, ",")
+	table, got := r.AvoidedNodes(), ""
+	if table.Edition() != 0 {
+		for _, nodes := range table.For(avoid.User{Name: user, UID: missingUID}) {
+			got += strings.Join(nodes.Names, ",")
+		}
 	}
 	if got != want {
 		t.Errorf("%s avoids %q, want %q", user, got, want)
@@ -76,7 +77,7 @@ func TestJobOfAUIDWithoutAnyAccountFails(t *testing.T) {
 		if job := r.runAs(user, "n1", userNotFound); job.State != core.JobFailed {
 			t.Errorf("the job is %s", job.State)
 		}
-		r.connect("n1", "a").repeat(&wire.LaunchObstacles{MissingUsers: []*wire.MissingUser{{Uid: missingUID, Name: user}}}, 1)
+		r.connect("n1", "a").repeat(&wire.LaunchObstacles{MissingUsers: []*wire.JobUser{{Uid: missingUID, Name: user}}}, 1)
 		r.expectAvoided(t, user, "")
 
 		r.runAs(user, "n2", ranWell)
@@ -86,7 +87,7 @@ func TestJobOfAUIDWithoutAnyAccountFails(t *testing.T) {
 }
 
 func TestNodeIsAvoidedWhileItsHeartbeatsSaySo(t *testing.T) {
-	for _, obstacles := range []*wire.LaunchObstacles{{SpoolHangs: true}, {MissingUsers: []*wire.MissingUser{{Name: "ann"}}}} {
+	for _, obstacles := range []*wire.LaunchObstacles{{SpoolHangs: true}, {MissingUsers: []*wire.JobUser{{Uid: missingUID, Name: "ann"}}}} {
 		inRoom(t, func(t *testing.T, r *room) {
 			a := r.connect("n1", "a")
 			a.repeat(obstacles, 20)
@@ -98,24 +99,10 @@ func TestNodeIsAvoidedWhileItsHeartbeatsSaySo(t *testing.T) {
 	}
 }
 
-func TestAllJobsAvoidANodeThatMissesTwoUsersWhoRunElsewhere(t *testing.T) {
-	inRoom(t, func(t *testing.T, r *room) {
-		r.runAs("ann", "n1", userNotFound)
-		r.runAs("bob", "n1", userNotFound)
-		r.runAs("ann", "n2", ranWell)
-		r.expectAvoided(t, "carl", "")
-		r.runAs("bob", "n2", ranWell)
-		time.Sleep(2 * time.Second)
-		r.expectAvoided(t, "carl", "n1")
-		r.runAs("bob", "n2", userNotFound) // the account is being removed
-		r.expectAvoided(t, "carl", "")
-	})
-}
-
 func TestNodeReportsABoundedNumberOfUsers(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
-		many := slices.Repeat([]*wire.MissingUser{{Name: "ann"}}, avoid.MaxUsers)
-		r.connect("n1", "a").repeat(&wire.LaunchObstacles{MissingUsers: append(many, &wire.MissingUser{Name: "bob"})}, 1)
+		many := slices.Repeat([]*wire.JobUser{{Uid: missingUID, Name: "ann"}}, avoid.MaxUsers)
+		r.connect("n1", "a").repeat(&wire.LaunchObstacles{MissingUsers: append(many, &wire.JobUser{Uid: missingUID, Name: "bob"})}, 1)
 		r.expectAvoided(t, "ann", "n1")
 		r.expectAvoided(t, "bob", "")
 	})

@@ -295,7 +295,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 		report.FaultyNode = s.node // an agent speaks for no other node
 	}
 	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
-		return s.interpretLaunch(view, job, report)
+		return s.interpretLaunch(job, report)
 	}
 	return report
 }

@@ -58,7 +58,7 @@ type session struct {
 
 	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
 
-	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers bool // set before addSession
+	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers, looksUpUsers bool // set before addSession
 
 	slurm *wire.SlurmSettings // last sent to the agent; only the router
 

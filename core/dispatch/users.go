@@ -1,10 +1,10 @@
 package dispatch
 
 import (
-	"strconv"
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/avoid"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
 
@@ -21,19 +21,16 @@ type users struct {
 	ranUnnamed sync.Map
 }
 
-// isUnnamed reports whether a job's user is only a UID, because it had no account at the submission.
-func isUnnamed(user string, uid uint32) bool { return user == strconv.FormatUint(uint64(uid), 10) }
-
 func (u *users) noteRun(job *core.JobSpec) {
-	if isUnnamed(job.User, job.UID) {
+	if avoid.UserOf(job).IsUnnamed() {
 		u.ranUnnamed.Store(job.UID, true)
 	}
 }
 
 // wasKnown reports whether any machine has had an account for a user.
-func (u *users) wasKnown(user string, uid uint32) bool {
-	_, hasRun := u.ranUnnamed.Load(uid)
-	return hasRun || !isUnnamed(user, uid)
+func (u *users) wasKnown(user avoid.User) bool {
+	_, hasRun := u.ranUnnamed.Load(user.UID)
+	return hasRun || !user.IsUnnamed()
 }
 
 // classify rewrites a node's report of an unknown user, and returns whether another node or a later start may succeed.
@@ -45,7 +42,7 @@ func (u *users) classify(node string, job *core.Job, report core.JobReport) (_ c
 	report.Drain = ""
 
 	spec := job.Spec
-	mayPass = lookupFailed || u.wasKnown(spec.User, spec.UID) || !nameservice.IsNotFound(u.names.Confirm(spec.UID))
+	mayPass = lookupFailed || u.wasKnown(avoid.UserOf(spec)) || !nameservice.IsNotFound(u.names.Confirm(spec.UID))
 	if mayPass || spec.Requeue {
 		report.State = core.JobBootFail
 		report.Unstarted = true

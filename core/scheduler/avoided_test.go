@@ -12,19 +12,23 @@ import (
 	"github.com/rowelhq/rowel/core/scheduler"
 )
 
-type avoiding func() *avoid.Summary
+type avoiding struct{ table *avoid.Table }
 
 func (avoiding) Connected(*core.Node) bool { return true }
 
-func (a avoiding) AvoidedNodes() *avoid.Summary { return a() }
+func (a avoiding) AvoidedNodes() *avoid.Table { return a.table }
 
 func TestJobsAvoidNodesOnWhichTheyWouldNotStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, size(4, 0), size(4, 0), size(4, 0))
 		table := &avoid.Table{Lease: time.Minute}
-		table.NoteHungSpool("n1")
+		table.Ask = func(node string, user avoid.User) bool {
+			time.AfterFunc(10*time.Millisecond, func() { table.Note(node, avoid.Report{Found: []avoid.User{user}}) })
+			return true
+		}
+		table.Note("n1", avoid.Report{SpoolHangs: true})
 		honest := newPolicy("honest@1.0.0", firstFit)
-		config := scheduler.Config{Agents: avoiding(func() *avoid.Summary { return table.Summary(c.store.View()) })}
+		config := scheduler.Config{Agents: avoiding{table: table}}
 		s, stop := run(t, c, config, honest, honest)
 		defer stop()
 		expect := func(job core.JobID, after time.Duration, nodes ...string) {
@@ -34,11 +38,12 @@ func TestJobsAvoidNodesOnWhichTheyWouldNotStart(t *testing.T) {
 				t.Errorf("job %d is on %v, want %v", job, got, nodes)
 			}
 		}
-		ofZoe := func(spec *core.JobSpec) { spec.User = "zoe" }
+		ofZoe := func(spec *core.JobSpec) { spec.User, spec.UID = "zoe", 77 }
+		missesZoe := avoid.Report{Missing: []avoid.User{{Name: "zoe", UID: 77}}}
 
-		table.NoteMissing(c.store.View(), "n2", "zoe")
+		table.Note("n2", missesZoe)
 		expect(c.submit(1, ofZoe), time.Second, "n3")
-		table.NoteMissing(c.store.View(), "n3", "zoe")
+		table.Note("n3", missesZoe)
 		waiting := c.submit(1, ofZoe)
 		expect(c.submit(1), time.Second, "n2")
 		expect(waiting, time.Second)

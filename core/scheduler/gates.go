@@ -180,6 +180,7 @@ func (s *Scheduler) buildInput(ctx context.Context, p *pipeline, r pass, reuse b
 		p.gates.Forget()
 		return err
 	}
+	s.pollForAnswers(&p.queue)
 	p.window.DropPartialJobs()
 	if substitutes {
 		p.blocked = s.newProber(ctx, p, r.view).placeComponents()

@@ -386,6 +386,7 @@ type AgentHello struct {
 	Recalls           bool                   `protobuf:"varint,141,opt,name=recalls,proto3" json:"recalls,omitempty"`                                               // the agent answers Recall
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	Obstacles         *LaunchObstacles       `protobuf:"bytes,142,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
+	LooksUpUsers      bool                   `protobuf:"varint,143,opt,name=looks_up_users,json=looksUpUsers,proto3" json:"looks_up_users,omitempty"` // the agent answers ControllerMessage.look_up
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -537,6 +538,13 @@ func (x *AgentHello) GetObstacles() *LaunchObstacles {
 		return x.Obstacles
 	}
 	return nil
+}
+
+func (x *AgentHello) GetLooksUpUsers() bool {
+	if x != nil {
+		return x.LooksUpUsers
+	}
+	return false
 }
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
@@ -763,8 +771,9 @@ func (x *Heartbeat) GetObstacles() *LaunchObstacles {
 // What keeps jobs from starting on a node. The agent repeats it until it has passed.
 type LaunchObstacles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	MissingUsers  []*MissingUser         `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"`
+	MissingUsers  []*JobUser             `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"` // whom the node's name service does not find
 	SpoolHangs    bool                   `protobuf:"varint,2,opt,name=spool_hangs,json=spoolHangs,proto3" json:"spool_hangs,omitempty"`
+	FoundUsers    []*JobUser             `protobuf:"bytes,3,rep,name=found_users,json=foundUsers,proto3" json:"found_users,omitempty"` // answers to ControllerMessage.look_up; sent once
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,7 +808,7 @@ func (*LaunchObstacles) Descriptor() ([]byte, []int) {
 	return file_core_wire_agent_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *LaunchObstacles) GetMissingUsers() []*MissingUser {
+func (x *LaunchObstacles) GetMissingUsers() []*JobUser {
 	if x != nil {
 		return x.MissingUsers
 	}
@@ -813,8 +822,14 @@ func (x *LaunchObstacles) GetSpoolHangs() bool {
 	return false
 }
 
-// A user whom a node's name service does not find.
-type MissingUser struct {
+func (x *LaunchObstacles) GetFoundUsers() []*JobUser {
+	if x != nil {
+		return x.FoundUsers
+	}
+	return nil
+}
+
+type JobUser struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Uid           uint32                 `protobuf:"varint,1,opt,name=uid,proto3" json:"uid,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"` // as in the job
@@ -822,20 +837,20 @@ type MissingUser struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *MissingUser) Reset() {
-	*x = MissingUser{}
+func (x *JobUser) Reset() {
+	*x = JobUser{}
 	mi := &file_core_wire_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *MissingUser) String() string {
+func (x *JobUser) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*MissingUser) ProtoMessage() {}
+func (*JobUser) ProtoMessage() {}
 
-func (x *MissingUser) ProtoReflect() protoreflect.Message {
+func (x *JobUser) ProtoReflect() protoreflect.Message {
 	mi := &file_core_wire_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -847,19 +862,19 @@ func (x *MissingUser) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use MissingUser.ProtoReflect.Descriptor instead.
-func (*MissingUser) Descriptor() ([]byte, []int) {
+// Deprecated: Use JobUser.ProtoReflect.Descriptor instead.
+func (*JobUser) Descriptor() ([]byte, []int) {
 	return file_core_wire_agent_proto_rawDescGZIP(), []int{6}
 }
 
-func (x *MissingUser) GetUid() uint32 {
+func (x *JobUser) GetUid() uint32 {
 	if x != nil {
 		return x.Uid
 	}
 	return 0
 }
 
-func (x *MissingUser) GetName() string {
+func (x *JobUser) GetName() string {
 	if x != nil {
 		return x.Name
 	}
@@ -1155,6 +1170,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Call
 	//	*ControllerMessage_Controllers
 	//	*ControllerMessage_Recall
+	//	*ControllerMessage_LookUp
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1368,6 +1384,15 @@ func (x *ControllerMessage) GetRecall() *Recall {
 	return nil
 }
 
+func (x *ControllerMessage) GetLookUp() *JobUser {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_LookUp); ok {
+			return x.LookUp
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1448,6 +1473,10 @@ type ControllerMessage_Recall struct {
 	Recall *Recall `protobuf:"bytes,141,opt,name=recall,proto3,oneof"` // before the welcome, to a node of the lost cluster that this one replaces
 }
 
+type ControllerMessage_LookUp struct {
+	LookUp *JobUser `protobuf:"bytes,142,opt,name=look_up,json=lookUp,proto3,oneof"` // a heartbeat answers, in its obstacles
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1485,6 +1514,8 @@ func (*ControllerMessage_Call) isControllerMessage_Kind() {}
 func (*ControllerMessage_Controllers) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Recall) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_LookUp) isControllerMessage_Kind() {}
 
 type ControllerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1805,6 +1836,7 @@ type Launch struct {
 	ThreadsPerCore []uint32               `protobuf:"varint,5,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // of the job's nodes, in their order; none: 1 on each
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
 	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a heterogeneous job: all, in order
+	Gids           []uint32               `protobuf:"varint,8,rep,packed,name=gids,proto3" json:"gids,omitempty"`     // the user's groups, as far as the leader knows them
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1884,6 +1916,13 @@ func (x *Launch) GetSlurm() *SlurmSettings {
 func (x *Launch) GetComponents() []*LaunchComponent {
 	if x != nil {
 		return x.Components
+	}
+	return nil
+}
+
+func (x *Launch) GetGids() []uint32 {
+	if x != nil {
+		return x.Gids
 	}
 	return nil
 }
@@ -2805,7 +2844,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
 	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xd4\x05\n" +
+	"\x04kind\"\xfb\x05\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2826,7 +2865,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10reads_for_others\x187 \x01(\bR\x0ereadsForOthers\x12\x19\n" +
 	"\arecalls\x18\x8d\x01 \x01(\bR\arecalls\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\x128\n" +
-	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"a\n" +
+	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
+	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -2845,12 +2885,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
 	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
 	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\x127\n" +
-	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"n\n" +
-	"\x0fLaunchObstacles\x12:\n" +
-	"\rmissing_users\x18\x01 \x03(\v2\x15.rowel.v1.MissingUserR\fmissingUsers\x12\x1f\n" +
+	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"\x9e\x01\n" +
+	"\x0fLaunchObstacles\x126\n" +
+	"\rmissing_users\x18\x01 \x03(\v2\x11.rowel.v1.JobUserR\fmissingUsers\x12\x1f\n" +
 	"\vspool_hangs\x18\x02 \x01(\bR\n" +
-	"spoolHangs\"3\n" +
-	"\vMissingUser\x12\x10\n" +
+	"spoolHangs\x122\n" +
+	"\vfound_users\x18\x03 \x03(\v2\x11.rowel.v1.JobUserR\n" +
+	"foundUsers\"/\n" +
+	"\aJobUser\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +
 	"\fMeasurements\x12+\n" +
@@ -2872,7 +2914,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xd3\a\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\x82\b\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2899,7 +2941,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05slurm\x185 \x01(\v2\x17.rowel.v1.SlurmSettingsH\x00R\x05slurm\x12+\n" +
 	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x12=\n" +
 	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollers\x12+\n" +
-	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recallB\x06\n" +
+	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recall\x12-\n" +
+	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUpB\x06\n" +
 	"\x04kind\".\n" +
 	"\x0eControllerList\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xc9\x01\n" +
@@ -2926,7 +2969,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xad\x02\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xc1\x02\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -2936,7 +2979,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x129\n" +
 	"\n" +
 	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
-	"components\"z\n" +
+	"components\x12\x12\n" +
+	"\x04gids\x18\b \x03(\rR\x04gids\"z\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
@@ -3047,7 +3091,7 @@ var (
 		(*RunningJob)(nil),            // 6: rowel.v1.RunningJob
 		(*Heartbeat)(nil),             // 7: rowel.v1.Heartbeat
 		(*LaunchObstacles)(nil),       // 8: rowel.v1.LaunchObstacles
-		(*MissingUser)(nil),           // 9: rowel.v1.MissingUser
+		(*JobUser)(nil),               // 9: rowel.v1.JobUser
 		(*Measurements)(nil),          // 10: rowel.v1.Measurements
 		(*JobMeasurement)(nil),        // 11: rowel.v1.JobMeasurement
 		(*JobReports)(nil),            // 12: rowel.v1.JobReports
@@ -3116,65 +3160,67 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	42, // 17: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	10, // 18: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
 	8,  // 19: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	9,  // 20: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.MissingUser
-	43, // 21: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	11, // 22: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	44, // 23: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	45, // 24: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	46, // 25: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	45, // 26: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 27: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	13, // 28: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	6,  // 29: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	16, // 30: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	20, // 31: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	23, // 32: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	28, // 33: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	29, // 34: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	30, // 35: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	26, // 36: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	27, // 37: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	35, // 38: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	47, // 39: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	17, // 40: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	19, // 41: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	48, // 42: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	24, // 43: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	49, // 44: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	22, // 45: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	50, // 46: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	15, // 47: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	32, // 48: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
-	5,  // 49: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	17, // 50: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	18, // 51: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	18, // 52: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	51, // 53: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	38, // 54: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	38, // 55: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	49, // 56: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	52, // 57: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	22, // 58: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	21, // 59: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	49, // 60: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 61: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 62: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 63: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 64: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 65: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	53, // 66: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	49, // 67: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 68: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	34, // 69: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	49, // 70: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	45, // 71: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 72: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 73: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	73, // [73:74] is the sub-list for method output_type
-	72, // [72:73] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	9,  // 20: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
+	9,  // 21: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
+	43, // 22: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	11, // 23: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	44, // 24: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	45, // 25: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	46, // 26: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	45, // 27: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 28: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	13, // 29: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	6,  // 30: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	16, // 31: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	20, // 32: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	23, // 33: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	28, // 34: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	29, // 35: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	30, // 36: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	26, // 37: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	27, // 38: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	35, // 39: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	47, // 40: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	17, // 41: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	19, // 42: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	48, // 43: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	24, // 44: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	49, // 45: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	22, // 46: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	50, // 47: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	15, // 48: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	32, // 49: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	9,  // 50: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
+	5,  // 51: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	17, // 52: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	18, // 53: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	18, // 54: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	51, // 55: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	38, // 56: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	38, // 57: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	49, // 58: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	52, // 59: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	22, // 60: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	21, // 61: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	49, // 62: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 63: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 64: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 65: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 66: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 67: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	53, // 68: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	49, // 69: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 70: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	34, // 71: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	49, // 72: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	45, // 73: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 74: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 75: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	75, // [75:76] is the sub-list for method output_type
+	74, // [74:75] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3219,6 +3265,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Call)(nil),
 		(*ControllerMessage_Controllers)(nil),
 		(*ControllerMessage_Recall)(nil),
+		(*ControllerMessage_LookUp)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

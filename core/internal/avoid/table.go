@@ -1,13 +1,18 @@
 // Package avoid is the leader's record of the nodes on which jobs would not start: those that cannot find a user, and
 // those whose spool hangs. Dispatch writes it from the agents' messages, and the scheduler keeps jobs off these nodes.
 //
-// Nothing here is in the log. Each entry is a lease that the node's heartbeats renew, so it ends with its cause, and a
+// One missing user does not tell a deleted account from a broken name service. So such a node is asked about each other
+// user before it gets their jobs, and nothing is inferred.
+//
+// Nothing here is in the log. Each fault is a lease that the node's heartbeats renew, so it ends with its cause, and a
 // new leader learns it from the agents.
 package avoid
 
 import (
-	"iter"
+	"fmt"
 	"maps"
+	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -19,111 +24,175 @@ const (
 	// MaxUsers bounds the missing users that one node reports.
 	MaxUsers = 256
 
-	// launchTime exceeds a node's wait for its name service. A job that is older has found its user.
-	launchTime = time.Minute
+	maxFound = 1 << 14 // users that are remembered for one node
 
-	summaryLife = 2 * time.Second
+	expiryInterval = time.Second
+	answerTime     = time.Second // within which a healthy node answers
 )
 
-// View is the part of a state.View that this package reads.
-type View interface {
-	Time() time.Time
-	Allocated() iter.Seq[*core.Job]
-	PendingOf(user string) iter.Seq[*core.Job]
+// User is the owner of a job.
+type User struct {
+	Name string
+	UID  uint32
 }
 
-// Table is safe for concurrent use.
+// UserOf returns a job's owner.
+func UserOf(job *core.JobSpec) User { return User{Name: job.User, UID: job.UID} }
+
+// IsUnnamed reports whether the user is only a UID, because it had no account at the submission.
+func (u User) IsUnnamed() bool { return u.Name == strconv.FormatUint(uint64(u.UID), 10) }
+
+// Table is safe for concurrent use. The zero value stays empty.
 type Table struct {
-	Lease time.Duration // for which an entry outlives its last renewal
+	Lease time.Duration // for which a fault outlives its last renewal
 
-	mu         sync.Mutex
-	users      map[string]*missingUser // guarded by mu, the values too; by name
-	hungSpools leases                  // guarded by mu
-	summary    *Summary                // guarded by mu; nil: outdated
-	summaryAt  time.Time               // guarded by mu
-	editions   uint64                  // guarded by mu
+	// Ask has a node look a user up, and returns false if its agent is too old for that. It must not block, or use the table.
+	Ask func(node string, user User) bool
+
+	mu        sync.Mutex
+	nodes     map[string]*faults // guarded by mu, the values too
+	edition   uint64             // guarded by mu
+	expiredAt time.Time          // guarded by mu
+	askedAt   time.Time          // guarded by mu
 }
 
-// leases has the end of each node's lease.
-type leases map[string]time.Time
-
-type missingUser struct {
-	nodes    leases
-	missedAt time.Time // when the last of them was added, in cluster time
-	ranSince bool      // a job has started elsewhere since
+// faults is what is known about a node that has any.
+type faults struct {
+	spool   time.Time          // the end of its lease; zero: the spool works
+	missing map[User]time.Time // the end of each lease
+	asked   map[User]time.Time // when; these have no answer yet
+	found   map[User]bool      // since the last failed launch
 }
 
-// NoteMissing records or renews that a node cannot find a user.
-func (t *Table) NoteMissing(view View, node, name string) {
+// Report is what one message of an agent says.
+type Report struct {
+	Missing, Found []User
+	SpoolHangs     bool
+	LaunchFailed   bool // for a missing user, so the node's earlier answers are outdated
+}
+
+// Note records or renews what a node reports.
+func (t *Table) Note(node string, r Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	user := lazymap.Get(&t.users, name, func() *missingUser { return &missingUser{} })
-	if isNew := t.renew(&user.nodes, node); isNew {
-		user.missedAt = view.Time()
-		user.ranSince = false
+	f := lazymap.Get(&t.nodes, node, func() *faults { return &faults{} })
+	end := time.Now().Add(t.Lease)
+	changed := r.LaunchFailed || len(r.Found) > 0
+	if r.SpoolHangs {
+		changed = changed || f.spool.IsZero()
+		f.spool = end
 	}
-}
-
-// NoteHungSpool records or renews that a node's spool hangs.
-func (t *Table) NoteHungSpool(node string) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.renew(&t.hungSpools, node)
-}
-
-// renew requires mu.
-func (t *Table) renew(of *leases, node string) (isNew bool) {
-	_, known := (*of)[node]
-	lazymap.Set(of, node, time.Now().Add(t.Lease))
-	if !known {
-		t.summary = nil
+	if r.LaunchFailed || len(f.found) > maxFound {
+		f.found = nil
+		f.asked = nil
 	}
-	return !known
-}
-
-// NoteRun records that a job's processes have run.
-func (t *Table) NoteRun(job *core.Job) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.noteRun(job)
-}
-
-func (t *Table) noteRun(job *core.Job) {
-	if user := t.users[job.Spec.User]; user != nil && job.StartedAt.After(user.missedAt) {
-		user.ranSince = true
-	}
-}
-
-// Summary returns the nodes to avoid. It has every new entry at once, and other changes within two seconds.
-func (t *Table) Summary(view View) *Summary {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.summary != nil && time.Since(t.summaryAt) < summaryLife {
-		return t.summary
-	}
-	t.expire()
-	if len(t.users) > 0 {
-		for job := range view.Allocated() {
-			if job.State == core.JobRunning && view.Time().Sub(job.StartedAt) >= launchTime {
-				t.noteRun(job)
-			}
+	for _, user := range r.Found {
+		if _, wasAsked := f.asked[user]; wasAsked {
+			lazymap.Set(&f.found, user, true)
+			delete(f.asked, user)
 		}
 	}
-	t.editions++
-	t.summary = t.summarize()
-	t.summaryAt = time.Now()
-	return t.summary
+	for _, user := range r.Missing {
+		changed = changed || f.missing[user].IsZero()
+		lazymap.Set(&f.missing, user, end)
+	}
+	if changed {
+		t.edition++
+	}
+}
+
+// Edition returns a number that changes with the results of For, or 0 if no node has a fault.
+func (t *Table) Edition() uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.expire()
+	if len(t.nodes) == 0 {
+		return 0
+	}
+	return t.edition
 }
 
 // expire requires mu.
 func (t *Table) expire() {
 	now := time.Now()
-	hasEnded := func(_ string, end time.Time) bool { return !now.Before(end) }
-	maps.DeleteFunc(t.hungSpools, hasEnded)
-	for name, user := range t.users {
-		maps.DeleteFunc(user.nodes, hasEnded)
-		if len(user.nodes) == 0 {
-			delete(t.users, name)
+	if now.Sub(t.expiredAt) < expiryInterval {
+		return
+	}
+	t.expiredAt = now
+	for node, f := range t.nodes {
+		before := len(f.missing)
+		maps.DeleteFunc(f.missing, func(_ User, end time.Time) bool { return !now.Before(end) })
+		spoolRecovered := !f.spool.IsZero() && !now.Before(f.spool)
+		if spoolRecovered {
+			f.spool = time.Time{}
+		}
+		if spoolRecovered || len(f.missing) < before {
+			t.edition++
+		}
+		if len(f.missing) == 0 && f.spool.IsZero() {
+			delete(t.nodes, node)
 		}
 	}
+}
+
+// Nodes is some nodes that jobs avoid for one reason.
+type Nodes struct {
+	Names  []string // sorted
+	Reason string
+}
+
+const spoolHangs = "the agent's spool directory hangs"
+
+// For returns the nodes that a user's jobs avoid. It asks those whose answer is still needed.
+func (t *Table) For(user User) []Nodes {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	var hung, missing, unanswered []string
+	for node, f := range t.nodes {
+		switch {
+		case !f.spool.IsZero():
+			hung = append(hung, node)
+		case !f.missing[user].IsZero():
+			missing = append(missing, node)
+		case t.awaitsAnswer(node, f, user):
+			unanswered = append(unanswered, node)
+		}
+	}
+	return slices.Concat(
+		describe(hung, spoolHangs),
+		describe(missing, "the name service cannot find user "+user.Name),
+		describe(unanswered, "user "+user.Name+" is being looked up"),
+	)
+}
+
+// awaitsAnswer asks a node if that is due. The job of an unnamed user fails instead of waiting. The caller holds mu.
+func (t *Table) awaitsAnswer(node string, f *faults, user User) bool {
+	if len(f.missing) == 0 || f.found[user] || user.IsUnnamed() {
+		return false
+	}
+	if time.Since(f.asked[user]) < t.Lease {
+		return true
+	}
+	if !t.Ask(node, user) {
+		return false
+	}
+	t.askedAt = time.Now()
+	lazymap.Set(&f.asked, user, t.askedAt)
+	return true
+}
+
+// HasJustAsked reports whether an answer is likely to arrive in a moment.
+func (t *Table) HasJustAsked() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.askedAt) < answerTime
+}
+
+// describe returns nothing without nodes.
+func describe(nodes []string, cause string) []Nodes {
+	if len(nodes) == 0 {
+		return nil
+	}
+	slices.Sort(nodes)
+	return []Nodes{{Names: nodes, Reason: fmt.Sprintf("%s on %.100s", cause, core.FoldHosts(nodes))}}
 }

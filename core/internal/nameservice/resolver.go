@@ -101,9 +101,20 @@ func (r *Resolver) GroupByID(gid uint32) (Group, error) {
 
 // GroupIDs lists all groups of a user. The caller must not change the result.
 func (r *Resolver) GroupIDs(uid uint32) ([]uint32, error) {
-	q := query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: r.findGroupIDs}
-	return r.memberships.get(&r.backlog, q)
+	return r.memberships.get(&r.backlog, r.membershipQuery(uid))
 }
+
+func (r *Resolver) membershipQuery(uid uint32) query[uint32, []uint32] {
+	return query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: r.findGroupIDs}
+}
+
+// PrefetchGroupIDs starts the lookup of GroupIDs if that is due, and does not wait for it.
+func (r *Resolver) PrefetchGroupIDs(uid uint32) {
+	r.memberships.start(&r.backlog, r.membershipQuery(uid))
+}
+
+// LastGroupIDs returns the last answer of GroupIDs within the past hour, or nil. It reads memory only.
+func (r *Resolver) LastGroupIDs(uid uint32) []uint32 { return r.memberships.last(uid) }
 
 func (r *Resolver) findGroupIDs(uid uint32) ([]uint32, error) {
 	groups, err := groupsOfAccount(user.LookupId(decimal(uid)))
