@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -113,8 +114,15 @@ func (r *Resolver) PrefetchGroupIDs(uid uint32) {
 	r.memberships.start(&r.backlog, r.membershipQuery(uid))
 }
 
-// LastGroupIDs returns the last answer of GroupIDs within the past hour, or nil. It reads memory only.
-func (r *Resolver) LastGroupIDs(uid uint32) []uint32 { return r.memberships.last(uid) }
+// LastGroupIDs returns the last answer of GroupIDs within the past hour, or nil. While there is a VanishedGroup, it adds the
+// list from before that, so a group may repeat. It reads memory only.
+func (r *Resolver) LastGroupIDs(uid uint32) []uint32 {
+	groups := r.memberships.last(uid)
+	if before := r.vanished.get(uid); before.err != nil {
+		return slices.Concat(groups, before.groups)
+	}
+	return groups
+}
 
 func (r *Resolver) findGroupIDs(uid uint32) ([]uint32, error) {
 	groups, err := groupsOfAccount(user.LookupId(decimal(uid)))
