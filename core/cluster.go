@@ -38,6 +38,10 @@ type ClusterSpec struct {
 	Options []SiteOption `json:"options,omitempty" hcl:"option"` // feature level 7
 
 	Topologies []Topology `json:"topologies,omitempty" hcl:"topology"` // feature level 8
+
+	// UserAliases has the user for each other spelling that has been resolved. The cluster maintains it, and reads it when its
+	// name service fails. Feature level 9.
+	UserAliases map[string]string `json:"user_aliases,omitempty"`
 }
 
 // Partition is a named set of nodes with its own rules.
@@ -79,6 +83,9 @@ type Partition struct {
 
 	// Alternate is the partition that gets its new jobs while it accepts none. It requires feature level 7.
 	Alternate string `json:"alternate,omitempty"`
+
+	// Order is its place in the listings of Slurm's commands; 0: after the others, by name. It requires feature level 9.
+	Order uint32 `json:"order,omitempty"`
 
 	// Topology names the topology by which its jobs are placed; empty: the default. It requires feature level 8.
 	Topology string `json:"topology,omitempty"`

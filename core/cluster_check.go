@@ -20,7 +20,7 @@ type SpecProblem struct {
 func (p SpecProblem) String() string { return p.At + ": " + p.Text }
 
 // Validate returns an Invalid error with one line per problem that Check finds, or nil.
-func (s *ClusterSpec) Validate() error { return s.ValidateAt(feature.MaintenanceUsers) }
+func (s *ClusterSpec) Validate() error { return s.ValidateAt(feature.UserSpellings) }
 
 // ValidateAt is Validate for a cluster at a feature level.
 func (s *ClusterSpec) ValidateAt(level uint32) error {
@@ -34,7 +34,7 @@ func (s *ClusterSpec) ValidateAt(level uint32) error {
 // Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
 // and plugins.
 func (s *ClusterSpec) Check() (problems []SpecProblem) {
-	for _, problem := range s.checkAt(feature.MaintenanceUsers) {
+	for _, problem := range s.checkAt(feature.UserSpellings) {
 		at, causes := problem.(Message).Parts()
 		problems = append(problems, SpecProblem{At: at[0], Text: causes[0].String()})
 	}
@@ -60,6 +60,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 		c.checkUser(&s.Users[i])
 	}
 	c.checkRights(&s.Rights)
+	c.checkUserAliases()
 	c.gres("licenses", s.Licenses)
 	for i := range s.Nodes {
 		c.checkNodes(&s.Nodes[i])
@@ -99,8 +100,9 @@ func names[T any](c *specChecker, kind string, list []T, known map[string]bool, 
 	for i := range list {
 		n := name(&list[i])
 		at := kind + "." + n
+		isValid := isWord(n) || (kind == BlockUser && c.isUserName(n))
 		switch {
-		case !isWord(n):
+		case !isValid:
 			c.add(at, "spec_name_invalid", n, maxGresName)
 		case known[n]:
 			c.add(at, "spec_block_duplicate")
@@ -214,7 +216,7 @@ func (c *specChecker) checkRights(r *Rights) {
 		list []string
 	}{{"admins", r.Admins}, {"operators", r.Operators}, {"viewers", r.Viewers}} {
 		for _, user := range l.list {
-			if !isWord(user) {
+			if !c.isUserName(user) {
 				c.add("rights."+l.key, "spec_user_name_invalid", user)
 			} else if known[user] != "" {
 				c.add("rights."+l.key, "spec_role_duplicate", user, known[user])

@@ -26,6 +26,8 @@ const (
 	BlockTopology    = "topology" // feature level 8
 	BlockUser        = "user"
 
+	BlockUserAliases = "user_aliases" // feature level 9
+
 	BlockFallbackQOS      = "fallback_qos"
 	BlockFirstJobID       = "first_job_id"
 	BlockNodes            = "node" // all of them, because their order matters
@@ -80,6 +82,7 @@ var sections = [...]section{
 	wholeSection(BlockOptionalAccounts, func(s *ClusterSpec) *bool { return &s.OptionalAccounts }),
 	wholeSection(BlockRights, func(s *ClusterSpec) *Rights { return &s.Rights }),
 	wholeSection(BlockSlurm, func(s *ClusterSpec) *bool { return &s.Slurm.Strict }),
+	wholeSection(BlockUserAliases, func(s *ClusterSpec) *map[string]string { return &s.UserAliases }),
 }
 
 func listSection[T any](kind string, list func(*ClusterSpec) *[]T, nameOf func(*T) string) section {

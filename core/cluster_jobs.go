@@ -73,6 +73,9 @@ type JobRules struct {
 	// Feature level 8.
 	StoreFailedEnvironments *bool `json:"store_failed_environments,omitempty"`
 
+	// FailedEnvironmentsFor is how long after a job's end that environment is kept; 0: seven days. Feature level 9.
+	FailedEnvironmentsFor Duration `json:"failed_environments_for,omitempty"`
+
 	// BillNodeFailures counts attempts that end as NODE_FAIL in fair share and budgets. Unset, it is true. Feature level 8.
 	BillNodeFailures *bool `json:"bill_node_failures,omitempty"`
 }
@@ -90,6 +93,11 @@ func (r *JobRules) KeepsScript(job *Job, size int) bool {
 func (r *JobRules) KeepsRerunEnvironment(job *Job) bool {
 	failed := job.State != JobCompleted && job.State != JobCancelled
 	return failed && !r.StoreEnvironments && r.KeepsScript(job, 0) && *cmp.Or(r.StoreFailedEnvironments, new(true))
+}
+
+// RerunEnvironmentLife returns FailedEnvironmentsFor or its default.
+func (r *JobRules) RerunEnvironmentLife() time.Duration {
+	return cmp.Or(time.Duration(r.FailedEnvironmentsFor), 7*24*time.Hour)
 }
 
 // Oversubscribe lets the jobs of a partition share CPUs. Memory and generic resources are never shared.
@@ -160,6 +168,7 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		StoreEnvironments:       all.StoreEnvironments,
 		StoreFailedScripts:      all.StoreFailedScripts,
 		StoreFailedEnvironments: all.StoreFailedEnvironments,
+		FailedEnvironmentsFor:   all.FailedEnvironmentsFor,
 	}
 }
 
@@ -196,6 +205,7 @@ func (r *JobRules) CountsMemory() bool { return r.CountMemory == nil || *r.Count
 
 func (c *specChecker) checkJobRules(at string, r *JobRules) {
 	c.duration(at+".min_run_time", r.MinRunTime)
+	c.duration(at+".failed_environments_for", r.FailedEnvironmentsFor)
 	c.duration(at+".max_requeue_delay", r.MaxRequeueDelay)
 	c.between(at+".max_failed_starts", r.MaxFailedStarts, 1, math.MaxUint8) // see Job.FailedStarts
 	c.between(at+".max_peer_restarts", r.MaxPeerRestarts, 1, AttemptsBetweenRestores/2)
@@ -249,6 +259,9 @@ func (c *specChecker) checkJobRulesOf(p *Partition, at string) {
 	}
 	if p.Jobs.StoreFailedEnvironments != nil {
 		c.add(at+".jobs.store_failed_environments", "spec_cluster_only")
+	}
+	if p.Jobs.FailedEnvironmentsFor != 0 {
+		c.add(at+".jobs.failed_environments_for", "spec_cluster_only")
 	}
 	if p.Jobs.StoreEnvironments {
 		c.add(at+".jobs.store_environments", "spec_cluster_only")

@@ -104,6 +104,8 @@ type UpdateJobs struct {
 	By      string
 	Size    *JobSize // as admission rules amended it; nil: unchanged. Feature level 4.
 	Running bool     // a new time limit also applies to jobs that have started. Feature level 4.
+
+	KeepsLaunchName bool // a new name does not change JobSpec.LaunchName. Feature level 9.
 }
 
 // JobChanges holds new values; nil leaves a field unchanged. A job that has started accepts only a name, a

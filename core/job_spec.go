@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // JobSpec is a job's request. It is immutable once a record holds it: an update replaces it. The elements of
 // an array share one.
@@ -65,7 +68,13 @@ type Origin struct {
 	// request is submitted or updated, from feature level 8.
 	Billing  uint64
 	Weighted bool // billing weights applied then
+
+	// LaunchName is the name from before a rename with UpdateJobs.KeepsLaunchName; empty: there was none. Feature level 9.
+	LaunchName string
 }
+
+// LaunchName returns the name that %x and SLURM_JOB_NAME stand for. It can be part of a path, so only the owner chooses it.
+func (s *JobSpec) LaunchName() string { return cmp.Or(s.From().LaunchName, s.Name) }
 
 // MaxCommandLineBytes bounds Origin.Line.
 const MaxCommandLineBytes = 4096

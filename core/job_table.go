@@ -55,6 +55,8 @@ type PutJobTable struct {
 	Table JobTable
 	By    string
 	State []StateChange // the writes of admission rules, sorted by plugin
+
+	FormerUser string // another spelling of the user, under which the old table is stored. Feature level 9
 }
 
 func (PutJobTable) command() {}

@@ -56,7 +56,7 @@ func (c *specChecker) checkFeedWriters(writers []FeedWriter) {
 	for _, writer := range writers {
 		at := "rights.feed_writer." + writer.User
 		switch {
-		case !isWord(writer.User):
+		case !c.isUserName(writer.User):
 			c.add(at, "spec_user_name_invalid", writer.User)
 		case seen[writer.User]:
 			c.add(at, "spec_feed_writer_duplicate")

@@ -20,7 +20,7 @@ const maxRecipients = 10
 func (s *JobSpec) Recipients() ([]string, error) {
 	to := s.On().MailTo
 	if to == "" {
-		to = s.User
+		to = s.User[strings.LastIndexByte(s.User, '\\')+1:] // no mailbox has the domain of DOMAIN\name
 	}
 	list := strings.Split(to, ",")
 	if len(list) > maxRecipients {

@@ -39,6 +39,7 @@ func (s *JobSpec) ValidateAt(level uint32) error {
 		limit        int
 	}{
 		{"job name", s.Name, MaxNameBytes},
+		{"job name", s.From().LaunchName, MaxNameBytes},
 		{"user", s.User, MaxNameBytes},
 		{"partition", s.Partition, MaxNameBytes},
 		{"account", s.Account, MaxNameBytes},

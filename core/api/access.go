@@ -26,6 +26,9 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 		Role: cmp.Or(q.GetRole(), core.TokenUser), Name: cmp.Or(q.GetName(), id.User), Most: q.GetMost(), Comment: q.GetComment(), CreatedBy: id.User,
 		Reusable: q.GetReusable(),
 	}
+	if token.Role == core.TokenUser {
+		token.Name = s.server.userNames().OfCaller(token.Name)
+	}
 	if err := s.mayCreate(id, &token); err != nil {
 		return nil, err
 	}
@@ -129,7 +132,7 @@ func (s accessService) tokenMessage(t *core.Token) *wire.Token {
 // listTokens lists tokens.
 func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest) (*wire.ListTokensResponse, error) {
 	answer := &wire.ListTokensResponse{Roles: map[string]string{}}
-	for _, token := range s.server.config.View().Tokens(tokenOwnerFilter(callerOf(ctx))) {
+	for _, token := range s.server.visibleTokens(ctx, callerOf(ctx)) {
 		answer.Tokens = append(answer.Tokens, s.tokenMessage(token))
 		if token.Role == core.TokenUser && token.ActsFor != core.ActsForUsers { // that one has the role of the user it acts for
 			answer.Roles[token.ID] = s.server.storedTokenIdentity(token, s.server.config.Credentials == nil).Role.String()
@@ -138,17 +141,32 @@ func (s accessService) listTokens(ctx context.Context, _ *wire.ListTokensRequest
 	return answer, nil
 }
 
-// tokenOwnerFilter returns the user whose tokens the caller may list and revoke, or "" for all users.
-func tokenOwnerFilter(id identity) string {
+// visibleTokens returns all for an admin, and otherwise the caller's. An earlier release may have stored another spelling.
+func (s *Server) visibleTokens(ctx context.Context, id identity) (tokens []*core.Token) {
+	if id.Role >= core.RoleAdmin {
+		return s.config.View().Tokens("")
+	}
+	for _, name := range s.userNames().All(ctx, []string{id.User}) {
+		tokens = append(tokens, s.config.View().Tokens(name)...)
+	}
+	return tokens
+}
+
+// revokingOwner returns core.RevokeToken.Owner for a caller.
+func (s *Server) revokingOwner(id identity, tokenID string) string {
 	if id.Role >= core.RoleAdmin {
 		return ""
+	}
+	if token := s.config.View().Token(tokenID); token != nil && s.userNames().OfCaller(token.Name) == id.User {
+		return token.Name
 	}
 	return id.User
 }
 
 // revokeToken makes a token worth nothing.
 func (s accessService) revokeToken(ctx context.Context, id identity, q *wire.RevokeTokenRequest) (*wire.RevokeTokenResponse, error) {
-	_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: tokenOwnerFilter(id), By: id.User})
+	owner := s.server.revokingOwner(id, q.GetId())
+	_, err := s.server.config.Replica.Propose(ctx, core.RevokeToken{ID: q.GetId(), Owner: owner, By: id.User})
 	return &wire.RevokeTokenResponse{}, err
 }
 
@@ -158,11 +176,12 @@ const (
 )
 
 // listEvents returns the audit log.
-func (s accessService) listEvents(_ context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
+func (s accessService) listEvents(ctx context.Context, q *wire.ListEventsRequest) (*wire.ListEventsResponse, error) {
 	since, limit := moment(q.GetSince()), int(q.GetLimit())
 	answer := &wire.ListEventsResponse{}
+	users := s.server.userNames().All(ctx, q.GetUsers())
 	events := s.server.config.View().AuditEvents(min(cmp.Or(limit, defaultEvents), maxEvents), func(e *core.AuditEvent) bool {
-		return (len(q.GetUsers()) == 0 || slices.Contains(q.GetUsers(), e.User)) && !e.At.Before(since) && (e.Denied || !q.GetDenied())
+		return (len(users) == 0 || slices.Contains(users, e.User)) && !e.At.Before(since) && (e.Denied || !q.GetDenied())
 	})
 	for _, event := range events {
 		answer.Events = append(answer.Events, wire.FromAuditEvent(event))

@@ -60,6 +60,7 @@ func (s *Server) accountNamed(name string) account {
 func (s *Server) accountOf(uid uint32) account {
 	found, err := toAccount(s.config.Names.UserByID(uid))
 	if found.name != "" {
+		found.name = s.userNames().OfAccount(nameservice.User{Name: found.name, UID: uid})
 		return found
 	}
 	if uid == 0 && !nameservice.IsNotFound(err) { // an administrator must be able to act while lookups hang

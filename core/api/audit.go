@@ -100,6 +100,8 @@ func targetOf(command core.Command) (target string, audited bool) {
 		return fmt.Sprintf("%d jobs adopted, %d returned, %d reported", len(c.Adopt), len(c.Return), len(c.Report)), true
 	case core.DrainNode:
 		return "node " + c.Name, true
+	case core.UpdateJobs:
+		return selectionText(&c.JobSelection) + filesText(&c.Changes), true
 	case interface{ Selection() core.JobSelection }:
 		return selectionText(new(c.Selection())), true
 	case core.InstallPlugin:
@@ -298,4 +300,15 @@ func (s *Server) trySendAuditEvents(ctx context.Context, events []core.AuditEven
 	}
 	_, err = leader.AccessService().RecordEvents(ctx, connect.NewRequest(&wire.RecordEventsRequest{Events: wire.FromAuditEvents(events)}))
 	return rpc.FromStatus(err)
+}
+
+// filesText names the files that an update makes a job open.
+func filesText(c *core.JobChanges) (text string) {
+	if c.Output != nil {
+		text += fmt.Sprintf(", output %.200q", *c.Output)
+	}
+	if c.Error != nil {
+		text += fmt.Sprintf(", error %.200q", *c.Error)
+	}
+	return text
 }

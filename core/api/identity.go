@@ -144,6 +144,7 @@ func (s *Server) tokenIdentity(ctx context.Context, token string) (identity, err
 
 // userIdentity returns the identity of a user name, with the IDs of its account on this machine, if it has one.
 func (s *Server) userIdentity(name string) identity {
+	name = s.userNames().OfCaller(name)
 	found, role := s.accountNamed(name), s.config.View().Rules().RoleOf(name)
 	return identity{User: name, UID: found.uid, GID: found.gid, Role: role, RoleFromSpec: true, unverified: found.unverified}
 }
@@ -281,6 +282,9 @@ func (s *Server) setJobOwner(id identity, job *core.JobSpec) error {
 	case job.UID == core.DelegatedUID:
 		return s.setDelegatedOwner(id, job)
 	case id.SubmitsForAnyone && !(inCluster && job.UID == id.UID):
+		if own := s.userNames().OfCaller(job.User); own != job.User && s.accountNamed(own).uid == job.UID {
+			job.User = own
+		}
 		return nil
 	case id.UID == noID:
 		return core.Refuse(core.Denied, "user_unknown", id.User, s.config.Name)
@@ -306,6 +310,7 @@ func (s *Server) setDelegatedOwner(id identity, job *core.JobSpec) error {
 	if id.Role < core.RoleAdmin {
 		return core.Refuse(core.Denied, "submit_for_other_needs_admin", id.User, job.User)
 	}
+	job.User = s.userNames().OfCaller(job.User)
 	found := s.accountNamed(job.User)
 	job.UID, job.GID = found.uid, found.gid
 	switch {

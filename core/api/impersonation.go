@@ -23,7 +23,7 @@ func (s *Server) delegated(ctx context.Context, header http.Header, from string)
 		return id, err
 	}
 	id.From += clientAddress(header)
-	if user == "" || user == id.User {
+	if user == "" || user == id.User || s.userNames().OfCaller(user) == id.User {
 		return id, nil
 	}
 	return s.impersonate(id, user)

@@ -102,6 +102,7 @@ func redacted(job *core.Job) *wire.Job {
 	m.NextHeldBy, m.NextSpec, m.Imported = "", nil, string(job.Imported().Resources())
 	spec := m.Spec
 	spec.Name, spec.User, spec.Account, spec.Comment = "", "", "", ""
+	spec.LaunchName = ""
 	spec.Uid, spec.Gid, spec.Command, spec.SubmitHost, spec.CommandLine = noID, noID, "", "", ""
 	spec.WorkDir, spec.Output, spec.Error, spec.GpuBinding, spec.Terms = "", "", "", "", nil
 	if on := job.Spec.On(); on.GresPerJob != "" || on.GresPerTask != "" {

@@ -50,7 +50,7 @@ func (s jobService) requeue(ctx context.Context, id identity, q *wire.RequeueReq
 
 // update changes what jobs ask for.
 func (s jobService) update(ctx context.Context, id identity, q *wire.UpdateRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
+	jobs, err := s.server.selection(ctx, id, q.GetJobs())
 	if err != nil {
 		return nil, err
 	}
@@ -63,12 +63,13 @@ func (s jobService) update(ctx context.Context, id identity, q *wire.UpdateReque
 
 // selection returns which jobs a request is about: for users, whatever it says, their own
 // ones alone.
-func (s *Server) selection(id identity, m *wire.JobSelection) (core.JobSelection, error) {
+func (s *Server) selection(ctx context.Context, id identity, m *wire.JobSelection) (core.JobSelection, error) {
 	jobs, err := wire.ToJobSelection(m)
 	if err != nil {
 		return core.JobSelection{}, err
 	}
 	jobs.Filter.Accounts, jobs.Filter.QOS = s.config.View().Rules().FoldFilter(jobs.Filter.Accounts, jobs.Filter.QOS)
+	jobs.Filter.Users = s.userNames().All(ctx, jobs.Filter.Users)
 	jobs.Owner = nil
 	if id.Role < core.RoleOperator {
 		jobs.Owner = &id.UID
@@ -81,7 +82,7 @@ type controlFunc func(core.JobSelection) core.Command
 
 // control proposes a command about a selection of jobs.
 func (s *Server) control(ctx context.Context, id identity, m *wire.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
-	jobs, err := s.selection(id, m)
+	jobs, err := s.selection(ctx, id, m)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func (s *Server) control(ctx context.Context, id identity, m *wire.JobSelection,
 
 // controlQueue is control for a command that changes pending jobs, of which a filter can match millions.
 func (s *Server) controlQueue(ctx context.Context, id identity, m *wire.JobSelection, command controlFunc) (*wire.ControlResponse, error) {
-	jobs, err := s.selection(id, m)
+	jobs, err := s.selection(ctx, id, m)
 	if err != nil {
 		return nil, err
 	}

@@ -16,9 +16,10 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	view := s.server.config.View()
 	var found []*core.Job
 	access := s.server.jobAccessOf(ctx)
+	users := s.server.userNames().All(ctx, q.GetUsers())
 	keep := func(job *core.Job) {
 		// To list jobs by user would tell whose they are.
-		if matches(job, q.GetStates(), q.GetUsers()) && (len(q.GetUsers()) == 0 || access.seesFullRecord(job)) {
+		if matches(job, q.GetStates(), users) && (len(users) == 0 || access.seesFullRecord(job)) {
 			found = append(found, job)
 		}
 	}
@@ -45,7 +46,7 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 			}
 		}
 		if len(q.GetStates()) == 0 || slices.Contains(q.GetStates(), wire.FromState(core.JobPending)) {
-			for job := range pendingOf(view, q.GetUsers()) {
+			for job := range pendingOf(view, users) {
 				keep(job)
 			}
 		}

@@ -22,8 +22,8 @@ func (s jobService) resume(ctx context.Context, id identity, q *wire.ResumeJobsR
 }
 
 // signal sends a signal to the processes of running jobs. Nothing of it is replicated.
-func (s jobService) signal(_ context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
-	jobs, err := s.server.selection(id, q.GetJobs())
+func (s jobService) signal(ctx context.Context, id identity, q *wire.SignalJobsRequest) (*wire.ControlResponse, error) {
+	jobs, err := s.server.selection(ctx, id, q.GetJobs())
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,13 +9,14 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // get returns a user's table.
 func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*wire.GetJobTableResponse, error) {
 	id := callerOf(ctx)
-	user := cmp.Or(q.GetUser(), id.User)
+	user := s.server.tableOwner(id, q.GetUser())
 	if user != id.User && id.Role < core.RoleOperator {
 		return nil, core.Refuse(core.Denied, "job_table_denied", user)
 	}
@@ -24,7 +24,7 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 	if !view.Has(feature.JobTables) {
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
 	}
-	table := view.JobTable(user, q.GetAutomation())
+	table := s.server.tableOf(ctx, view, user, q.GetAutomation())
 	if table == nil {
 		return &wire.GetJobTableResponse{}, nil
 	}
@@ -35,10 +35,28 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 	return answer, nil
 }
 
+// tableOwner returns the user whom a request names, by default its caller.
+func (s *Server) tableOwner(id identity, named string) string {
+	if named == "" || named == id.User {
+		return id.User
+	}
+	return s.userNames().OfCaller(named)
+}
+
+// tableOf returns a user's table, or nil. An earlier release may have stored it under another spelling.
+func (s *Server) tableOf(ctx context.Context, view *state.View, user, automation string) *core.JobTable {
+	for _, name := range s.userNames().All(ctx, []string{user}) {
+		if table := view.JobTable(name, automation); table != nil {
+			return table
+		}
+	}
+	return nil
+}
+
 // put replaces a user's table.
 func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTableRequest) (*wire.PutJobTableResponse, error) {
 	d, sent := commandBuilder{s.server, s.server.config.View(), id}, q.GetTable()
-	user := cmp.Or(sent.GetUser(), id.User)
+	user := s.server.tableOwner(id, sent.GetUser())
 	switch {
 	case user != id.User && id.Role < core.RoleAdmin:
 		return nil, core.Refuse(core.Denied, "job_table_denied", user)
@@ -47,6 +65,7 @@ func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTab
 	case len(sent.GetEntries()) > core.MaxSubmissions:
 		return nil, core.Refuse(core.Invalid, "submission_count_invalid", core.MaxSubmissions, len(sent.GetEntries()))
 	}
+	old := s.server.tableOf(ctx, d.view, user, sent.GetAutomation())
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
 	table := core.JobTable{User: user, Automation: sent.GetAutomation(), Text: sent.GetText()}
@@ -67,8 +86,12 @@ func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTab
 	if q.GetTestOnly() {
 		return answer, nil
 	}
+	command := core.PutJobTable{Table: table, By: id.User, State: transaction.Changes()}
+	if old != nil && old.User != user {
+		command.FormerUser = old.User
+	}
 	writeOf(ctx).setReply(answer)
-	_, err := s.server.config.Replica.Propose(ctx, core.PutJobTable{Table: table, By: id.User, State: transaction.Changes()})
+	_, err := s.server.config.Replica.Propose(ctx, command)
 	return answer, err
 }
 

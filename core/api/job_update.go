@@ -150,7 +150,8 @@ func addToBatch(batches []updateBatch, command core.UpdateJobs, ref core.JobRef,
 }
 
 func sameChanges(a, b *core.UpdateJobs) bool {
-	return reflect.DeepEqual(a.Changes, b.Changes) && reflect.DeepEqual(a.Size, b.Size) && a.Running == b.Running
+	sameEffect := a.Running == b.Running && a.KeepsLaunchName == b.KeepsLaunchName
+	return reflect.DeepEqual(a.Changes, b.Changes) && reflect.DeepEqual(a.Size, b.Size) && sameEffect
 }
 
 // admitUpdate returns the update of one reference with the amendments of the admission rules, and their notes.
@@ -160,6 +161,10 @@ func (s *Server) admitUpdate(
 	asked.Changes.Groups = nil // not the client's to set
 	if preview.Err != nil || asked.Changes == (core.JobChanges{Priority: asked.Changes.Priority, AdminComment: asked.Changes.AdminComment}) {
 		return asked, nil, preview.Err // neither is part of the request
+	}
+	asked, err = limitToCaller(id, view, asked, preview)
+	if err != nil {
+		return asked, nil, err
 	}
 	for i := range preview.Jobs {
 		job := &preview.Jobs[i]
@@ -191,8 +196,8 @@ func (s *Server) admitUpdate(
 		}
 		command, notes = amended, append(notes, said...)
 	}
-	if command.Size != nil { // refuse this job alone if the cluster's feature level is too low
-		_, err = wire.EncodeCommandFor(core.UpdateJobs{Size: command.Size}, view.Level())
+	if command.Size != nil || command.KeepsLaunchName { // refuse this job alone if the cluster's feature level is too low
+		_, err = wire.EncodeCommandFor(core.UpdateJobs{Size: command.Size, KeepsLaunchName: command.KeepsLaunchName}, view.Level())
 	}
 	return command, notes, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -87,7 +88,7 @@ func (s *Server) claimedUser(claim rpc.NodeCaller, trust cluster.NodeTrust) (ide
 // gives no rights, because it may be a local account of the node.
 func (s *Server) unverifiedUser(claim rpc.NodeCaller) (identity, error) {
 	name := s.accountOf(claim.UID).name
-	if claim.User != "" && name != claim.User && name != decimal(claim.UID) { // the UID is another user's
+	if claim.User != "" && !s.isSpellingOf(claim.User, name) && name != decimal(claim.UID) { // the UID is another user's
 		return anonymous, core.Refuse(core.Denied, "user_unknown_on_controller", claim.User, s.config.Name)
 	}
 	return identity{User: name, UID: claim.UID, GID: noID, Role: s.config.View().Rules().RoleOf(name), RoleFromSpec: true, unverified: true}, nil
@@ -104,7 +105,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 			continue
 		}
 		// A job is named after its UID if that has no account on the controller.
-		if claim.User == "" || spec.User == claim.User || spec.User == decimal(spec.UID) {
+		if claim.User == "" || spec.User == decimal(spec.UID) || s.isSpellingOf(claim.User, spec.User) {
 			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User), RoleFromSpec: true}, nil
 		}
 		renamed = true
@@ -113,6 +114,11 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		return anonymous, core.Refuse(core.Denied, "user_name_mismatch", claim.UID, claim.User, claim.Node)
 	}
 	return anonymous, core.Refuse(core.Denied, "node_not_for_login", cmp.Or(claim.User, decimal(claim.UID)), claim.Node)
+}
+
+// isSpellingOf reports whether a node's name for a UID fits the cluster's name for the same UID, also during an outage.
+func (s *Server) isSpellingOf(claimed, user string) bool {
+	return spelling.Stem(claimed) == spelling.Stem(user) || s.userNames().OfCaller(claimed) == user
 }
 
 // onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.

@@ -48,13 +48,14 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 			jobs = append(jobs, found...)
 		}
 	}
+	users := s.server.userNames().All(ctx, q.GetUsers())
 	in := func(list []string, name string) bool { return len(list) == 0 || slices.Contains(list, name) }
 	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
 		if j.State != core.JobPending {
 			return true
 		}
-		wouldRevealUser := len(q.GetUsers()) > 0 && !access.seesFullRecord(j)
-		selected := in(q.GetUsers(), j.Spec.User) && in(q.GetPartitions(), j.Spec.Partition)
+		wouldRevealUser := len(users) > 0 && !access.seesFullRecord(j)
+		selected := in(users, j.Spec.User) && in(q.GetPartitions(), j.Spec.Partition)
 		return wouldRevealUser || !selected
 	})
 	order, unknown := s.server.order(view, q.GetPartitions()...)

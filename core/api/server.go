@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/handshake"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/bounded"
@@ -187,6 +188,7 @@ type Server struct {
 	quota       ratelimit.Quota
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	owners      ownerIndex
+	spellings   atomic.Pointer[spelling.Names] // see userNames
 
 	admissionLoop, updatesLoop *watchdog.Loop
 

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,15 +15,20 @@ import (
 )
 
 // get returns the cluster's specification.
-func (s specService) get(_ context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
+func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.GetSpecResponse, error) {
 	view := s.server.config.View()
 	spec, index := view.Spec()
 	answer := &wire.GetSpecResponse{
 		Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves(), UpgradedFrom: view.UpgradedFrom(),
 		AppliedAt: view.SpecAppliedAt(),
+		UserNames: s.server.userNames().Changed(ctx, q.GetResolveUsers()),
+	}
+	if q.GetWithAliases() {
+		answer.UserAliases = spec.UserAliases
 	}
 	if q.GetOnlyUsers() {
-		spec.Users = usersNamed(spec.Users, q.GetUsers())
+		resolved := maps.Values(s.server.userNames().Changed(ctx, q.GetUsers()))
+		spec.Users = usersNamed(spec.Users, slices.AppendSeq(q.GetUsers(), resolved))
 	}
 	if q.GetOnlyAccounts() {
 		spec.Accounts = view.Rules().AccountsFor(spec.Users, q.GetAccounts()...)
@@ -70,6 +76,8 @@ func (s specService) replace(ctx context.Context, id identity, q *wire.ReplaceSp
 	if spec, err = wire.SpecFromClient(spec, current, q.GetFeatureLevel()); err != nil {
 		return nil, err
 	}
+	spec.RenameUsers(s.server.userNames().Changed(ctx, spec.UserNames()))
+	spec.InheritUserAliases(current.UserAliases)
 	command := core.ReplaceSpec{Spec: spec, Seen: q.GetSeen(), By: id.User, Bills: true}
 	if err := view.CheckCost(command); err != nil {
 		return nil, err

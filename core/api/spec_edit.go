@@ -25,6 +25,9 @@ func (s specEditService) resetUsage(ctx context.Context, _ identity, q *wire.Res
 		return &wire.ResetUsageResponse{Imported: true}, err
 	}
 	reset := core.ResetUsage{Account: q.GetAccount(), User: q.GetUser(), Partition: q.GetPartition(), QOS: q.GetQos()}
+	if reset.User != "" {
+		reset.User = s.server.userNames().OfCaller(reset.User)
+	}
 	if err := reset.Seconds.UnmarshalText([]byte(q.GetSeconds())); err != nil {
 		return nil, err
 	}
@@ -54,6 +57,9 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 		return nil, core.Refuse(core.Invalid, "edit_order_invalid", ignored[0])
 	}
 	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), feature.SpecEdits)); err != nil {
+		return nil, err
+	}
+	if err := s.server.resolveEditedUsers(ctx, view, &before, &after); err != nil {
 		return nil, err
 	}
 	command := core.EditSpec{SpecEdit: before.EditTo(&after), Seen: index, By: id.User}

@@ -49,7 +49,7 @@ func (noSteps) ended(history.Mark, int) ([]core.StepBatch, history.Mark, error) 
 func (s stepService) signal(
 	ctx context.Context, id identity, q *wire.SignalStepRequest,
 ) (*wire.ControlResponse, error) {
-	selected, err := s.server.selection(id, q.GetJobs())
+	selected, err := s.server.selection(ctx, id, q.GetJobs())
 	switch {
 	case err != nil:
 		return nil, err

@@ -38,6 +38,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("reservations", c.replaceReservedNodes)
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("launch groups", c.api.KeepGroupsKnown)
+	tasks.Add("user names", c.api.WatchUserNames)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)
 	if c.credentials != nil {

@@ -6,9 +6,16 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// recordForNodes returns a job as agents get it. They know it only by its launch name, whatever their release.
+func recordForNodes(job *core.Job) *wire.Job {
+	m := wire.FromJob(job)
+	m.Spec.Name = job.Spec.LaunchName()
+	return m
+}
+
 // launchedJob returns a job as its first node gets it. Only the leader of a heterogeneous job opens the script's files.
 func launchedJob(job *core.Job) *wire.Job {
-	m := wire.FromJob(job)
+	m := recordForNodes(job)
 	if job.Spec.On().HetOffset > 0 {
 		m.Spec.Output, m.Spec.Error, m.Spec.Terms.Input = "", "", ""
 	}
@@ -20,7 +27,7 @@ func componentsOf(view *state.View, job *core.Job) (all []*wire.LaunchComponent)
 	for id := range job.Components() {
 		component := view.Job(id)
 		all = append(all, &wire.LaunchComponent{
-			Job: wire.FromJob(component), Addresses: addresses(view, component), ThreadsPerCore: threadsPerCore(view, component),
+			Job: recordForNodes(component), Addresses: addresses(view, component), ThreadsPerCore: threadsPerCore(view, component),
 		})
 	}
 	return all

@@ -43,7 +43,7 @@ func (d *Dispatch) read(ctx context.Context, job *core.Job, ask *wire.ReadOutput
 	if node == "" {
 		return core.Refuse(core.NotFound, "job_not_started", job.DisplayID())
 	}
-	ask.Job = wire.FromJob(job)
+	ask.Job = recordForNodes(job)
 	s, known := t.session(node), t.view().Node(node)
 	if connected := s != nil && s.welcomed.Load(); connected && (known == nil || !known.Down) {
 		if !job.State.Terminal() {

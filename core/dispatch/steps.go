@@ -195,7 +195,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		}
 		return s.deliver(m, uid, from)
 	}
-	return forward(wire.FromJob(job))
+	return forward(recordForNodes(job))
 }
 
 func holdsNode(job *core.Job, node string) bool {

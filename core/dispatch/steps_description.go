@@ -21,11 +21,11 @@ type description struct {
 }
 
 func (j *stepJob) newDescription() *description {
-	d := &description{record: wire.FromJob(j.job), index: map[string]int{}}
+	d := &description{record: recordForNodes(j.job), index: map[string]int{}}
 	if !j.hasDirectory() {
 		return d
 	}
-	d.folded = &wire.StepJob{Record: wire.FromJob(j.job), Runs: widejob.Fold(d.record.GetPlacements())}
+	d.folded = &wire.StepJob{Record: recordForNodes(j.job), Runs: widejob.Fold(d.record.GetPlacements())}
 	for i, peer := range j.peers {
 		d.index[peer.GetNode()] = i
 		if i == 0 || !peer.GetForwards() {
@@ -70,5 +70,5 @@ func (s *stepJobs) hostRecord(job *core.Job, to *session) *wire.Job {
 			return &wire.Job{Id: uint64(job.ID), Attempt: job.Attempt}
 		}
 	}
-	return wire.FromJob(job)
+	return recordForNodes(job)
 }

@@ -2268,6 +2268,7 @@ func decodeJobSpec(v *core.JobSpec, m *JobSpec) (err error) {
 	vOrigin.GPUBinding = m.GpuBinding
 	vOrigin.Billing = m.Billing
 	vOrigin.Weighted = m.Weighted
+	vOrigin.LaunchName = m.LaunchName
 	if vOrigin != (core.Origin{}) {
 		v.Origin = new(vOrigin)
 	}
@@ -2772,6 +2773,7 @@ func decodePutJobTable(v *core.PutJobTable, m *PutJobTable) (err error) {
 	for i := range m.State {
 		decodeStateChange(&v.State[i], m.State[i])
 	}
+	v.FormerUser = m.FormerUser
 	return nil
 }
 
@@ -3630,6 +3632,7 @@ func decodeUpdateJobs(v *core.UpdateJobs, m *UpdateJobs) (err error) {
 		decodeJobSize(v.Size, m.Size)
 	}
 	v.Running = m.Running
+	v.KeepsLaunchName = m.KeepsLaunchName
 	return nil
 }
 
@@ -4640,6 +4643,7 @@ func encodeJobSpec(m *JobSpec, v *core.JobSpec) {
 	m.GpuBinding = vOrigin.GPUBinding
 	m.Billing = vOrigin.Billing
 	m.Weighted = vOrigin.Weighted
+	m.LaunchName = vOrigin.LaunchName
 }
 
 func encodeJobTable(m *JobTable, v *core.JobTable) {
@@ -5010,6 +5014,7 @@ func encodePutJobTable(m *PutJobTable, v *core.PutJobTable) {
 		m.State[i] = new(StateChange)
 		encodeStateChange(m.State[i], &v.State[i])
 	}
+	m.FormerUser = v.FormerUser
 }
 
 func encodeReboot(m *Reboot, v *core.Reboot) {
@@ -5686,6 +5691,7 @@ func encodeUpdateJobs(m *UpdateJobs, v *core.UpdateJobs) (err error) {
 		encodeJobSize(m.Size, v.Size)
 	}
 	m.Running = v.Running
+	m.KeepsLaunchName = v.KeepsLaunchName
 	return nil
 }
 

@@ -15,7 +15,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 8
+const FeatureLevel = 9
 
 //go:embed levels/1.txt
 var level1 string
@@ -38,10 +38,13 @@ var level6 string
 //go:embed levels/7.txt
 var level7 string
 
+//go:embed levels/8.txt
+var level8 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
 	var schemas []*schema
-	for i, text := range []string{level1, level2, level3, level4, level5, level6, level7} {
+	for i, text := range []string{level1, level2, level3, level4, level5, level6, level7, level8} {
 		s := parseSchema(text)
 		s.level = i + 1
 		schemas = append(schemas, s)

@@ -1720,7 +1720,8 @@ type PutJobTable struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Table         *JobTable              `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
-	State         []*StateChange         `protobuf:"bytes,3,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
+	State         []*StateChange         `protobuf:"bytes,3,rep,name=state,proto3" json:"state,omitempty"`                              // of admission rules
+	FormerUser    string                 `protobuf:"bytes,10,opt,name=former_user,json=formerUser,proto3" json:"former_user,omitempty"` // another spelling, under which the old table is stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1774,6 +1775,13 @@ func (x *PutJobTable) GetState() []*StateChange {
 		return x.State
 	}
 	return nil
+}
+
+func (x *PutJobTable) GetFormerUser() string {
+	if x != nil {
+		return x.FormerUser
+	}
+	return ""
 }
 
 type SubmitJobs struct {
@@ -2958,15 +2966,16 @@ func (x *ResumeJobs) GetBy() string {
 }
 
 type UpdateJobs struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
-	Jobs          *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
-	Changes       *JobChanges            `protobuf:"bytes,2,opt,name=changes,proto3" json:"changes,omitempty"`
-	By            string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
-	Size          *JobSize               `protobuf:"bytes,4,opt,name=size,proto3" json:"size,omitempty"`        // as admission rules amended it; absent: unchanged
-	Running       bool                   `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"` // a new time limit also applies to jobs that have started
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	State           []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"` // of admission rules
+	Jobs            *JobSelection          `protobuf:"bytes,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	Changes         *JobChanges            `protobuf:"bytes,2,opt,name=changes,proto3" json:"changes,omitempty"`
+	By              string                 `protobuf:"bytes,3,opt,name=by,proto3" json:"by,omitempty"`
+	Size            *JobSize               `protobuf:"bytes,4,opt,name=size,proto3" json:"size,omitempty"`                                                 // as admission rules amended it; absent: unchanged
+	Running         bool                   `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`                                          // a new time limit also applies to jobs that have started
+	KeepsLaunchName bool                   `protobuf:"varint,6,opt,name=keeps_launch_name,json=keepsLaunchName,proto3" json:"keeps_launch_name,omitempty"` // a new name does not change %x and SLURM_JOB_NAME
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *UpdateJobs) Reset() {
@@ -3037,6 +3046,13 @@ func (x *UpdateJobs) GetSize() *JobSize {
 func (x *UpdateJobs) GetRunning() bool {
 	if x != nil {
 		return x.Running
+	}
+	return false
+}
+
+func (x *UpdateJobs) GetKeepsLaunchName() bool {
+	if x != nil {
+		return x.KeepsLaunchName
 	}
 	return false
 }
@@ -7150,11 +7166,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bdisabled\x18\x03 \x01(\bR\bdisabled\x124\n" +
 	"\n" +
 	"submission\x18\x04 \x01(\v2\x14.rowel.v1.SubmissionR\n" +
-	"submission\"t\n" +
+	"submission\"\x95\x01\n" +
 	"\vPutJobTable\x12(\n" +
 	"\x05table\x18\x01 \x01(\v2\x12.rowel.v1.JobTableR\x05table\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
-	"\x05state\x18\x03 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"\xd0\x01\n" +
+	"\x05state\x18\x03 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12\x1f\n" +
+	"\vformer_user\x18\n" +
+	" \x01(\tR\n" +
+	"formerUser\"\xd0\x01\n" +
 	"\n" +
 	"SubmitJobs\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
@@ -7255,7 +7274,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ResumeJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x0e\n" +
-	"\x02by\x18\x02 \x01(\tR\x02by\"\xe6\x01\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"\x92\x02\n" +
 	"\n" +
 	"UpdateJobs\x12+\n" +
 	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12*\n" +
@@ -7263,7 +7282,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\achanges\x18\x02 \x01(\v2\x14.rowel.v1.JobChangesR\achanges\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12%\n" +
 	"\x04size\x18\x04 \x01(\v2\x11.rowel.v1.JobSizeR\x04size\x12\x18\n" +
-	"\arunning\x18\x05 \x01(\bR\arunning\"\xe3\x03\n" +
+	"\arunning\x18\x05 \x01(\bR\arunning\x12*\n" +
+	"\x11keeps_launch_name\x18\x06 \x01(\bR\x0fkeepsLaunchName\"\xe3\x03\n" +
 	"\aJobSize\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\rR\x05nodes\x12\x1b\n" +
 	"\tmax_nodes\x18\x02 \x01(\rR\bmaxNodes\x12\x14\n" +

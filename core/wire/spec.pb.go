@@ -842,6 +842,7 @@ type GetSpecRequest struct {
 	Accounts      []string               `protobuf:"bytes,7,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	WithEdited    bool                   `protobuf:"varint,8,opt,name=with_edited,json=withEdited,proto3" json:"with_edited,omitempty"`
 	ResolveUsers  []string               `protobuf:"bytes,20,rep,name=resolve_users,json=resolveUsers,proto3" json:"resolve_users,omitempty"` // names for user_names
+	WithAliases   bool                   `protobuf:"varint,21,opt,name=with_aliases,json=withAliases,proto3" json:"with_aliases,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -939,16 +940,24 @@ func (x *GetSpecRequest) GetResolveUsers() []string {
 	return nil
 }
 
+func (x *GetSpecRequest) GetWithAliases() bool {
+	if x != nil {
+		return x.WithAliases
+	}
+	return false
+}
+
 type GetSpecResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Spec           []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`                                                                                                       // JSON, as `rowel export --json` prints it
-	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                                                                                    // log index of the specification; pass it to Replace as seen
-	Edited         []*EditedBlock         `protobuf:"bytes,3,rep,name=edited,proto3" json:"edited,omitempty"`                                                                                                   // only with with_edited
-	ChangedAtLevel uint32                 `protobuf:"varint,4,opt,name=changed_at_level,json=changedAtLevel,proto3" json:"changed_at_level,omitempty"`                                                          // the cluster's feature level at the last replacement or edit; 0: below 6, or there was none
-	Preserves      bool                   `protobuf:"varint,5,opt,name=preserves,proto3" json:"preserves,omitempty"`                                                                                            // a replacement keeps the keys that the upgrade of a strict cluster has written, unless it sets them
-	UpgradedFrom   uint32                 `protobuf:"varint,6,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`                                                                  // the feature level whose defaults a replacement keeps in the slurm block; 0: none
-	AppliedAt      uint64                 `protobuf:"varint,7,opt,name=applied_at,json=appliedAt,proto3" json:"applied_at,omitempty"`                                                                           // log index of the last replacement; a later activation was made by a command
-	UserNames      map[string]string      `protobuf:"bytes,20,rep,name=user_names,json=userNames,proto3" json:"user_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the cluster's name for each of resolve_users that is another spelling
+	Spec           []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`                                                                                                             // JSON, as `rowel export --json` prints it
+	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                                                                                          // log index of the specification; pass it to Replace as seen
+	Edited         []*EditedBlock         `protobuf:"bytes,3,rep,name=edited,proto3" json:"edited,omitempty"`                                                                                                         // only with with_edited
+	ChangedAtLevel uint32                 `protobuf:"varint,4,opt,name=changed_at_level,json=changedAtLevel,proto3" json:"changed_at_level,omitempty"`                                                                // the cluster's feature level at the last replacement or edit; 0: below 6, or there was none
+	Preserves      bool                   `protobuf:"varint,5,opt,name=preserves,proto3" json:"preserves,omitempty"`                                                                                                  // a replacement keeps the keys that the upgrade of a strict cluster has written, unless it sets them
+	UpgradedFrom   uint32                 `protobuf:"varint,6,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`                                                                        // the feature level whose defaults a replacement keeps in the slurm block; 0: none
+	AppliedAt      uint64                 `protobuf:"varint,7,opt,name=applied_at,json=appliedAt,proto3" json:"applied_at,omitempty"`                                                                                 // log index of the last replacement; a later activation was made by a command
+	UserNames      map[string]string      `protobuf:"bytes,20,rep,name=user_names,json=userNames,proto3" json:"user_names,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // the cluster's name for each of resolve_users that is another spelling
+	UserAliases    map[string]string      `protobuf:"bytes,21,rep,name=user_aliases,json=userAliases,proto3" json:"user_aliases,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // those of the specification; only with with_aliases
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1035,6 +1044,13 @@ func (x *GetSpecResponse) GetAppliedAt() uint64 {
 func (x *GetSpecResponse) GetUserNames() map[string]string {
 	if x != nil {
 		return x.UserNames
+	}
+	return nil
+}
+
+func (x *GetSpecResponse) GetUserAliases() map[string]string {
+	if x != nil {
+		return x.UserAliases
 	}
 	return nil
 }
@@ -1683,7 +1699,7 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\vEditedBlock\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.rowel.v1.BlockKeyR\x03key\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12$\n" +
-	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"\xa6\x02\n" +
+	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"\xc9\x02\n" +
 	"\x0eGetSpecRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12#\n" +
 	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1d\n" +
@@ -1696,7 +1712,8 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\baccounts\x18\a \x03(\tR\baccounts\x12\x1f\n" +
 	"\vwith_edited\x18\b \x01(\bR\n" +
 	"withEdited\x12#\n" +
-	"\rresolve_users\x18\x14 \x03(\tR\fresolveUsers\"\xfd\x02\n" +
+	"\rresolve_users\x18\x14 \x03(\tR\fresolveUsers\x12!\n" +
+	"\fwith_aliases\x18\x15 \x01(\bR\vwithAliases\"\x8c\x04\n" +
 	"\x0fGetSpecResponse\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12-\n" +
@@ -1707,8 +1724,12 @@ const file_core_wire_spec_proto_rawDesc = "" +
 	"\n" +
 	"applied_at\x18\a \x01(\x04R\tappliedAt\x12G\n" +
 	"\n" +
-	"user_names\x18\x14 \x03(\v2(.rowel.v1.GetSpecResponse.UserNamesEntryR\tuserNames\x1a<\n" +
+	"user_names\x18\x14 \x03(\v2(.rowel.v1.GetSpecResponse.UserNamesEntryR\tuserNames\x12M\n" +
+	"\fuser_aliases\x18\x15 \x03(\v2*.rowel.v1.GetSpecResponse.UserAliasesEntryR\vuserAliases\x1a<\n" +
 	"\x0eUserNamesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a>\n" +
+	"\x10UserAliasesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"z\n" +
 	"\x12ReplaceSpecRequest\x12\x12\n" +
@@ -1789,7 +1810,7 @@ func file_core_wire_spec_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+	file_core_wire_spec_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 	file_core_wire_spec_proto_goTypes  = []any{
 		(*ResetUsageRequest)(nil),     // 0: rowel.v1.ResetUsageRequest
 		(*ResetUsageResponse)(nil),    // 1: rowel.v1.ResetUsageResponse
@@ -1818,8 +1839,9 @@ var (
 		(*SharesResponse)(nil),        // 24: rowel.v1.SharesResponse
 		(*FairShare)(nil),             // 25: rowel.v1.FairShare
 		nil,                           // 26: rowel.v1.GetSpecResponse.UserNamesEntry
-		nil,                           // 27: rowel.v1.SpentTime.SecondsEntry
-		(*Allowance)(nil),             // 28: rowel.v1.Allowance
+		nil,                           // 27: rowel.v1.GetSpecResponse.UserAliasesEntry
+		nil,                           // 28: rowel.v1.SpentTime.SecondsEntry
+		(*Allowance)(nil),             // 29: rowel.v1.Allowance
 	}
 )
 
@@ -1833,34 +1855,35 @@ var file_core_wire_spec_proto_depIdxs = []int32{
 	10, // 6: rowel.v1.EditedBlock.key:type_name -> rowel.v1.BlockKey
 	14, // 7: rowel.v1.GetSpecResponse.edited:type_name -> rowel.v1.EditedBlock
 	26, // 8: rowel.v1.GetSpecResponse.user_names:type_name -> rowel.v1.GetSpecResponse.UserNamesEntry
-	22, // 9: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
-	28, // 10: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
-	21, // 11: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
-	27, // 12: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
-	25, // 13: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
-	15, // 14: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
-	17, // 15: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
-	19, // 16: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
-	23, // 17: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
-	12, // 18: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
-	5,  // 19: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
-	0,  // 20: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
-	7,  // 21: rowel.v1.SlurmConfService.GetSlurmConf:input_type -> rowel.v1.GetSlurmConfRequest
-	9,  // 22: rowel.v1.SlurmConfService.ApplySlurmConf:input_type -> rowel.v1.ApplySlurmConfRequest
-	16, // 23: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
-	18, // 24: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
-	20, // 25: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
-	24, // 26: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
-	13, // 27: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
-	6,  // 28: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
-	1,  // 29: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
-	8,  // 30: rowel.v1.SlurmConfService.GetSlurmConf:output_type -> rowel.v1.SlurmConfCopy
-	6,  // 31: rowel.v1.SlurmConfService.ApplySlurmConf:output_type -> rowel.v1.ReloadResponse
-	23, // [23:32] is the sub-list for method output_type
-	14, // [14:23] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	27, // 9: rowel.v1.GetSpecResponse.user_aliases:type_name -> rowel.v1.GetSpecResponse.UserAliasesEntry
+	22, // 10: rowel.v1.LimitsResponse.limits:type_name -> rowel.v1.LimitUsage
+	29, // 11: rowel.v1.LimitsResponse.allowances:type_name -> rowel.v1.Allowance
+	21, // 12: rowel.v1.LimitsResponse.spent:type_name -> rowel.v1.SpentTime
+	28, // 13: rowel.v1.SpentTime.seconds:type_name -> rowel.v1.SpentTime.SecondsEntry
+	25, // 14: rowel.v1.SharesResponse.shares:type_name -> rowel.v1.FairShare
+	15, // 15: rowel.v1.SpecService.Get:input_type -> rowel.v1.GetSpecRequest
+	17, // 16: rowel.v1.SpecService.Replace:input_type -> rowel.v1.ReplaceSpecRequest
+	19, // 17: rowel.v1.SpecService.Limits:input_type -> rowel.v1.LimitsRequest
+	23, // 18: rowel.v1.SpecService.Shares:input_type -> rowel.v1.SharesRequest
+	12, // 19: rowel.v1.SpecEditService.Edit:input_type -> rowel.v1.EditSpecRequest
+	5,  // 20: rowel.v1.SpecEditService.Reload:input_type -> rowel.v1.ReloadRequest
+	0,  // 21: rowel.v1.SpecEditService.ResetUsage:input_type -> rowel.v1.ResetUsageRequest
+	7,  // 22: rowel.v1.SlurmConfService.GetSlurmConf:input_type -> rowel.v1.GetSlurmConfRequest
+	9,  // 23: rowel.v1.SlurmConfService.ApplySlurmConf:input_type -> rowel.v1.ApplySlurmConfRequest
+	16, // 24: rowel.v1.SpecService.Get:output_type -> rowel.v1.GetSpecResponse
+	18, // 25: rowel.v1.SpecService.Replace:output_type -> rowel.v1.ReplaceSpecResponse
+	20, // 26: rowel.v1.SpecService.Limits:output_type -> rowel.v1.LimitsResponse
+	24, // 27: rowel.v1.SpecService.Shares:output_type -> rowel.v1.SharesResponse
+	13, // 28: rowel.v1.SpecEditService.Edit:output_type -> rowel.v1.EditSpecResponse
+	6,  // 29: rowel.v1.SpecEditService.Reload:output_type -> rowel.v1.ReloadResponse
+	1,  // 30: rowel.v1.SpecEditService.ResetUsage:output_type -> rowel.v1.ResetUsageResponse
+	8,  // 31: rowel.v1.SlurmConfService.GetSlurmConf:output_type -> rowel.v1.SlurmConfCopy
+	6,  // 32: rowel.v1.SlurmConfService.ApplySlurmConf:output_type -> rowel.v1.ReloadResponse
+	24, // [24:33] is the sub-list for method output_type
+	15, // [15:24] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_spec_proto_init() }
@@ -1875,7 +1898,7 @@ func file_core_wire_spec_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_spec_proto_rawDesc), len(file_core_wire_spec_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

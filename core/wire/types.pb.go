@@ -337,6 +337,7 @@ type JobSpec struct {
 	GpuBinding       string                 `protobuf:"bytes,32,opt,name=gpu_binding,json=gpuBinding,proto3" json:"gpu_binding,omitempty"`    // the value of --gpu-bind; for display only; from feature level 7
 	Billing          uint64                 `protobuf:"varint,33,opt,name=billing,proto3" json:"billing,omitempty"`                           // set by the cluster: the weighted size of the request, if weighted; from feature level 8
 	Weighted         bool                   `protobuf:"varint,34,opt,name=weighted,proto3" json:"weighted,omitempty"`                         // billing weights applied when the request was submitted or updated
+	LaunchName       string                 `protobuf:"bytes,35,opt,name=launch_name,json=launchName,proto3" json:"launch_name,omitempty"`    // for %x and SLURM_JOB_NAME, if a rename has left them; from feature level 9
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -607,6 +608,13 @@ func (x *JobSpec) GetWeighted() bool {
 		return x.Weighted
 	}
 	return false
+}
+
+func (x *JobSpec) GetLaunchName() string {
+	if x != nil {
+		return x.LaunchName
+	}
+	return ""
 }
 
 // A job's optional scheduling constraints. Fields are those of core.Terms.
@@ -4260,7 +4268,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\tArraySpec\x12.\n" +
 	"\aindices\x18\x01 \x03(\v2\x14.rowel.v1.IndexRangeR\aindices\x12\x1e\n" +
 	"\vmax_at_once\x18\x02 \x01(\rR\tmaxAtOnce\x12 \n" +
-	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xb3\a\n" +
+	"\vdescription\x18\x03 \x01(\tR\vdescription\"\xd4\a\n" +
 	"\aJobSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x10\n" +
@@ -4300,7 +4308,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vgpu_binding\x18  \x01(\tR\n" +
 	"gpuBinding\x12\x18\n" +
 	"\abilling\x18! \x01(\x04R\abilling\x12\x1a\n" +
-	"\bweighted\x18\" \x01(\bR\bweighted\"\xdf\f\n" +
+	"\bweighted\x18\" \x01(\bR\bweighted\x12\x1f\n" +
+	"\vlaunch_name\x18# \x01(\tR\n" +
+	"launchName\"\xdf\f\n" +
 	"\x05Terms\x12\x1e\n" +
 	"\n" +
 	"constraint\x18\x01 \x01(\tR\n" +

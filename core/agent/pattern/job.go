@@ -11,7 +11,7 @@ import (
 func JobFile(pattern string, job *core.Job, node string) string {
 	path := Expand(pattern, Values{
 		Job: uint64(job.ID), ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex, InArray: job.ArrayID != 0,
-		Name: job.Spec.Name, User: job.Spec.User, Node: node, Step: BatchStep,
+		Name: job.Spec.LaunchName(), User: job.Spec.User, Node: node, Step: BatchStep,
 	})
 	if filepath.IsAbs(path) {
 		return path

@@ -55,9 +55,11 @@ func (c *Client) SpecAppliedAt(ctx context.Context) (index uint64, err error) {
 }
 
 // PreserveDefaults sets the keys that the cluster's upgrades have written, as the cluster does with a specification that
-// omits them.
+// omits them. It likewise gives users the cluster's spelling.
 func (c *Client) PreserveDefaults(ctx context.Context, spec *core.ClusterSpec) error {
-	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true, ResolveUsers: spec.UserNames(), WithAliases: true})
+	spec.RenameUsers(response.GetUserNames())
+	spec.InheritUserAliases(response.GetUserAliases())
 	if response.GetPreserves() {
 		spec.PreserveStrictDefaults()
 	}

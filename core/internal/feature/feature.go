@@ -103,3 +103,9 @@ const (
 	Topologies         = 8 // the specification has topologies, and a job can have blocks to itself
 	UpgradedFrom       = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
 )
+
+// Since release 0.6.0.
+const (
+	LaunchNames   = 9 // a rename can leave the name in a job's paths and variables as it is
+	UserSpellings = 9 // user names are resolved where they enter, and can have the characters of directories' names
+)

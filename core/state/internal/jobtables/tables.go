@@ -3,6 +3,7 @@
 package jobtables
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,13 +24,14 @@ type Keeper struct {
 // Put replaces or removes a table.
 func (k *Keeper) Put(c core.PutJobTable) error {
 	table := db.CopyJobTable(&c.Table)
-	old := db.JobTables.Get(k.Txn, db.EntryKey(table.User, table.Automation))
+	old := db.JobTables.Get(k.Txn, db.EntryKey(cmp.Or(c.FormerUser, table.User), table.Automation))
 	if len(table.Text) > 0 {
 		if err := k.submit(table, c.State); err != nil {
 			return err
 		}
 		db.JobTables.Put(k.Txn, table)
-	} else if old != nil {
+	}
+	if old != nil && (len(table.Text) == 0 || old.User != table.User) {
 		db.JobTables.Remove(k.Txn, old)
 	}
 	if old != nil {

@@ -135,11 +135,26 @@ func (q *Queue) refuseSpec(job *core.Job, next *core.JobSpec, c *core.UpdateJobs
 // Updated returns a copy of a spec with an update's changes and size.
 func Updated(c *core.UpdateJobs, spec *core.JobSpec) *core.JobSpec {
 	next := applied(&c.Changes, spec)
+	if c.Changes.Name != nil {
+		setLaunchName(next, spec, c.KeepsLaunchName)
+	}
 	if c.Size != nil {
 		next.Resize(*c.Size)
 		next.SetOmitted(next.From().Omitted & (core.OmittedRequeue | core.OmittedTime | core.OmittedReservationAccess))
 	}
 	return next
+}
+
+func setLaunchName(renamed, before *core.JobSpec, keeps bool) {
+	origin := renamed.From()
+	origin.LaunchName = ""
+	if keeps && before.LaunchName() != renamed.Name {
+		origin.LaunchName = before.LaunchName()
+	}
+	renamed.Origin = nil // as it is decoded, if it is empty
+	if origin != (core.Origin{}) {
+		renamed.Origin = &origin
+	}
 }
 
 // applied returns a changed copy of a spec.

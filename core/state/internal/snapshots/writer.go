@@ -28,14 +28,15 @@ import (
 // of nodes, and edits of the specification. Version 10 added the receipts of writes, the delays of requeued jobs
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
 // and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
-const CurrentVersion = 12
+// Version 13 added the launch names of jobs, and keys of the specification.
+const CurrentVersion = 13
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, 11, CurrentVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, 11, 12, CurrentVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.

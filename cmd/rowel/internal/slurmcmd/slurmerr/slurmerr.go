@@ -69,6 +69,7 @@ var refusals = map[Code][]core.Code{
 	{11, "Resource temporarily unavailable"}: {core.CodeQueueFull},
 	InvalidPartition:                         {"partition_not_found", "partition_not_specified", "partition_unknown"},
 	AccessDenied: {
+		"job_files_denied",
 		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
 		"call_not_for_agents", "drain_not_of_node", "drain_of_other_node",
 		"edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",

@@ -1,0 +1,26 @@
+package api
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// A job opens files and runs programs with its owner's rights, so only the owner and an admin decide which. Coordinators
+// and operators decide when and where it runs. TestEveryUpdatableFieldIsClassified lists the fields of each kind.
+
+// limitToCaller returns an update as far as its caller may decide it, or a Denied error.
+func limitToCaller(id identity, view *state.View, update core.UpdateJobs, preview *state.UpdatePreview) (core.UpdateJobs, error) {
+	for i := range preview.Jobs {
+		job := &preview.Jobs[i]
+		decides := id.Role >= core.RoleAdmin || id.UID == job.Spec.UID
+		if !decides && (update.Changes.Output != nil || update.Changes.Error != nil) {
+			return update, core.Refuse(core.Denied, "job_files_denied", preview.Ref)
+		}
+		hasOpenedFiles := len(preview.Started) > 0 && view.Has(feature.LaunchNames)
+		if update.Changes.Name != nil && (!decides || hasOpenedFiles) {
+			update.KeepsLaunchName = true
+		}
+	}
+	return update, nil
+}
