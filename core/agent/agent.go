@@ -287,6 +287,9 @@ func (a *Agent) sweepOutput(ctx context.Context) {
 		if err := a.spool.SweepUsageSeries(clock.Now().Add(-outputRetention), maxUsageSeries, held); err != nil {
 			a.logger.Warn("old usage samples not removed", "error", err)
 		}
+		if err := a.spool.SweepOpened(held); err != nil {
+			a.logger.Warn("old notes of output files not removed", "error", err)
+		}
 		if !retry.Tick(ctx, sweepInterval) {
 			return
 		}

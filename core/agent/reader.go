@@ -125,7 +125,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput, age *int6
 		return offset, err
 	}
 	defer file.Close()
-	if offset, err = r.firstOffset(file, job, request); err != nil {
+	if offset, err = firstOffset(file, request); err != nil {
 		return offset, err
 	}
 	for first := offset; ; {
@@ -160,23 +160,13 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput, age *int6
 	}
 }
 
-// clockTolerance is how far the clock of a file server may be behind the leader's.
-const clockTolerance = 2 * time.Second
-
-// firstOffset returns where to start reading. A node that stands in for the job's first may have an older file of its
-// own under that name.
-func (r *readers) firstOffset(file *os.File, job *core.Job, request *wire.ReadOutput) (uint64, error) {
+// firstOffset returns where to start reading.
+func firstOffset(file *os.File, request *wire.ReadOutput) (uint64, error) {
 	info, err := file.Stat()
-	standsIn := job.BatchHost() != "" && job.BatchHost() != r.agent.cfg.NodeName
-	switch {
-	case err != nil:
+	if err != nil || request.GetTail() == 0 {
 		return request.GetOffset(), err
-	case standsIn && info.ModTime().Before(job.StartedAt.Add(-clockTolerance)):
-		return request.GetOffset(), fmt.Errorf("%s is older than job %s", file.Name(), job.DisplayID())
-	case request.GetTail() > 0:
-		return uint64(info.Size()) - min(uint64(info.Size()), request.GetTail()), nil
 	}
-	return request.GetOffset(), nil
+	return uint64(info.Size()) - min(uint64(info.Size()), request.GetTail()), nil
 }
 
 // readChunk returns nothing at the end of the file.
@@ -198,6 +188,7 @@ func (r *readers) open(ctx context.Context, key spool.Attempt, job *core.Job, ou
 		switch {
 		case err == nil:
 			return file, nil
+		case !last && errors.Is(err, shim.ErrOtherFile): // an earlier job's, until this one opens it
 		case !errors.Is(err, fs.ErrNotExist):
 			return nil, fmt.Errorf("output of job %s: %w", job.DisplayID(), err)
 		case last && output.Spooled():

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -236,4 +237,40 @@ func TestOutputDoesNotHoldUpReports(t *testing.T) {
 		}
 	}
 	t.Error("the report waits for output")
+}
+
+func TestOnlyTheFileThatTheAttemptOpenedIsServed(t *testing.T) {
+	t.Parallel()
+	_, s := connected(t)
+	for i, c := range []struct {
+		name, script string
+		input        string
+		ranElsewhere bool
+		served       bool
+	}{
+		{name: "its own", script: "chmod 400 out", served: true},
+		{name: "replaced", script: "echo secret >key; mv key out"},
+		{name: "linked", script: "echo secret >key; ln -sf key out"},
+		{name: "never opened", input: "missing"},
+		{name: "without a note", ranElsewhere: true, served: true},
+		{name: "so, and read-only", script: "chmod 400 out", ranElsewhere: true},
+		{name: "so, and older", script: "touch -d yesterday out", ranElsewhere: true},
+	} {
+		job := testJob(t, core.JobID(i+1))
+		job.StartedAt = time.Now()
+		job.Spec.WorkDir, job.Spec.Output, job.Spec.Terms = t.TempDir(), "out", &core.Terms{Input: c.input}
+		if err := os.WriteFile(filepath.Join(job.Spec.WorkDir, "out"), []byte("secret"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s.launch(job, script("echo hello; "+c.script))
+		s.report()
+		if c.ranElsewhere {
+			job.Attempt++
+		}
+		s.read(&wire.ReadOutput{Request: uint64(job.ID)}, job)
+		got, problem := s.rest(uint64(job.ID), 0)
+		if (got != "") != c.served || (problem == "") != c.served {
+			t.Errorf("%s: got %q, error %q", c.name, got, problem)
+		}
+	}
 }

@@ -30,6 +30,8 @@ type account struct {
 	credential *syscall.Credential
 
 	mounts *mountns.Namespace // in which do resolves paths; nil: the node's
+
+	ownLinksOnly bool // a path's last component may be a symbolic link only of this user's or of root's
 }
 
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid

@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"errors"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -94,5 +97,21 @@ func TestOnlyGroupsThatTheNodeCannotFindComeFromTheLeader(t *testing.T) {
 	}
 	if got := withLostGroups([]uint32{own}, leaders); !slices.Equal(got, []uint32{own, lost}) {
 		t.Errorf("the groups are %v", got)
+	}
+}
+
+func TestOutputIsNotReadThroughAnotherUsersLink(t *testing.T) {
+	testenv.Root(t, "give a link to another user")
+	link := filepath.Join(t.TempDir(), "out")
+	if err := errors.Join(os.Symlink(os.DevNull, link), os.Lchown(link, 7004, 7004)); err != nil {
+		t.Fatal(err)
+	}
+	job := &core.Job{Spec: &core.JobSpec{Output: link}}
+	output, err := FindOutput(spool.At(t.TempDir()), job, "n1", wire.OutputStream_OUTPUT_STREAM_STDOUT)
+	if err == nil {
+		_, err = output.Open()
+	}
+	if !errors.Is(err, errOthersLink) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -28,7 +28,8 @@ var (
 	// errOwnDescriptor is for a path that leads to /proc/self/fd/N. It would be the agent's descriptor, not the job's.
 	errOwnDescriptor = errors.New("permission denied: the path leads to /proc/self/fd; name an ordinary file")
 
-	errProcFile = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
+	errOthersLink = errors.New("permission denied: it is another user's symbolic link")
+	errProcFile   = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
 )
 
 // openAs opens a path with an account's rights. It does not wait for the other end of a
@@ -113,7 +114,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if links++; links > maxLinks {
 			return -1, unix.ELOOP
 		}
-		if path, err = linkTarget(dir, name, inner); err != nil {
+		if path, err = a.linkTarget(dir, name, inner); err != nil {
 			return -1, err
 		}
 		if inner {
@@ -131,7 +132,7 @@ func openAt(dir int, name string, flags int, mode uint32) (fd int, err error) {
 
 // linkTarget returns the path that a name stands for, under the kernel's rules for following links: the mount option
 // nosymfollow, and fs.protected_symlinks for the last component.
-func linkTarget(dir int, name string, inner bool) (string, error) {
+func (a account) linkTarget(dir int, name string, inner bool) (string, error) {
 	fd, err := openAt(dir, name, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return "", err
@@ -143,6 +144,7 @@ func linkTarget(dir int, name string, inner bool) (string, error) {
 		return "", fmt.Errorf("symbolic link %s: %w", name, err)
 	}
 	const shared = unix.S_ISVTX | unix.S_IWOTH
+	ofOtherUser := link.Uid != 0 && int(link.Uid) != os.Geteuid()
 	switch isLink := link.Mode&unix.S_IFMT == unix.S_IFLNK; {
 	case !isLink && inner && link.Mode&unix.S_IFMT != unix.S_IFDIR:
 		return "", unix.ENOTDIR
@@ -150,6 +152,8 @@ func linkTarget(dir int, name string, inner bool) (string, error) {
 		return name, nil
 	case mount.Flags&noSymlinks != 0:
 		return "", unix.ELOOP
+	case !inner && a.ownLinksOnly && ofOtherUser:
+		return "", errOthersLink
 	case !inner && parent.Mode&shared == shared && link.Uid != parent.Uid && int(link.Uid) != os.Geteuid():
 		return "", unix.EACCES
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -15,8 +16,9 @@ import (
 
 // outputFile is where one stream of a job goes.
 type outputFile struct {
-	path  string
-	spool bool // chosen by the agent, in a directory that only it can change
+	path   string
+	spool  bool   // chosen by the agent, in a directory that only it can change
+	stream string // spool.Stdout or spool.Stderr; one of them for a file that both share
 }
 
 // outputFiles returns the files of a job's streams. It depends on the job alone, so that they are found long after the
@@ -30,12 +32,12 @@ func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr out
 		case own: // the job starts with no other descriptor
 			return outputFile{path: os.DevNull}
 		}
-		return outputFile{path: pattern.JobFile(name, job, node)}
+		return outputFile{path: pattern.JobFile(name, job, node), stream: spooled.stream}
 	}
-	stdout = place(job.Spec.Output, outputFile{path: s.OutputPath(attempt, spool.Stdout), spool: true})
-	stderr = place(job.Spec.Error, outputFile{path: s.OutputPath(attempt, spool.Stderr), spool: true})
+	stdout = place(job.Spec.Output, outputFile{path: s.OutputPath(attempt, spool.Stdout), spool: true, stream: spool.Stdout})
+	stderr = place(job.Spec.Error, outputFile{path: s.OutputPath(attempt, spool.Stderr), spool: true, stream: spool.Stderr})
 	switch {
-	case !job.Spec.SharesOutput():
+	case !job.Spec.SharesOutput() && stderr.path != stdout.path:
 		return stdout, stderr
 	case stdout.spool && !stderr.spool: // -o /dev/stderr
 		return stderr, stderr
@@ -61,6 +63,10 @@ type Output struct {
 	Path string
 	file outputFile
 	acc  account
+
+	spool     *spool.Spool
+	attempt   spool.Attempt
+	startedAt time.Time
 }
 
 // FindOutput says where a stream of a job goes. Its error says that the job's user is
@@ -74,7 +80,9 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		stdout = stderr
 	}
-	return Output{Path: stdout.path, file: stdout, acc: acc}, nil
+	acc.ownLinksOnly = true
+	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
+	return Output{Path: stdout.path, file: stdout, acc: acc, spool: s, attempt: attempt, startedAt: job.StartedAt}, nil
 }
 
 // Open opens it for reading, with the rights it was made with.
@@ -97,6 +105,12 @@ func (o Output) Open() (*os.File, error) {
 	if !info.Mode().IsRegular() {
 		_ = file.Close()
 		return nil, fmt.Errorf("%s %s", o.file.path, wire.OutputNotStored)
+	}
+	if o.file.spool {
+		return file, nil
+	}
+	if err := o.checkOpened(file, info); err != nil {
+		return nil, errors.Join(err, file.Close())
 	}
 	return file, nil
 }

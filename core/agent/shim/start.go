@@ -186,10 +186,19 @@ func findProgram(name string, environment []string, directory string) (string, e
 // openFiles opens the job's streams: input and output where it asks for them, no input if it
 // does not. Both outputs share one file if they have one.
 func (j *job) openFiles(c *command, acc account) (err error) {
+	stdout, stderr := outputFiles(j.spool, j.info, j.node)
+	defer func() {
+		if err != nil {
+			c.stdout, c.stderr = nil, nil
+		}
+		j.noteOpened(stdout, c.stdout)
+		if stderr.path != stdout.path {
+			j.noteOpened(stderr, c.stderr)
+		}
+	}()
 	if c.stdin, err = openInput(j.info, j.node, acc); err != nil {
 		return fmt.Errorf("standard input: %w", err)
 	}
-	stdout, stderr := outputFiles(j.spool, j.info, j.node)
 	if c.stdout, err = j.createOutput(stdout, acc); err != nil {
 		return errors.Join(fmt.Errorf("output file: %w", err), c.stdin.Close())
 	}

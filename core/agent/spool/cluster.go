@@ -89,7 +89,7 @@ func (s *Spool) Archive() (string, error) {
 		return "", fmt.Errorf("archive the spool: %w", err)
 	}
 	// The ID goes first: under the old ID, the cluster would launch jobs again whose records are gone.
-	for _, name := range []string{"id", "jobs", "records", "scripts", "output", "usage", "links", resultsName, oldResultsName, "cluster"} {
+	for _, name := range []string{"id", "jobs", "records", "scripts", "output", "opened", "usage", "links", resultsName, oldResultsName, "cluster"} {
 		if err := os.Rename(filepath.Join(s.dir, name), filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", fmt.Errorf("archive the spool: %w", err)
 		}

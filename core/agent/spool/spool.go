@@ -5,6 +5,7 @@
 //	records/JOB.ATTEMPT  its finished steps, until it has ended and they are acknowledged
 //	scripts/JOB.ATTEMPT  its batch script
 //	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
+//	opened/JOB.ATTEMPT.{out,err}  which files the others have opened
 //	usage/JOB.ATTEMPT    its CPU, memory and GPU use over time, also after its end
 //	results, results.old the latest launches and results, also after their acknowledgement
 //	tmp/                 the default location of jobs' temporary directories
@@ -58,7 +59,7 @@ func Open(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("create the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
-	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "shims": 0o700, "ssh": 0o700, "tmp": 0o711} {
+	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "opened": 0o700, "shims": 0o700, "ssh": 0o700, "tmp": 0o711} {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("create the spool directory: %w", err)
