@@ -74,6 +74,7 @@ func (c *Controller) retention() history.Retention {
 		keep = history.Retention{}
 	}
 	keep.Now = c.pruningTime
+	keep.RerunLife = func() time.Duration { return c.store.View().Rules().Spec().Jobs.RerunEnvironmentLife() }
 	if c.archive != nil {
 		keep.Kept = func(ctx context.Context) (history.Mark, error) {
 			return c.archive.Mark(ctx, c.member.Status().ClusterID)

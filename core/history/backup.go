@@ -102,7 +102,7 @@ func (h *History) exportJobs(index uint64, send func(*wire.ImportBatch) error) e
 					if err != nil {
 						return err
 					}
-					own := &wire.ImportedJob{Job: wire.FromJob(jobs[0]), Script: script}
+					own := &wire.ImportedJob{Job: wire.FromJob(jobs[0]), Script: withoutRerunEnvironment(script)}
 					b.Own, size = append(b.Own, own), size+proto.Size(own)
 				}
 				return nil

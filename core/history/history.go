@@ -117,7 +117,7 @@ func (h *History) Index() uint64 { return h.index.Load() }
 func (h *History) prepare(tx *bolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder, bucketSteps, bucketStepOrder,
-		bucketScripts, bucketTexts, bucketTextUses,
+		bucketScripts, bucketTexts, bucketTextUses, bucketReruns,
 		bucketBatches, bucketBatchIDs, bucketBatchEnds, bucketImported, bucketImportedArrays,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {

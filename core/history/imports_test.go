@@ -45,11 +45,11 @@ func importJobs(t *testing.T, h *history.History, readAt int64, jobs ...*wire.Im
 
 func scriptOf(t *testing.T, h *history.History, job *core.Job) string {
 	t.Helper()
-	scripts, err := h.Scripts([]*wire.JobKey{history.KeyOf(job)})
+	script, err := h.ScriptWithRerun(job, time.Time{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(scripts[0].GetScript()) + string(scripts[0].GetEnvironment())
+	return string(script.GetScript()) + string(script.GetEnvironment())
 }
 
 // localPeer is another controller's history.

@@ -23,6 +23,9 @@ type Retention struct {
 	// KeptBatch is Kept for a batch of imported jobs.
 	KeptBatch func(ctx context.Context, id []byte) (bool, error)
 
+	// RerunLife returns how long after a job's end its RerunEnvironment is kept. Nil: as long as its record.
+	RerunLife func() time.Duration
+
 	// Now is the clock of Prune; nil: the system's.
 	Now func() time.Time
 }
@@ -57,6 +60,11 @@ func (h *History) Prune(ctx context.Context, keep Retention) error {
 
 // PruneOnce drops what is beyond the bounds at a time and returns how many records went.
 func (h *History) PruneOnce(ctx context.Context, keep Retention, now time.Time) (dropped int, err error) {
+	if keep.RerunLife != nil { // first, because the archive may be down
+		if _, err := h.ExpireRerunEnvironments(ctx, now.Add(-keep.RerunLife())); err != nil {
+			return 0, fmt.Errorf("delete the expired environments of failed jobs: %w", err)
+		}
+	}
 	var kept Mark
 	if keep.Kept != nil {
 		if kept, err = keep.Kept(ctx); err != nil {

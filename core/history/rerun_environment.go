@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Unless the site stores all environments, a failed job's is kept for its owner's rerun, without what may be a secret.
+// Unless the site stores all environments, a failed job's is kept a while for its owner's rerun, without likely secrets.
 // It takes the place of the environment, after a first line with the names of the variables that were left out.
 const omittedPrefix = "#omitted:"
 
@@ -73,3 +73,7 @@ func ForReader(stored *wire.JobScript, owner bool) *wire.JobScript {
 	}
 	return shown
 }
+
+func isRerunEnvironment(text []byte) bool { return bytes.HasPrefix(text, []byte(omittedPrefix)) }
+
+func withoutRerunEnvironment(stored *wire.JobScript) *wire.JobScript { return ForReader(stored, false) }

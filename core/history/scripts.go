@@ -55,22 +55,43 @@ func ScriptOf(payload *core.Payload, script, environment bool) *wire.JobScript {
 
 // putTexts stores the texts that are new, and returns their hashes for linkScript.
 func putTexts(tx *bolt.Tx, script *wire.JobScript) (hashes []byte, err error) {
-	texts := tx.Bucket(bucketTexts)
 	for _, text := range [][]byte{script.GetScript(), script.GetEnvironment()} {
-		hash := sha256.Sum256(text)
-		if texts.Get(hash[:]) == nil {
-			err = errors.Join(err, texts.Put(hash[:], compress(text)))
+		hash, err := putText(tx, text)
+		if err != nil {
+			return nil, err
 		}
-		hashes = append(hashes, hash[:]...)
+		hashes = append(hashes, hash...)
 	}
-	return hashes, err
+	return hashes, nil
+}
+
+func putText(tx *bolt.Tx, text []byte) (hash []byte, err error) {
+	sum := sha256.Sum256(text)
+	if texts := tx.Bucket(bucketTexts); texts.Get(sum[:]) == nil {
+		err = texts.Put(sum[:], compress(text))
+	}
+	return sum[:], err
+}
+
+func useText(tx *bolt.Tx, hash []byte) error {
+	uses := tx.Bucket(bucketTextUses)
+	return uses.Put(hash, binary.BigEndian.AppendUint64(nil, number(uses.Get(hash))+1))
+}
+
+// releaseText deletes a reference, and the text if it has no other. It returns about how many bytes that took.
+func releaseText(tx *bolt.Tx, hash []byte) (size int64, err error) {
+	texts, uses := tx.Bucket(bucketTexts), tx.Bucket(bucketTextUses)
+	if n := number(uses.Get(hash)); n > 1 {
+		return 0, uses.Put(hash, binary.BigEndian.AppendUint64(nil, n-1))
+	}
+	size = int64(len(texts.Get(hash)) + 2*len(hash))
+	return size, errors.Join(uses.Delete(hash), texts.Delete(hash))
 }
 
 // linkScript gives texts to a job that has none.
 func linkScript(tx *bolt.Tx, key, hashes []byte) error {
-	uses := tx.Bucket(bucketTextUses)
 	for hash := range slices.Chunk(hashes, sha256.Size) {
-		if err := uses.Put(hash, binary.BigEndian.AppendUint64(nil, number(uses.Get(hash))+1)); err != nil {
+		if err := useText(tx, hash); err != nil {
 			return err
 		}
 	}
@@ -93,18 +114,16 @@ func putScript(tx *bolt.Tx, key []byte, script *wire.JobScript) error {
 
 // dropScript deletes a job's references, and the texts that have no other. It returns about how many bytes they took.
 func dropScript(tx *bolt.Tx, key []byte) (size int64, err error) {
-	scripts, texts, uses := tx.Bucket(bucketScripts), tx.Bucket(bucketTexts), tx.Bucket(bucketTextUses)
+	scripts := tx.Bucket(bucketScripts)
 	hashes := bytes.Clone(scripts.Get(key))
 	if hashes == nil {
 		return 0, nil
 	}
+	size, err = dropRerun(tx, key)
 	for hash := range slices.Chunk(hashes, sha256.Size) {
-		if n := number(uses.Get(hash)); n > 1 {
-			err = errors.Join(err, uses.Put(hash, binary.BigEndian.AppendUint64(nil, n-1)))
-			continue
-		}
-		size += int64(len(texts.Get(hash)) + 2*len(hash))
-		err = errors.Join(err, uses.Delete(hash), texts.Delete(hash))
+		freed, releaseErr := releaseText(tx, hash)
+		size += freed
+		err = errors.Join(err, releaseErr)
 	}
 	return size + int64(len(key)+len(hashes)), errors.Join(err, scripts.Delete(key))
 }
@@ -154,6 +173,7 @@ func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (mis
 		rerun   bool
 	}
 	rules, stored := &view.Rules().Spec().Jobs, map[texts][]byte{}
+	reruns := map[texts][]byte{}
 	all := rules.StoreScripts || rules.StoreEnvironments
 	for _, job := range jobs {
 		key := texts{payload: job.PayloadID(), script: rules.KeepsScript(job, 0), rerun: rules.KeepsRerunEnvironment(job)}
@@ -170,7 +190,10 @@ func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (mis
 			}
 			script := ScriptOf(payload, rules.KeepsScript(job, len(payload.Script)), rules.StoreEnvironments)
 			if key.rerun {
-				script.Environment = RerunEnvironment(payload.Environment)
+				reruns[key], err = putText(tx, RerunEnvironment(payload.Environment))
+				if err != nil {
+					return 0, err
+				}
 			}
 			if stored[key], err = putTexts(tx, script); err != nil {
 				return 0, err
@@ -178,6 +201,11 @@ func putPayloads(tx *bolt.Tx, jobs []*core.Job, view, previous *state.View) (mis
 		}
 		if err := linkScript(tx, keyOf(job), stored[key]); err != nil {
 			return 0, err
+		}
+		if key.rerun {
+			if err := linkRerun(tx, job, reruns[key]); err != nil {
+				return 0, err
+			}
 		}
 	}
 	return missed, nil
