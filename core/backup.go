@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -11,6 +12,7 @@ type RecordBackup struct {
 	Interval time.Duration // of the schedule; 0: backups are no longer expected
 	Records  uint64        // of the history
 	Failure  string        // empty: it was saved
+	Refused  bool          // by the cluster, which knows no Interval and keeps its own. Feature level 9
 }
 
 func (RecordBackup) command() {}
@@ -18,7 +20,7 @@ func (RecordBackup) command() {}
 // MaxBackupInterval bounds RecordBackup.Interval.
 const MaxBackupInterval = 366 * 24 * time.Hour
 
-// BackupStatus has the outcomes of the scheduled backups. It is zero if none are expected.
+// BackupStatus has the outcomes of the scheduled backups. It is zero if none are expected, and none was refused.
 type BackupStatus struct {
 	Interval time.Duration
 	SavedAt  time.Time // of the last success, on any host
@@ -40,9 +42,11 @@ const (
 
 // After returns the status with an outcome of the given time.
 func (s BackupStatus) After(c RecordBackup, at time.Time) BackupStatus {
-	s.Interval = c.Interval
+	if !c.Refused {
+		s.Interval = c.Interval
+	}
 	switch {
-	case c.Interval == 0:
+	case c.Interval == 0 && !c.Refused:
 		return BackupStatus{}
 	case c.Failure != "":
 		s.FailedAt, s.FailedOn, s.Failure = at, c.Host, c.Failure
@@ -61,12 +65,10 @@ func (s BackupStatus) After(c RecordBackup, at time.Time) BackupStatus {
 
 // Warnings says what is wrong with the backups.
 func (s BackupStatus) Warnings(now time.Time) (warnings []string) {
-	if s.Interval == 0 {
-		return nil
-	}
+	interval := cmp.Or(s.Interval, 24*time.Hour) // a refusal is reported without a schedule too
 	date := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-	overdue := now.Sub(s.SavedAt) > overdueIntervals*s.Interval
-	if s.Failure != "" && (overdue || now.Sub(s.FailedAt) <= overdueIntervals*s.Interval) {
+	overdue := s.Interval > 0 && now.Sub(s.SavedAt) > overdueIntervals*s.Interval
+	if s.Failure != "" && (overdue || now.Sub(s.FailedAt) <= overdueIntervals*interval) {
 		warnings = append(warnings, fmt.Sprintf("backup failed on %s at %s: %s", s.FailedOn, date(s.FailedAt), s.Failure))
 	}
 	if overdue && !s.SavedAt.IsZero() {

@@ -21,6 +21,16 @@ func (c Columns) Get(name string) (value string, found bool) {
 	return value, found
 }
 
+// WithoutCommandLine returns the columns without SubmitLine, which may hold secrets.
+func (c Columns) WithoutCommandLine() Columns {
+	const mark = "\x00SubmitLine="
+	line, _ := c.Get("SubmitLine")
+	if line == "" {
+		return c
+	}
+	return Columns(strings.Replace(string(c), mark+line, mark, 1)) // an imported record always has a column
+}
+
 // Resources returns only the columns that say what was requested and allocated. It is empty only if c is.
 func (c Columns) Resources() Columns {
 	if c == "" {

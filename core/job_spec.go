@@ -53,7 +53,7 @@ type Origin struct {
 	Host    string // short name of the submit host
 
 	// Line is the command line, quoted for a shell, of at most MaxCommandLineBytes. It may hold secrets, so the API gives
-	// it only to those who may read the job's output. It is kept from feature level 6.
+	// it only to those who may read the job's script. It is kept from feature level 6.
 	Line string
 
 	// GPUBinding is the value of --gpu-bind, for display: steps inherit it as a variable. It is kept from feature level 7.

@@ -21,6 +21,10 @@ type TableEntry struct {
 	Job        JobID  // its latest job, which may be forgotten; 0: none
 	Disabled   bool   // its job was cancelled, has missed its deadline, or could not be queued again
 	Submission Submission
+
+	// Withdrawn means that its job was forbidden to recur before it was disabled. The scrontab command of 0.5.0 removes a
+	// table that way. Feature level 9.
+	Withdrawn bool
 }
 
 // MaxJobTableBytes bounds the text of a table together with the payloads of its entries.

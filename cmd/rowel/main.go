@@ -105,6 +105,7 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Member(),
 		raftcmd.Backup(),
 		raftcmd.Snapshot(),
+		jobcmd.PurgeEnvironments(),
 		clustercmd.Status(),
 		authcmd.Login(),
 		authcmd.Logout(),

@@ -56,6 +56,7 @@ func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.Rec
 	sent := q.GetBackup()
 	c := core.RecordBackup{
 		Host: sent.GetHost(), Interval: time.Duration(sent.GetIntervalNanoseconds()), Records: sent.GetRecords(), Failure: sent.GetFailure(),
+		Refused: sent.GetRefused(),
 	}
 	switch {
 	case !s.server.config.View().Has(feature.ScheduledBackups):

@@ -36,14 +36,14 @@ func (s *Server) peerAt(address string) rpc.Peer {
 	return rpc.Peer{Address: address}
 }
 
-func askPeer[Q, A any](ctx context.Context, p historyPeer, call method[wireconnect.HistoryServiceClient, Q, A], q *Q) (*A, error) {
+func askPeer[C, Q, A any](ctx context.Context, p historyPeer, call method[C, Q, A], q *Q) (*A, error) {
 	link, err := p.server.peers.To(p.server.peerAt(p.address), p.server.config.Credentials)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, historyPeerTimeout)
 	defer cancel()
-	response, err := call(link.(*rpc.Conn).HistoryService(), ctx, connect.NewRequest(q))
+	response, err := call(clientOf[C](link.(*rpc.Conn)), ctx, connect.NewRequest(q))
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -22,6 +23,22 @@ func (s *Server) jobAccessOf(ctx context.Context) access {
 func (v access) owns(job *core.Job) bool {
 	isOwner := v.UID != noID && v.UID == job.Spec.UID
 	return isOwner || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, job.Spec.Account) || v.onOwnNode(job)
+}
+
+// hasSubmitted also compares the name: the history outlasts accounts, and a UID may have been given to another user since.
+func (v access) hasSubmitted(job *core.Job) bool {
+	return v.UID != noID && v.UID == job.Spec.UID && spelling.Stem(v.User) == spelling.Stem(job.Spec.User)
+}
+
+// readsScript reports whether the caller may read a job's script, and with it the command lines of the job and its steps.
+func (v access) readsScript(job *core.Job) bool {
+	switch {
+	case v.Role < core.RoleUser:
+		return false
+	case job.State.Terminal():
+		return v.hasSubmitted(job) || v.Role >= core.RoleOperator
+	}
+	return v.owns(job)
 }
 
 // checkRefVisible is checkVisible for the jobs that a reference names.
@@ -79,10 +96,10 @@ func (v access) visibleRecords(jobs []*core.Job) []*wire.Job {
 	return messages
 }
 
-// fullRecord returns a job that the caller may see in full. Its command line is as private as its output.
+// fullRecord returns a job that the caller may see in full. Its command line is as private as its script.
 func (v access) fullRecord(job *core.Job) *wire.Job {
 	m := wire.FromJob(job)
-	if job.Spec.From().Line != "" && (v.Role < core.RoleUser || !v.owns(job)) {
+	if !v.readsScript(job) {
 		omitCommandLine(m)
 	}
 	return m
@@ -90,6 +107,7 @@ func (v access) fullRecord(job *core.Job) *wire.Job {
 
 func omitCommandLine(m *wire.Job) {
 	m.Spec.CommandLine = ""
+	m.Imported = string(core.Columns(m.GetImported()).WithoutCommandLine())
 	if m.NextSpec != nil {
 		m.NextSpec.CommandLine = ""
 	}

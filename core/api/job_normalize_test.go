@@ -2,6 +2,7 @@ package api
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -131,4 +132,13 @@ func TestMinimumTimeIsRoundedAndANegativeLimitIsNot(t *testing.T) {
 	job.Options, job.Spec.TimeLimit = []string{}, -time.Second
 	f.drafterAs(asAlice).normalizeJob(&job)
 	sameList(t, "times", []time.Duration{job.Spec.Terms.MinTime, job.Spec.TimeLimit}, time.Minute, -time.Second)
+}
+
+func TestComponentsCannotRequireTheSameNode(t *testing.T) {
+	for list, want := range map[string]core.Code{"a1": "components_share_node", "a2": "", "a[1-2]": "", "": ""} {
+		jobs := twoComponents()
+		jobs[0].Spec.Terms.NodeList = "a1"
+		jobs[1].Spec.Terms.NodeList = list
+		coded(t, list, checkComponentNodes(slices.Concat(jobs, jobs)), want)
+	}
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
@@ -18,19 +19,16 @@ func (s historyService) script(ctx context.Context, q *wire.ScriptRequest) (*wir
 		return nil, err
 	}
 	access, finished := s.server.jobAccessOf(ctx), job.State.Terminal()
-	// The history outlasts accounts, and a UID may have been given to another user since.
-	owner := access.UID == job.Spec.UID && access.User == job.Spec.User
-	ofFormerUser := finished && !owner && access.Role < core.RoleOperator
-	if !access.owns(job) || ofFormerUser {
+	if !access.readsScript(job) {
 		return nil, core.Refuse(core.Denied, "script_denied", job.DisplayID())
 	}
 	if config := s.server.config.Imports; finished && config != nil {
-		stored, err := config.History.Scripts([]*wire.JobKey{history.KeyOf(job)})
+		stored, err := config.History.ScriptWithRerun(job, time.Now().Add(-view.Rules().Spec().Jobs.RerunEnvironmentLife()))
 		if err != nil {
 			return nil, err
 		}
-		if len(stored[0].GetScript())+len(stored[0].GetEnvironment()) > 0 {
-			return history.ForReader(stored[0], owner), nil
+		if len(stored.GetScript())+len(stored.GetEnvironment()) > 0 {
+			return history.ForReader(stored, access.hasSubmitted(job)), nil
 		}
 	}
 	payload, rules := view.Payload(job.ID), &view.Rules().Spec().Jobs

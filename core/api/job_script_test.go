@@ -49,3 +49,23 @@ func TestScriptOfAComponentIsThatOfItsOwnRecord(t *testing.T) {
 	q := &wire.ScriptRequest{Ref: &wire.JobRef{Id: uint64(leader), Offset: new(uint32(1))}}
 	same(t, "the component", valueOf(s.jobOf(t.Context(), f.view(), q)).ID, leader+1)
 }
+
+func TestImportedCommandLinesAreAsPrivateAsScripts(t *testing.T) {
+	f := newFixture(t)
+	columns := core.Columns(core.AppendColumn(core.AppendColumn(nil, "SubmitLine", "srun --export=A=secret"), "AllocTRES", "cpu=1"))
+	job := pastJob(50)
+	job.Placed = &core.Placer{Imported: columns}
+	f.past = []*core.Job{job}
+	heir := with(asAlice, func(id *identity) { id.User = "heir" }) // of her UID
+	for _, caller := range []identity{asAlice, asOperator, asBob, asCarol, heir} {
+		want := columns
+		if errOf(ask(caller, historyService{server: f.server}.Script, &wire.ScriptRequest{Ref: refTo(50)})) != nil {
+			want = core.Columns(core.AppendColumn(core.AppendColumn(nil, "SubmitLine", ""), "AllocTRES", "cpu=1"))
+		}
+		same(t, caller.User+" reads it", want == columns, caller.User == asAlice.User || caller.User == asOperator.User)
+		access := f.server.jobAccessOf(caller.context())
+		steps := []core.Step{{StepKey: core.StepKey{Job: 50}, JobSubmittedAt: job.SubmittedAt, Imported: columns}}
+		steps = valueOf(stepService{f.server}.visibleSteps(t.Context(), access, steps, false))
+		sameList(t, caller.User, []core.Columns{core.Columns(access.fullRecord(job).GetImported()), steps[0].Imported}, want, want)
+	}
+}

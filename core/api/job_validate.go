@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,8 +24,36 @@ func (d commandBuilder) validate(command core.SubmitJobs) error {
 		if err != nil {
 			return err
 		}
+		if d.view.OverwritesUnseenTable(job) {
+			return core.Refuse(core.Conflict, "scrontab_too_old", job.Spec.User)
+		}
 	}
-	return d.view.CheckCost(command) // admission expands node lists too
+	if err := d.view.CheckCost(command); err != nil { // the next check and admission expand node lists too
+		return err
+	}
+	return checkComponentNodes(command.Jobs)
+}
+
+// checkComponentNodes refuses a heterogeneous job of which two components require the same node. It could never start.
+func checkComponentNodes(jobs []core.Submission) error {
+	required := map[string]bool{}
+	for i := range jobs {
+		spec := &jobs[i].Spec
+		if spec.On().HetOffset == 0 {
+			clear(required)
+		}
+		if spec.On().HetSize == 0 || spec.On().NodeList == "" || spec.ListOffersChoice() {
+			continue
+		}
+		nodes := spec.Where().Listed()
+		if at := slices.IndexFunc(nodes, func(node string) bool { return required[node] }); at >= 0 {
+			return core.Refuse(core.Invalid, "components_share_node", nodes[at])
+		}
+		for _, node := range nodes {
+			required[node] = true
+		}
+	}
+	return nil
 }
 
 func checkRecipients(spec *core.JobSpec) (err error) {

@@ -9,8 +9,10 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // Snapshots is what the server asks of the replica about snapshots of the state.
@@ -32,8 +34,19 @@ type UnpackedSnapshot struct {
 	View *state.View // the same state; nil: the restore does not consult the history
 }
 
-// save sends a snapshot.
-func (s snapshotService) save(ctx context.Context, _ *wire.SaveSnapshotRequest, stream *connect.ServerStream[wire.SaveSnapshotResponse]) error {
+// Save sends a snapshot. Commands up to 0.6.0 would discard one of a newer format as corrupt, so they get the remedy instead.
+// Only Rowel's own client names its user in a header; other programs store what they get.
+func (s snapshotService) Save(
+	ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse],
+) error {
+	header := request.Header()
+	isOlderCommand := !request.Msg.GetAnyFormat() && header.Get(rpc.UserHeader) != "" && header.Get(rpc.ForwardedHeader) == ""
+	if isOlderCommand && s.server.config.View().Has(feature.NewerSnapshots) {
+		return s.refuseOlderCommand(ctx)
+	}
+	if here, err := readStream(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SnapshotServiceClient.Save, stream); !here {
+		return err
+	}
 	id := callerOf(ctx)
 	snapshot, size, err := s.server.config.Snapshots.TakeSnapshot(ctx)
 	if err != nil {
@@ -42,6 +55,19 @@ func (s snapshotService) save(ctx context.Context, _ *wire.SaveSnapshotRequest, 
 	defer snapshot.Close()
 	s.server.log.Info("saving a snapshot", "user", id.User, "bytes", size)
 	return sendSnapshot(stream, snapshot, size)
+}
+
+// refuseOlderCommand also records a failed backup, because a backup host's errors often have no reader.
+func (s snapshotService) refuseOlderCommand(ctx context.Context) error {
+	refusal := core.Refuse(core.Conflict, "backup_command_too_old")
+	id := callerOf(ctx)
+	id.request = nil // the audit log gets the refusal, and not this record
+	failed := &wire.RecordBackupRequest{Backup: &wire.RecordBackup{Host: id.From, Failure: refusal.Error(), Refused: true}}
+	status := backupStatusService(s)
+	if _, err := status.Record(context.WithValue(ctx, callerKey{}, id), connect.NewRequest(failed)); err != nil {
+		s.server.log.Warn("a refused backup was not recorded", "user", id.User, "error", err)
+	}
+	return refusal
 }
 
 func sendSnapshot(stream *connect.ServerStream[wire.SaveSnapshotResponse], snapshot io.Reader, size int64) error {

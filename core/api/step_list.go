@@ -152,23 +152,34 @@ func stepPage(steps []core.Step, from core.StepKey, until *core.StepKey) (page [
 // visibleSteps applies the privacy rules of their jobs to sorted steps.
 func (s stepService) visibleSteps(ctx context.Context, v access, steps []core.Step, archive bool) ([]core.Step, error) {
 	privacy := v.rules.Spec().Rights.OthersJobs
-	if privacy == "" || v.Role >= core.RoleOperator {
+	if v.Role >= core.RoleOperator {
 		return steps, nil
 	}
-	visible, owned := steps[:0], false
+	visible := steps[:0]
+	var inFull, readsScript bool
 	var previous core.Step
 	for _, step := range steps {
+		withoutLine := step.Imported.WithoutCommandLine()
+		if privacy == "" && withoutLine == step.Imported {
+			visible = append(visible, step)
+			continue
+		}
 		if step.Job != previous.Job || !step.JobSubmittedAt.Equal(previous.JobSubmittedAt) {
 			job, err := s.jobOf(ctx, &step, archive)
 			if err != nil {
 				return nil, err
 			}
-			previous, owned = step, job != nil && v.owns(job)
+			previous = step
+			inFull = privacy == "" || (job != nil && v.owns(job))
+			readsScript = job != nil && v.readsScript(job)
 		}
-		if !owned {
+		if !readsScript {
+			step.Imported = withoutLine
+		}
+		if !inFull {
 			step.Name, step.Message, step.Imported = "", "", step.Imported.Resources()
 		}
-		if owned || privacy == core.OthersRedacted {
+		if inFull || privacy == core.OthersRedacted {
 			visible = append(visible, step)
 		}
 	}

@@ -54,3 +54,10 @@ func TestWhatBecomesOfAnUnknownUsersJob(t *testing.T) {
 		}
 	}
 }
+
+func TestNodesKnowAJobByItsLaunchName(t *testing.T) {
+	job := &core.Job{Spec: &core.JobSpec{Name: "../key", Origin: &core.Origin{LaunchName: "own"}}}
+	if name := launchedJob(job).GetSpec().GetName(); name != "own" {
+		t.Errorf("the name is %q", name)
+	}
+}

@@ -39,3 +39,14 @@ func (v *View) InactiveJobTables() (inactive []InactiveTables) {
 func (v *View) WithScrontab(job *core.Job, payload *core.Payload) *core.Payload {
 	return jobtables.WithText(v.JobTable(job.Spec.User, jobtables.Scrontab), job.ID, payload)
 }
+
+// OverwritesUnseenTable reports whether a job is from the scrontab command of 0.5.0, and would replace a table that this
+// command cannot read: it finds a table only through the job of an enabled entry. A table that it has removed is no loss.
+func (v *View) OverwritesUnseenTable(job *core.Submission) bool {
+	if !jobtables.IsFromOlderCommand(job) {
+		return false
+	}
+	table := v.JobTable(job.Spec.User, jobtables.Scrontab)
+	wasSeen := func(e core.TableEntry) bool { return e.Withdrawn || (!e.Disabled && v.Job(e.Job) != nil) }
+	return table != nil && !slices.ContainsFunc(table.Entries, wasSeen)
+}

@@ -2819,6 +2819,7 @@ func decodeRecordBackup(v *core.RecordBackup, m *RecordBackup) {
 	v.Interval = toNanoseconds(m.IntervalNanoseconds)
 	v.Records = m.Records
 	v.Failure = m.Failure
+	v.Refused = m.Refused
 }
 
 func decodeRecordCertificate(v *core.RecordCertificate, m *RecordCertificate) {
@@ -3465,6 +3466,7 @@ func decodeTableEntry(v *core.TableEntry, m *TableEntry) (err error) {
 	if err = decodeSubmission(&v.Submission, m.Submission); err != nil {
 		return err
 	}
+	v.Withdrawn = m.Withdrawn
 	return nil
 }
 
@@ -5043,6 +5045,7 @@ func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {
 	m.IntervalNanoseconds = fromNanoseconds(v.Interval)
 	m.Records = v.Records
 	m.Failure = v.Failure
+	m.Refused = v.Refused
 }
 
 func encodeRecordCertificate(m *RecordCertificate, v *core.RecordCertificate) {
@@ -5557,6 +5560,7 @@ func encodeTableEntry(m *TableEntry, v *core.TableEntry) {
 	m.Disabled = v.Disabled
 	m.Submission = new(Submission)
 	encodeSubmission(m.Submission, &v.Submission)
+	m.Withdrawn = v.Withdrawn
 }
 
 func encodeTaskCount(m *TaskCount, v *core.TaskCount) {

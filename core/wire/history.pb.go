@@ -988,6 +988,86 @@ func (x *StoredJobSteps) GetSteps() [][]byte {
 	return nil
 }
 
+type PurgeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeRequest) Reset() {
+	*x = PurgeRequest{}
+	mi := &file_core_wire_history_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeRequest) ProtoMessage() {}
+
+func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_history_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
+func (*PurgeRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_history_proto_rawDescGZIP(), []int{17}
+}
+
+type PurgeResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Deleted       uint64                 `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"` // the most on any controller
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeResponse) Reset() {
+	*x = PurgeResponse{}
+	mi := &file_core_wire_history_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeResponse) ProtoMessage() {}
+
+func (x *PurgeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_history_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeResponse.ProtoReflect.Descriptor instead.
+func (*PurgeResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_history_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *PurgeResponse) GetDeleted() uint64 {
+	if x != nil {
+		return x.Deleted
+	}
+	return 0
+}
+
 var File_core_wire_history_proto protoreflect.FileDescriptor
 
 const file_core_wire_history_proto_rawDesc = "" +
@@ -1053,7 +1133,10 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\x06digest\x18\x06 \x01(\rR\x06digest\x12\x10\n" +
 	"\x03job\x18\a \x01(\fR\x03job\"&\n" +
 	"\x0eStoredJobSteps\x12\x14\n" +
-	"\x05steps\x18\x01 \x03(\fR\x05steps2\xdc\x03\n" +
+	"\x05steps\x18\x01 \x03(\fR\x05steps\"\x0e\n" +
+	"\fPurgeRequest\")\n" +
+	"\rPurgeResponse\x12\x18\n" +
+	"\adeleted\x18\x01 \x01(\x04R\adeleted2\xdc\x03\n" +
 	"\x0eHistoryService\x126\n" +
 	"\x06Script\x12\x17.rowel.v1.ScriptRequest\x1a\x13.rowel.v1.JobScript\x12G\n" +
 	"\n" +
@@ -1063,7 +1146,10 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\vListBatches\x12\x1c.rowel.v1.ListBatchesRequest\x1a\x1d.rowel.v1.ListBatchesResponse\x12<\n" +
 	"\bGetBatch\x12\x19.rowel.v1.GetBatchRequest\x1a\x15.rowel.v1.ImportBatch\x12G\n" +
 	"\n" +
-	"GetScripts\x12\x1b.rowel.v1.GetScriptsRequest\x1a\x1c.rowel.v1.GetScriptsResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"GetScripts\x12\x1b.rowel.v1.GetScriptsRequest\x1a\x1c.rowel.v1.GetScriptsResponse2\x9a\x01\n" +
+	"\x13HistoryPurgeService\x12?\n" +
+	"\fEnvironments\x12\x16.rowel.v1.PurgeRequest\x1a\x17.rowel.v1.PurgeResponse\x12B\n" +
+	"\x0fOwnEnvironments\x12\x16.rowel.v1.PurgeRequest\x1a\x17.rowel.v1.PurgeResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_history_proto_rawDescOnce sync.Once
@@ -1078,7 +1164,7 @@ func file_core_wire_history_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_history_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+	file_core_wire_history_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 	file_core_wire_history_proto_goTypes  = []any{
 		(*ScriptRequest)(nil),         // 0: rowel.v1.ScriptRequest
 		(*JobScript)(nil),             // 1: rowel.v1.JobScript
@@ -1097,24 +1183,26 @@ var (
 		(*StoredJobs)(nil),            // 14: rowel.v1.StoredJobs
 		(*StoredJob)(nil),             // 15: rowel.v1.StoredJob
 		(*StoredJobSteps)(nil),        // 16: rowel.v1.StoredJobSteps
-		(*JobRef)(nil),                // 17: rowel.v1.JobRef
-		(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
-		(*StepRecord)(nil),            // 19: rowel.v1.StepRecord
-		(*Job)(nil),                   // 20: rowel.v1.Job
+		(*PurgeRequest)(nil),          // 17: rowel.v1.PurgeRequest
+		(*PurgeResponse)(nil),         // 18: rowel.v1.PurgeResponse
+		(*JobRef)(nil),                // 19: rowel.v1.JobRef
+		(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+		(*StepRecord)(nil),            // 21: rowel.v1.StepRecord
+		(*Job)(nil),                   // 22: rowel.v1.Job
 	}
 )
 
 var file_core_wire_history_proto_depIdxs = []int32{
-	17, // 0: rowel.v1.ScriptRequest.ref:type_name -> rowel.v1.JobRef
-	18, // 1: rowel.v1.ScriptRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	19, // 0: rowel.v1.ScriptRequest.ref:type_name -> rowel.v1.JobRef
+	20, // 1: rowel.v1.ScriptRequest.submitted_at:type_name -> google.protobuf.Timestamp
 	2,  // 2: rowel.v1.PlanImportRequest.keys:type_name -> rowel.v1.JobKey
 	3,  // 3: rowel.v1.PlanImportResponse.imported:type_name -> rowel.v1.ImportPeriod
 	7,  // 4: rowel.v1.ImportBatch.jobs:type_name -> rowel.v1.ImportedJob
 	3,  // 5: rowel.v1.ImportBatch.imported:type_name -> rowel.v1.ImportPeriod
 	7,  // 6: rowel.v1.ImportBatch.own:type_name -> rowel.v1.ImportedJob
-	19, // 7: rowel.v1.ImportBatch.own_steps:type_name -> rowel.v1.StepRecord
-	20, // 8: rowel.v1.ImportedJob.job:type_name -> rowel.v1.Job
-	19, // 9: rowel.v1.ImportedJob.steps:type_name -> rowel.v1.StepRecord
+	21, // 7: rowel.v1.ImportBatch.own_steps:type_name -> rowel.v1.StepRecord
+	22, // 8: rowel.v1.ImportedJob.job:type_name -> rowel.v1.Job
+	21, // 9: rowel.v1.ImportedJob.steps:type_name -> rowel.v1.StepRecord
 	1,  // 10: rowel.v1.ImportedJob.script:type_name -> rowel.v1.JobScript
 	3,  // 11: rowel.v1.ListBatchesResponse.imported:type_name -> rowel.v1.ImportPeriod
 	2,  // 12: rowel.v1.GetScriptsRequest.keys:type_name -> rowel.v1.JobKey
@@ -1127,15 +1215,19 @@ var file_core_wire_history_proto_depIdxs = []int32{
 	9,  // 19: rowel.v1.HistoryService.ListBatches:input_type -> rowel.v1.ListBatchesRequest
 	11, // 20: rowel.v1.HistoryService.GetBatch:input_type -> rowel.v1.GetBatchRequest
 	12, // 21: rowel.v1.HistoryService.GetScripts:input_type -> rowel.v1.GetScriptsRequest
-	1,  // 22: rowel.v1.HistoryService.Script:output_type -> rowel.v1.JobScript
-	5,  // 23: rowel.v1.HistoryService.PlanImport:output_type -> rowel.v1.PlanImportResponse
-	8,  // 24: rowel.v1.HistoryService.Import:output_type -> rowel.v1.ImportResponse
-	8,  // 25: rowel.v1.HistoryService.PutBatch:output_type -> rowel.v1.ImportResponse
-	10, // 26: rowel.v1.HistoryService.ListBatches:output_type -> rowel.v1.ListBatchesResponse
-	6,  // 27: rowel.v1.HistoryService.GetBatch:output_type -> rowel.v1.ImportBatch
-	13, // 28: rowel.v1.HistoryService.GetScripts:output_type -> rowel.v1.GetScriptsResponse
-	22, // [22:29] is the sub-list for method output_type
-	15, // [15:22] is the sub-list for method input_type
+	17, // 22: rowel.v1.HistoryPurgeService.Environments:input_type -> rowel.v1.PurgeRequest
+	17, // 23: rowel.v1.HistoryPurgeService.OwnEnvironments:input_type -> rowel.v1.PurgeRequest
+	1,  // 24: rowel.v1.HistoryService.Script:output_type -> rowel.v1.JobScript
+	5,  // 25: rowel.v1.HistoryService.PlanImport:output_type -> rowel.v1.PlanImportResponse
+	8,  // 26: rowel.v1.HistoryService.Import:output_type -> rowel.v1.ImportResponse
+	8,  // 27: rowel.v1.HistoryService.PutBatch:output_type -> rowel.v1.ImportResponse
+	10, // 28: rowel.v1.HistoryService.ListBatches:output_type -> rowel.v1.ListBatchesResponse
+	6,  // 29: rowel.v1.HistoryService.GetBatch:output_type -> rowel.v1.ImportBatch
+	13, // 30: rowel.v1.HistoryService.GetScripts:output_type -> rowel.v1.GetScriptsResponse
+	18, // 31: rowel.v1.HistoryPurgeService.Environments:output_type -> rowel.v1.PurgeResponse
+	18, // 32: rowel.v1.HistoryPurgeService.OwnEnvironments:output_type -> rowel.v1.PurgeResponse
+	24, // [24:33] is the sub-list for method output_type
+	15, // [15:24] is the sub-list for method input_type
 	15, // [15:15] is the sub-list for extension type_name
 	15, // [15:15] is the sub-list for extension extendee
 	0,  // [0:15] is the sub-list for field type_name
@@ -1154,9 +1246,9 @@ func file_core_wire_history_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_history_proto_rawDesc), len(file_core_wire_history_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_core_wire_history_proto_goTypes,
 		DependencyIndexes: file_core_wire_history_proto_depIdxs,

@@ -1654,6 +1654,7 @@ type TableEntry struct {
 	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`           // its latest job; 0: none
 	Disabled      bool                   `protobuf:"varint,3,opt,name=disabled,proto3" json:"disabled,omitempty"` // its job was cancelled
 	Submission    *Submission            `protobuf:"bytes,4,opt,name=submission,proto3" json:"submission,omitempty"`
+	Withdrawn     bool                   `protobuf:"varint,10,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // its job was forbidden to recur before it was disabled
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1714,6 +1715,13 @@ func (x *TableEntry) GetSubmission() *Submission {
 		return x.Submission
 	}
 	return nil
+}
+
+func (x *TableEntry) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
 }
 
 type PutJobTable struct {
@@ -5122,6 +5130,7 @@ type RecordBackup struct {
 	IntervalNanoseconds int64                  `protobuf:"varint,2,opt,name=interval_nanoseconds,json=intervalNanoseconds,proto3" json:"interval_nanoseconds,omitempty"` // 0: backups are no longer expected
 	Records             uint64                 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`                                                    // of the history
 	Failure             string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`                                                     // empty: it was saved
+	Refused             bool                   `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`                                                    // the cluster has refused the backup; the schedule stays as it is
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -5182,6 +5191,13 @@ func (x *RecordBackup) GetFailure() string {
 		return x.Failure
 	}
 	return ""
+}
+
+func (x *RecordBackup) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
 }
 
 // The outcomes of the scheduled backups.
@@ -7158,7 +7174,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"automation\x18\x02 \x01(\tR\n" +
 	"automation\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\fR\x04text\x12.\n" +
-	"\aentries\x18\x04 \x03(\v2\x14.rowel.v1.TableEntryR\aentries\"\x84\x01\n" +
+	"\aentries\x18\x04 \x03(\v2\x14.rowel.v1.TableEntryR\aentries\"\xa2\x01\n" +
 	"\n" +
 	"TableEntry\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\rR\x04line\x12\x10\n" +
@@ -7166,7 +7182,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bdisabled\x18\x03 \x01(\bR\bdisabled\x124\n" +
 	"\n" +
 	"submission\x18\x04 \x01(\v2\x14.rowel.v1.SubmissionR\n" +
-	"submission\"\x95\x01\n" +
+	"submission\x12\x1c\n" +
+	"\twithdrawn\x18\n" +
+	" \x01(\bR\twithdrawn\"\x95\x01\n" +
 	"\vPutJobTable\x12(\n" +
 	"\x05table\x18\x01 \x01(\v2\x12.rowel.v1.JobTableR\x05table\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
@@ -7463,12 +7481,13 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x14\n" +
 	"\x05rerun\x18\x03 \x01(\bR\x05rerun\x129\n" +
 	"\n" +
-	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\"\x89\x01\n" +
+	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\"\xa3\x01\n" +
 	"\fRecordBackup\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x121\n" +
 	"\x14interval_nanoseconds\x18\x02 \x01(\x03R\x13intervalNanoseconds\x12\x18\n" +
 	"\arecords\x18\x03 \x01(\x04R\arecords\x12\x18\n" +
-	"\afailure\x18\x04 \x01(\tR\afailure\"\xdc\x02\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\x12\x18\n" +
+	"\arefused\x18\x05 \x01(\bR\arefused\"\xdc\x02\n" +
 	"\fBackupStatus\x121\n" +
 	"\x14interval_nanoseconds\x18\x01 \x01(\x03R\x13intervalNanoseconds\x125\n" +
 	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x18\n" +

@@ -288,6 +288,7 @@ func (x *RestoreEffect) GetName() string {
 type SaveSnapshotRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"`
+	AnyFormat     bool                   `protobuf:"varint,2,opt,name=any_format,json=anyFormat,proto3" json:"any_format,omitempty"` // the client keeps a snapshot that is newer than itself; Rowel's Go client is refused without it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +326,13 @@ func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
 func (x *SaveSnapshotRequest) GetStale() bool {
 	if x != nil {
 		return x.Stale
+	}
+	return false
+}
+
+func (x *SaveSnapshotRequest) GetAnyFormat() bool {
+	if x != nil {
+		return x.AnyFormat
 	}
 	return false
 }
@@ -656,9 +664,11 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\x06effect\x18\x01 \x01(\tR\x06effect\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x12\n" +
-	"\x04name\x18\x04 \x01(\tR\x04name\"+\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\"J\n" +
 	"\x13SaveSnapshotRequest\x12\x14\n" +
-	"\x05stale\x18\x01 \x01(\bR\x05stale\"J\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x1d\n" +
+	"\n" +
+	"any_format\x18\x02 \x01(\bR\tanyFormat\"J\n" +
 	"\x14SaveSnapshotResponse\x12\x14\n" +
 	"\x04size\x18\x01 \x01(\x04H\x00R\x04size\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\x06\n" +

@@ -584,6 +584,14 @@ func callHistoryImport(ctx context.Context, c *Client, request *wire.ImportBatch
 	return response, err
 }
 
+func callHistoryPurgeEnvironments(ctx context.Context, c *Client, request *wire.PurgeRequest) (response *wire.PurgeResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.HistoryPurgeServiceEnvironmentsProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.HistoryPurgeService().Environments(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
 func callJobTableGet(ctx context.Context, c *Client, request *wire.GetJobTableRequest) (response *wire.GetJobTableResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.JobTableServiceGetProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.JobTableService().Get(ctx, connect.NewRequest(request)))

@@ -19,7 +19,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, stale bool, begin func(size i
 	return call(ctx, c, func(ctx context.Context, e *endpoint) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		from, err := e.SnapshotService().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale}))
+		from, err := e.SnapshotService().Save(ctx, connect.NewRequest(&wire.SaveSnapshotRequest{Stale: stale, AnyFormat: true}))
 		if err != nil {
 			return err
 		}

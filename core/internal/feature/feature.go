@@ -106,6 +106,9 @@ const (
 
 // Since release 0.6.0.
 const (
-	LaunchNames   = 9 // a rename can leave the name in a job's paths and variables as it is
-	UserSpellings = 9 // user names are resolved where they enter, and can have the characters of directories' names
+	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
+	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
+	LaunchNames          = 9 // a rename can leave the name in a job's paths and variables as it is
+	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names
+	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn
 )

@@ -12,6 +12,7 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
+
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -25,6 +26,8 @@ const _ = connect.IsAtLeastVersion1_13_0
 const (
 	// HistoryServiceName is the fully-qualified name of the HistoryService service.
 	HistoryServiceName = "rowel.v1.HistoryService"
+	// HistoryPurgeServiceName is the fully-qualified name of the HistoryPurgeService service.
+	HistoryPurgeServiceName = "rowel.v1.HistoryPurgeService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -52,6 +55,12 @@ const (
 	// HistoryServiceGetScriptsProcedure is the fully-qualified name of the HistoryService's GetScripts
 	// RPC.
 	HistoryServiceGetScriptsProcedure = "/rowel.v1.HistoryService/GetScripts"
+	// HistoryPurgeServiceEnvironmentsProcedure is the fully-qualified name of the HistoryPurgeService's
+	// Environments RPC.
+	HistoryPurgeServiceEnvironmentsProcedure = "/rowel.v1.HistoryPurgeService/Environments"
+	// HistoryPurgeServiceOwnEnvironmentsProcedure is the fully-qualified name of the
+	// HistoryPurgeService's OwnEnvironments RPC.
+	HistoryPurgeServiceOwnEnvironmentsProcedure = "/rowel.v1.HistoryPurgeService/OwnEnvironments"
 )
 
 // HistoryServiceClient is a client for the rowel.v1.HistoryService service.
@@ -292,4 +301,104 @@ func (UnimplementedHistoryServiceHandler) GetBatch(context.Context, *connect.Req
 
 func (UnimplementedHistoryServiceHandler) GetScripts(context.Context, *connect.Request[wire.GetScriptsRequest]) (*connect.Response[wire.GetScriptsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.HistoryService.GetScripts is not implemented"))
+}
+
+// HistoryPurgeServiceClient is a client for the rowel.v1.HistoryPurgeService service.
+type HistoryPurgeServiceClient interface {
+	// Environments deletes on every controller the environments that release 0.6.0 has kept for reruns of failed jobs.
+	Environments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error)
+	// OwnEnvironments does so on this controller alone.
+	OwnEnvironments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error)
+}
+
+// NewHistoryPurgeServiceClient constructs a client for the rowel.v1.HistoryPurgeService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewHistoryPurgeServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) HistoryPurgeServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	historyPurgeServiceMethods := wire.File_core_wire_history_proto.Services().ByName("HistoryPurgeService").Methods()
+	return &historyPurgeServiceClient{
+		environments: connect.NewClient[wire.PurgeRequest, wire.PurgeResponse](
+			httpClient,
+			baseURL+HistoryPurgeServiceEnvironmentsProcedure,
+			connect.WithSchema(historyPurgeServiceMethods.ByName("Environments")),
+			connect.WithClientOptions(opts...),
+		),
+		ownEnvironments: connect.NewClient[wire.PurgeRequest, wire.PurgeResponse](
+			httpClient,
+			baseURL+HistoryPurgeServiceOwnEnvironmentsProcedure,
+			connect.WithSchema(historyPurgeServiceMethods.ByName("OwnEnvironments")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// historyPurgeServiceClient implements HistoryPurgeServiceClient.
+type historyPurgeServiceClient struct {
+	environments    *connect.Client[wire.PurgeRequest, wire.PurgeResponse]
+	ownEnvironments *connect.Client[wire.PurgeRequest, wire.PurgeResponse]
+}
+
+// Environments calls rowel.v1.HistoryPurgeService.Environments.
+func (c *historyPurgeServiceClient) Environments(ctx context.Context, req *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error) {
+	return c.environments.CallUnary(ctx, req)
+}
+
+// OwnEnvironments calls rowel.v1.HistoryPurgeService.OwnEnvironments.
+func (c *historyPurgeServiceClient) OwnEnvironments(ctx context.Context, req *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error) {
+	return c.ownEnvironments.CallUnary(ctx, req)
+}
+
+// HistoryPurgeServiceHandler is an implementation of the rowel.v1.HistoryPurgeService service.
+type HistoryPurgeServiceHandler interface {
+	// Environments deletes on every controller the environments that release 0.6.0 has kept for reruns of failed jobs.
+	Environments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error)
+	// OwnEnvironments does so on this controller alone.
+	OwnEnvironments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error)
+}
+
+// NewHistoryPurgeServiceHandler builds an HTTP handler from the service implementation. It returns
+// the path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewHistoryPurgeServiceHandler(svc HistoryPurgeServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	historyPurgeServiceMethods := wire.File_core_wire_history_proto.Services().ByName("HistoryPurgeService").Methods()
+	historyPurgeServiceEnvironmentsHandler := connect.NewUnaryHandler(
+		HistoryPurgeServiceEnvironmentsProcedure,
+		svc.Environments,
+		connect.WithSchema(historyPurgeServiceMethods.ByName("Environments")),
+		connect.WithHandlerOptions(opts...),
+	)
+	historyPurgeServiceOwnEnvironmentsHandler := connect.NewUnaryHandler(
+		HistoryPurgeServiceOwnEnvironmentsProcedure,
+		svc.OwnEnvironments,
+		connect.WithSchema(historyPurgeServiceMethods.ByName("OwnEnvironments")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.HistoryPurgeService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case HistoryPurgeServiceEnvironmentsProcedure:
+			historyPurgeServiceEnvironmentsHandler.ServeHTTP(w, r)
+		case HistoryPurgeServiceOwnEnvironmentsProcedure:
+			historyPurgeServiceOwnEnvironmentsHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedHistoryPurgeServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedHistoryPurgeServiceHandler struct{}
+
+func (UnimplementedHistoryPurgeServiceHandler) Environments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.HistoryPurgeService.Environments is not implemented"))
+}
+
+func (UnimplementedHistoryPurgeServiceHandler) OwnEnvironments(context.Context, *connect.Request[wire.PurgeRequest]) (*connect.Response[wire.PurgeResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.HistoryPurgeService.OwnEnvironments is not implemented"))
 }

@@ -26,6 +26,7 @@ type Clients struct {
 	StatisticsService   func() wireconnect.StatisticsServiceClient
 	CycleService        func() wireconnect.CycleServiceClient
 	HistoryService      func() wireconnect.HistoryServiceClient
+	HistoryPurgeService func() wireconnect.HistoryPurgeServiceClient
 	JobTableService     func() wireconnect.JobTableServiceClient
 	NodeDetailService   func() wireconnect.NodeDetailServiceClient
 	PluginService       func() wireconnect.PluginServiceClient
@@ -60,6 +61,7 @@ func newClients(e *endpoint) Clients {
 		StatisticsService:   lazily(wireconnect.NewStatisticsServiceClient, e, wireconnect.StatisticsServiceName),
 		CycleService:        lazily(wireconnect.NewCycleServiceClient, e, wireconnect.CycleServiceName),
 		HistoryService:      lazily(wireconnect.NewHistoryServiceClient, e, wireconnect.HistoryServiceName),
+		HistoryPurgeService: lazily(wireconnect.NewHistoryPurgeServiceClient, e, wireconnect.HistoryPurgeServiceName),
 		JobTableService:     lazily(wireconnect.NewJobTableServiceClient, e, wireconnect.JobTableServiceName),
 		NodeDetailService:   lazily(wireconnect.NewNodeDetailServiceClient, e, wireconnect.NodeDetailServiceName),
 		PluginService:       lazily(wireconnect.NewPluginServiceClient, e, wireconnect.PluginServiceName),

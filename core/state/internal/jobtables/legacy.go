@@ -68,6 +68,12 @@ func (k *Keeper) AdoptScrontab(submitted core.Submitted) {
 	}
 }
 
+// IsFromOlderCommand reports whether AdoptScrontab would replace a table for a submission.
+func IsFromOlderCommand(submission *core.Submission) bool {
+	job := &core.Job{Spec: &submission.Spec}
+	return hintOf(job, scrontabLine) != "" && recurs(job) && bytes.Contains(submission.Payload.Script, scrontabMark())
+}
+
 func recurs(job *core.Job) bool {
 	return hintOf(job, Scrontab) != "" && !job.Spec.NoRequeue && job.ArrayID == 0 && job.HetLeader() == 0
 }

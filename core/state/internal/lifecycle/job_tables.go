@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -22,7 +23,11 @@ func StopRecurring(job *core.Job) {
 func (j *Jobs) disableTableEntry(job *core.Job) {
 	if table, at := j.TableEntryOf(job); table != nil {
 		table = db.CopyJobTable(table)
-		table.Entries[at].Disabled = true
+		entry := &table.Entries[at]
+		if j.Has(feature.WithdrawnEntries) {
+			entry.Withdrawn = job.Spec.NoRequeue
+		}
+		entry.Disabled = true
 		db.JobTables.Put(j.Txn, table)
 		StopRecurring(job)
 	}

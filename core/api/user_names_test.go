@@ -1,0 +1,148 @@
+package api
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+const (
+	annsName = "Ann@ad.example.org"
+	annsUID  = 7100
+)
+
+var annsSpellings = []string{annsName, "ann", "ann@ad.example.org", `AD\Ann Lee`}
+
+// withDirectory has one user with several names, and another whose name looks like hers.
+func withDirectory(t *testing.T) *fixture {
+	f := newFixture(t)
+	names := f.server.fakeNames()
+	names.add(annsName, annsUID)
+	names.add("ANN", annsUID+1)
+	for _, name := range annsSpellings {
+		names.byName.set(name, nameservice.User{Name: name, UID: annsUID, GID: annsUID}, nil)
+	}
+	return f
+}
+
+func (f *fixture) loseAnn() {
+	for _, name := range annsSpellings {
+		f.server.fakeNames().fail(name, annsUID, account{}, errNoSuchUser)
+	}
+}
+
+func inPhysics(names ...string) (users []core.User) {
+	for _, name := range names {
+		users = append(users, core.User{Name: name, Accounts: []core.Membership{{Account: "physics"}}})
+	}
+	return users
+}
+
+func ofAnnAs(name string) jobChange { return func(s *core.JobSpec) { s.User, s.UID = name, annsUID } }
+
+func TestUserHasOneNameByEveryRoute(t *testing.T) {
+	for want, users := range map[string][]core.User{annsName: inPhysics("ANN", annsName), "ann": inPhysics("ANN", "ann")} {
+		f := withDirectory(t)
+		f.respecify(func(s *core.ClusterSpec) { s.Users = users })
+		node := f.job(f.running(ofAnnAs(want))).BatchHost()
+		same(t, "on the socket", f.server.accountOf(annsUID).name, want)
+		same(t, "her namesake", f.server.userIdentity("ANN").User, "ANN")
+		for _, name := range annsSpellings {
+			claim := rpc.NodeCaller{Node: node, User: name, UID: annsUID}
+			byRoot, byAdmin := core.JobSpec{User: name, UID: annsUID}, core.JobSpec{User: name, UID: core.DelegatedUID}
+			must(t, f.server.setJobOwner(identity{SubmitsForAnyone: true}, &byRoot))
+			must(t, f.server.setJobOwner(asAdmin, &byAdmin))
+			got := []string{
+				f.server.userIdentity(name).User, byRoot.User, byAdmin.User,
+				valueOf(f.server.claimedUser(claim, cluster.LoginNode)).User,
+				valueOf(f.server.claimedUser(claim, cluster.ComputeNode)).User,
+			}
+			sameList(t, name, got, want, want, want, want, want)
+		}
+	}
+}
+
+func TestAppliedNamesAreResolvedAndSurviveAnOutage(t *testing.T) {
+	f := withDirectory(t)
+	file := f.spec()
+	file.Users, file.Rights.Operators = inPhysics("ann", "future"), []string{`AD\Ann Lee`}
+	apply := func() *wire.ReplaceSpecResponse {
+		_, seen := f.view().Spec()
+		q := &wire.ReplaceSpecRequest{Spec: valueOf(wire.FromClusterSpec(&file)), Seen: seen, FeatureLevel: wire.FeatureLevel}
+		return valueOf(ask(asAdmin, specService{f.server}.Replace, q))
+	}
+	apply()
+	sameList(t, "the names", new(f.spec()).UserNames(), annsName, "carol", "future")
+
+	f.server.fakeNames().byName.set("ann", nameservice.User{}, errNoSuchUser)
+	same(t, "a name that is no longer hers", f.server.userIdentity("ann").Role, core.RoleUser)
+	f.loseAnn()
+	same(t, "unchanged in an outage", apply().GetUnchanged(), true)
+	same(t, "her role then", f.server.userIdentity("ann").Role, core.RoleOperator)
+}
+
+func TestEditCannotReplaceAUserThroughAnotherSpelling(t *testing.T) {
+	f := withDirectory(t)
+	add := func(names ...string) ([]string, error) {
+		after := core.ClusterSpec{Users: inPhysics(names...)}
+		err := f.server.resolveEditedUsers(t.Context(), f.view(), &core.ClusterSpec{}, &after)
+		same(t, "aliases", len(after.UserAliases), 0)
+		return after.UserNames(), err
+	}
+	sameList(t, "a new user", valueOf(add("ann", "future")), annsName, "future")
+	coded(t, "twice", errOf(add("ann", "ann@ad.example.org")), "user_spelling_exists")
+	f.respecify(func(s *core.ClusterSpec) { s.Users = inPhysics(annsName) })
+	coded(t, "again", errOf(add("ann")), "user_spelling_exists")
+}
+
+func TestLeaderResolvesTheNamesOfAnEarlierRelease(t *testing.T) {
+	f := withDirectory(t)
+	f.respecify(func(s *core.ClusterSpec) {
+		s.Accounts[0].Coordinators = []string{"ann", annsName}
+		s.Partitions[0].Deny.Users = []string{"ann"}
+		s.Rights.Admins, s.Rights.Viewers = []string{"ann"}, []string{"ann@ad.example.org"}
+		s.Rights.FeedWriters = []core.FeedWriter{{User: "ann", Feeds: []string{"*"}}}
+	})
+	must(t, f.server.respellUsers(t.Context()))
+	must(t, f.server.respellUsers(t.Context()))
+	same(t, "edits", len(f.proposed), 1)
+	sameList(t, "the names", new(f.spec()).UserNames(), annsName, "ann@ad.example.org")
+	sameList(t, "coordinators", f.spec().Accounts[0].Coordinators, annsName)
+	same(t, "her role", f.server.userIdentity("ann").Role, core.RoleAdmin)
+	same(t, "a viewer's token", f.server.userIdentity("ann@ad.example.org").Role, core.RoleViewer)
+}
+
+func TestFilterFindsJobsUnderEverySpelling(t *testing.T) {
+	f := withDirectory(t)
+	ids := []core.JobID{f.pending(ofAnnAs(annsName)), f.pending(ofAnnAs("ann"))}
+	namesake := f.pending(func(s *core.JobSpec) { s.User = "ANN" })
+	list := func(name string) []core.JobID {
+		return idsOf(valueOf(ask(asAdmin, jobService{f.server}.List, &wire.ListJobsRequest{Users: []string{name}})).GetJobs())
+	}
+	for _, name := range annsSpellings {
+		sameList(t, name, list(name), ids...)
+	}
+	sameList(t, "her namesake", list("ANN"), namesake)
+}
+
+func TestTableUnderAnEarlierSpellingIsReplaced(t *testing.T) {
+	f := withDirectory(t)
+	f.activate(core.PluginAutomation, "cron", "action:requeue_finished")
+	f.must(core.PutJobTable{Table: core.JobTable{User: "ann", Automation: "cron", Text: []byte("old")}})
+	ann, tables := f.server.userIdentity(annsName), jobTableService{f.server}
+	same(t, "read", string(valueOf(ask(ann, tables.Get, &wire.GetJobTableRequest{Automation: "cron"})).GetTable().GetText()), "old")
+	valueOf(ask(ann, tables.Put, &wire.PutJobTableRequest{Table: &wire.JobTable{User: "ann", Automation: "cron", Text: []byte("new")}}))
+	sameList(t, "stored", []bool{f.view().JobTable("ann", "cron") != nil, f.view().JobTable(annsName, "cron") != nil}, false, true)
+}
+
+func TestNamesOfRootAndOfAMixedClusterStayApart(t *testing.T) {
+	f := withDirectory(t)
+	f.server.fakeNames().byName.set("toor", nameservice.User{Name: "toor"}, nil)
+	same(t, "UID 0", f.server.userIdentity("toor").User, "toor")
+	f.atLevel(8)
+	same(t, "at level 8", f.server.userIdentity("ann").User, "ann")
+}
