@@ -22,7 +22,8 @@ type Field[T any] struct {
 	Aliases []string         // further names
 	Compare func(a, b T) int // sort order; nil: by Value, with numbers compared as numbers
 
-	// UserText marks values that users choose, such as a job name. Delimiters in them are printed as "_".
+	// UserText marks values that users choose, such as a job name. Delimiters in them are printed as "_", unless the
+	// value ends the line.
 	UserText bool
 
 	Overflow Overflow

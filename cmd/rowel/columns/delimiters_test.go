@@ -15,9 +15,9 @@ func nameFields() []Field[string] {
 
 func TestUserTextHasNoDelimiters(t *testing.T) {
 	for format, want := range map[string]string{
-		"%j": "a b,c|d/e?", "%j,%N": "a b_c|d/e?,n[1,3]", "%N|%j": "n[1,3]|a b,c_d/e?", "%j %N": "a_b,c|d/e? n[1,3]",
+		"%j": "a b,c|d/e?", "%j,%N": "a b_c|d/e?,n[1,3]", "%N|%j": "n[1,3]|a b,c|d/e?", "%j %N": "a_b,c|d/e? n[1,3]",
 		"%N %j": "n[1,3] a b,c|d/e?", "%3j %N": "a b n[1,3]", "%j/%N.out": "a b,c|d/e?/n[1,3].out",
-		"%all": "a b,c_d/e?|n[1,3]",
+		"%all": "a b,c_d/e?|n[1,3]", "%N,%j|": "n[1,3],a b,c_d/e?|",
 	} {
 		layout, err := ParseLetters(nameFields(), format)
 		if err != nil {
@@ -27,6 +27,23 @@ func TestUserTextHasNoDelimiters(t *testing.T) {
 		if err := layout.Write(&b, []string{"a b,c|d/e\n"}, false); err != nil || b.String() != want+"\n" {
 			t.Errorf("%s: %q, %v; want %q", format, b.String(), err, want)
 		}
+	}
+}
+
+func TestLastColumnKeepsJSON(t *testing.T) {
+	const text = `{"a": [1,2], "b": "x|y"}`
+	records := []string{text + "\n\x1b\u009b"}
+	want := "n[1,3]," + text + "???\n"
+	layout, err := ParseLetters(nameFields(), "%N,%j")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var formatted, separated strings.Builder
+	if err := layout.Write(&formatted, records, false); err != nil || formatted.String() != want {
+		t.Errorf("formatted: %q, %v; want %q", formatted.String(), err, want)
+	}
+	if err := layout.WriteSeparated(&separated, records, false, ",", false); err != nil || separated.String() != want {
+		t.Errorf("separated: %q, %v; want %q", separated.String(), err, want)
 	}
 }
 

@@ -82,21 +82,25 @@ func appendSpaces(out []byte, n int) []byte {
 }
 
 // delimiters returns, for each column, the characters that would shift the columns if its value contained them:
-// the punctuation between the columns, except that of file names, and blanks where only blanks end the column.
+// the punctuation between the columns, except that of file names, and blanks where only blanks end the column. The last
+// column can shift no other, so it loses only the punctuation that closes it.
 func (l *Layout[T]) delimiters() []string {
-	punctuation := ""
+	punctuation, closing := "", ""
 	for _, c := range l.columns {
-		punctuation += strings.Map(func(r rune) rune {
+		closing = strings.Map(func(r rune) rune {
 			if unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune(" /._-", r) {
 				return -1
 			}
 			return r
 		}, c.after)
+		punctuation += closing
 	}
 	sets := make([]string, len(l.columns))
 	for i, c := range l.columns {
 		sets[i] = punctuation
-		if c.width == 0 && i < len(l.columns)-1 && c.after != "" && strings.Trim(c.after, " ") == "" {
+		if i == len(l.columns)-1 {
+			sets[i] = closing
+		} else if c.width == 0 && c.after != "" && strings.Trim(c.after, " ") == "" {
 			sets[i] += " "
 		}
 	}
@@ -140,25 +144,27 @@ func (l *Layout[T]) WriteSeparated(w io.Writer, records []T, header bool, separa
 		end = separator + end
 	}
 	var b strings.Builder
-	row := func(cell func(c column[T]) string) {
+	row := func(cell func(c column[T], last bool) string) {
 		cells := make([]string, len(l.columns))
 		for i, c := range l.columns {
-			cells[i] = cell(c)
+			cells[i] = cell(c, i == len(cells)-1)
 		}
 		b.WriteString(strings.Join(cells, separator) + end)
 	}
 	if header {
-		row(func(c column[T]) string { return c.Title })
+		row(func(c column[T], _ bool) string { return c.Title })
 	}
 	delimiters := separator
 	if trimmed := strings.TrimSpace(separator); trimmed != "" {
 		delimiters = trimmed
 	}
-	if len(l.columns) == 1 && !closed {
-		delimiters = ""
-	}
 	for _, record := range records {
-		row(func(c column[T]) string { return c.cell(record, delimiters) })
+		row(func(c column[T], last bool) string {
+			if last && !closed {
+				return c.cell(record, "")
+			}
+			return c.cell(record, delimiters)
+		})
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
