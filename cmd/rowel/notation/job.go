@@ -53,7 +53,7 @@ func ParseJobs(text string) ([]core.JobRef, error) {
 	return refs, nil
 }
 
-// parseElements reads one job, or a set of elements.
+// parseElements reads one job, or a set of elements. It ignores the throttle that squeue prints, as in "7_[3-4%2]".
 func parseElements(text string) ([]core.JobRef, error) {
 	idText, set, isSet := strings.Cut(text, "_[")
 	if !isSet {
@@ -65,7 +65,7 @@ func parseElements(text string) ([]core.JobRef, error) {
 		return nil, err
 	}
 	array, err := core.ParseArray(strings.TrimSuffix(set, "]"))
-	if err != nil || !strings.HasSuffix(set, "]") || array.MaxAtOnce > 0 || ref.Offset != nil {
+	if err != nil || !strings.HasSuffix(set, "]") || ref.Offset != nil {
 		return nil, fmt.Errorf("invalid array range %.80q: use a form such as 7_[1-3,5]", text)
 	}
 	var refs []core.JobRef

@@ -21,7 +21,7 @@ func TestParseJobsReadsJobsElementsAndSets(t *testing.T) {
 }
 
 func TestParseJobsRefusesTheRest(t *testing.T) {
-	for _, text := range []string{"0", "-1", "x", "7_", "7_x", "7_-1", "7_[", "7_[]", "7_[3-1]", "7_[1-3%2]", "x_[1]", "7_[1", "7.batch", "18446744073709551616"} {
+	for _, text := range []string{"0", "-1", "x", "7_", "7_x", "7_-1", "7_[", "7_[]", "7_[3-1]", "7_[1-3%x]", "x_[1]", "7_[1", "7.batch", "18446744073709551616"} {
 		if refs, err := ParseJobs(text); err == nil {
 			t.Errorf("ParseJobs(%q) = %v, want an error", text, refs)
 		}
