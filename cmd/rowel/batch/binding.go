@@ -86,6 +86,24 @@ func bindingOptions() []Option {
 	}
 }
 
+// withoutOverriddenHint drops a --hint beside an option that places the tasks itself. Slurm does not even check its value.
+func withoutOverriddenHint(settings []Setting) []Setting {
+	if !slices.ContainsFunc(settings, overridesHint) {
+		return settings
+	}
+	return slices.DeleteFunc(slices.Clone(settings), func(s Setting) bool { return s.Option.Name == "hint" })
+}
+
+func overridesHint(s Setting) bool {
+	switch s.Option.Name {
+	case "ntasks-per-core", "threads-per-core", "extra-node-info":
+		return true
+	case "cpu-bind", "cpu_bind":
+		return !slices.Contains([]string{"", "v", "verbose", "q", "quiet"}, strings.ToLower(s.Value))
+	}
+	return false
+}
+
 func (r *Request) setThreadHint(text string) error {
 	if !slices.Contains([]string{"nomultithread", "multithread", "compute_bound", "memory_bound"}, text) {
 		return fmt.Errorf("invalid hint %.80q: use nomultithread, multithread, compute_bound or memory_bound", text)

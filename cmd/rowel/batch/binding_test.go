@@ -18,8 +18,11 @@ func TestLayoutOptionsShapeTheJob(t *testing.T) {
 	whole := core.CPULayout{ThreadsPerCore: 1}
 	for options, want := range map[string]shape{
 		"--hint=compute_bound":                           {1, "", whole},
-		"--hint=nomultithread --ntasks-per-core=1":       {1, "", whole},
-		"--threads-per-core=1 --hint=multithread":        {1, "", core.CPULayout{}},
+		"--ntasks-per-core=1 --hint=exclusive":           {1, "", core.CPULayout{ThreadsPerCore: 1, IdleThreadMemory: true}},
+		"--hint=nomultithread --ntasks-per-core=2":       {1, "", core.CPULayout{}},
+		"--hint=nomultithread --cpu-bind=cores":          {1, "", core.CPULayout{}},
+		"--hint=nomultithread --cpu-bind=verbose":        {1, "", whole},
+		"--threads-per-core=1 --hint=multithread":        {1, "", whole},
 		"-n4 --ntasks-per-core=2":                        {4, "", core.CPULayout{}},
 		"-N2 --sockets-per-node=2 --ntasks-per-socket=3": {12, "", core.CPULayout{Sockets: 2, TasksPerSocket: 3}},
 		"-B 2:2-4:1":                                    {4, "", core.CPULayout{Sockets: 2, CoresPerSocket: 2, ThreadsPerCore: 1}},

@@ -95,6 +95,7 @@ var rivals = [][2]string{
 
 // Apply takes over the options of one source, later ones over earlier ones.
 func (r *Request) Apply(settings []Setting) error {
+	settings = withoutOverriddenHint(settings)
 	r.applied = append(slices.Clip(r.applied), settings...)
 	given := map[string]bool{}
 	for _, s := range settings {
