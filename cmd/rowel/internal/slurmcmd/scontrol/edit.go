@@ -17,11 +17,15 @@ func takeReservation(list *[]assignment) (string, bool) {
 	return take(list, prefixes("reservationname", 3)...)
 }
 
+func isReservationWord(arg string) bool {
+	return slices.Contains(prefixes("reservationname", 3), strings.ToLower(arg))
+}
+
 // create adds nodes, a partition or a reservation. The kind may also stand alone, as in "create reservation Users=ann".
 func create(s *session, args []string) error {
 	reserves := false
 	list, err := parseAssignments(slices.DeleteFunc(slices.Clone(args), func(arg string) bool {
-		is := slices.Contains(prefixes("reservationname", 3), strings.ToLower(arg))
+		is := isReservationWord(arg)
 		reserves = reserves || is
 		return is || strings.EqualFold(arg, "partition")
 	}))

@@ -11,6 +11,10 @@ import (
 )
 
 func update(s *session, args []string) error {
+	kindStandsAlone := len(args) > 1 && isReservationWord(args[0]) && strings.Contains(args[1], "=")
+	if kindStandsAlone { // as in "update reservation Reservation=NAME"
+		return updateReservation(s, args[1:])
+	}
 	list, err := parseAssignments(args)
 	if err != nil {
 		return err
@@ -37,6 +41,18 @@ func update(s *session, args []string) error {
 		return s.edit(func(e *Editor) error { return e.updateExclusions(s.ctx(), list) })
 	}
 	return usagef("no valid entity in update command: give JobId, JobName, NodeName, PartitionName, ReservationName or SuspendExcNodes")
+}
+
+func updateReservation(s *session, args []string) error {
+	list, err := parseAssignments(args)
+	if err != nil {
+		return err
+	}
+	name, found := takeReservation(&list)
+	if !found {
+		return usagef("no reservation to update: give ReservationName=NAME")
+	}
+	return s.setReservation(name, list, false)
 }
 
 // jobKeys lists the keys of "update JobId=...", each with its flag of rowel update. An abbreviation means the first
