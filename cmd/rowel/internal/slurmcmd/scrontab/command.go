@@ -106,7 +106,9 @@ func (t Table) edit(c *cli.Context) error {
 			return fmt.Errorf("run the editor: %v; check VISUAL and EDITOR. Your text is in %s", err, path)
 		}
 		text, err := inputfile.Read(path, maxBytes)
-		if err == nil && (before != "" || string(text) != example) {
+		if err == nil && string(text) == cmp.Or(before, example) {
+			fmt.Fprintln(c.App.ErrWriter, "scrontab: No modification made")
+		} else if err == nil {
 			err = t.replace(c, text)
 		}
 		if err == nil {

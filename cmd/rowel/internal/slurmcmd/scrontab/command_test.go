@@ -182,6 +182,10 @@ func TestEditorRunsUntilTheTableIsAccepted(t *testing.T) {
 	}
 	s.has(later+"x\n", "1 x PD\n")
 
+	edit("true")
+	s.run("", "-e")
+	s.has(later+"x\n", "1 x PD\n")
+
 	edit(`echo wrong >>"$1"`)
 	s.fails("edit abandoned", "n\n", "-e")
 	if text, _ := os.ReadFile(left()[0]); string(text) != later+"x\nwrong\n" {
