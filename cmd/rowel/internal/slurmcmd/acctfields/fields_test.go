@@ -51,3 +51,23 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 		t.Errorf("an allocation has the step %s", records[0].ID())
 	}
 }
+
+func TestLackOfMemoryHasSlurmsExitCode(t *testing.T) {
+	job := &core.Job{
+		ID: 9, Attempt: 1, State: core.JobOutOfMemory, ExitCode: 137, Spec: &core.JobSpec{},
+		Placements: []core.Placement{{Node: "n1"}}, StartedAt: time.Unix(1000, 0),
+	}
+	o := &Options{HasSteps: true, Steps: []core.Step{
+		{StepKey: core.StepKey{Job: 9, Attempt: 1}, State: core.JobFailed, ExitCode: 3},
+		{StepKey: core.StepKey{Job: 9, Attempt: 1, ID: 1}, State: core.JobOutOfMemory, Signal: 9},
+	}}
+	layout, err := columns.ParseNames(o.Fields(), "jobid,exitcode,derivedexitcode", "%")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got strings.Builder
+	_ = layout.WriteSeparated(&got, append([]view.Record{{Job: job}}, view.StepRecords(job, o.Steps)...), false, "|", false)
+	if want := "9|0:125|0:125\n9.batch|0:125|\n9.0|3:0|\n9.1|0:125|\n"; got.String() != want {
+		t.Errorf("got\n%swant\n%s", &got, want)
+	}
+}

@@ -2,7 +2,6 @@ package acctfields
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"strconv"
 
@@ -55,8 +54,8 @@ func (o *Options) identity() []definition {
 		{name: "Restarts", width: 8, kind: number, job: func(j job) string { return view.Decimal(slurmjob.Of(j).Restarts()) }},
 		{
 			name: "ExitCode", width: 8, kind: word,
-			job:  func(j job) string { return exitCode(j.ExitCode, j.Signal) },
-			step: func(r step) string { return exitCode(r.Step.ExitCode, r.Step.Signal) },
+			job:  func(j job) string { return slurmjob.Of(j).Exit().String() },
+			step: func(r step) string { return slurmjob.StepExit(r.Step).String() },
 		},
 		{
 			name: "DerivedExitCode", width: 15, kind: word,
@@ -64,7 +63,7 @@ func (o *Options) identity() []definition {
 				if !o.HasSteps {
 					return ""
 				}
-				return exitCode(o.DerivedExit(j))
+				return o.DerivedExit(j).String()
 			},
 		},
 	}
@@ -89,19 +88,9 @@ func state(j job) string {
 	return j.State.String()
 }
 
-func exitCode(code, signal int32) string { return fmt.Sprintf("%d:%d", code, signal) }
-
-// DerivedExit returns the highest exit code of a job's steps, without its batch script, or else the highest signal.
-func (o *Options) DerivedExit(j *core.Job) (code, signal int32) {
-	for _, r := range view.StepRecords(j, o.Steps) {
-		if r.Step.ID <= core.InteractiveStep {
-			code, signal = max(code, r.Step.ExitCode), max(signal, r.Step.Signal)
-		}
-	}
-	if code != 0 {
-		return code, 0
-	}
-	return 0, signal
+// DerivedExit returns the exit status that a job's steps give it.
+func (o *Options) DerivedExit(j *core.Job) slurmjob.Status {
+	return slurmjob.DerivedExit(view.StepRecords(j, o.Steps))
 }
 
 // Flags names the scheduler that started a job. Rowel has only the main one.

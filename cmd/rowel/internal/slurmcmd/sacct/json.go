@@ -47,7 +47,7 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 	if acctfields.Flags(j) != "" {
 		flags = append(flags, "STARTED_ON_SCHEDULE")
 	}
-	code, signal := o.DerivedExit(j)
+	exit, derived := slurmjob.Of(j).Exit(), o.DerivedExit(j)
 	requested := slurmfmt.Requested(j)
 	job := object{
 		"job_id": j.ID, "name": s.Name, "user": s.User, "group": slurmfmt.GroupName(s.GID), "cluster": o.Cluster,
@@ -63,8 +63,8 @@ func jobJSON(j *core.Job, o *acctfields.Options) object {
 		"tres":             object{"allocated": slurmfmt.Allocated(j).JSON(), "requested": requested.JSON()},
 		"allocation_nodes": len(j.Placements), "nodes": acctfields.NodeList(j), "constraints": on.Constraint,
 		"licenses": on.Licenses, "priority": slurmfmt.Number(j.Priority), "hold": j.Held != core.NotHeld,
-		"exit_code":         slurmfmt.ExitCode(j.State, j.ExitCode, j.Signal),
-		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, code, signal),
+		"exit_code":         slurmfmt.ExitCode(j.State, exit.Code, exit.Signal),
+		"derived_exit_code": slurmfmt.ExitCode(core.JobCompleted, derived.Code, derived.Signal),
 		"kill_request_user": j.CancelledBy, "restart_cnt": slurmjob.Of(j).Restarts(), "flags": flags, "time": times,
 		"reservation": object{"id": 0, "name": on.Reservation}, "wckey": object{"wckey": on.WCKey, "flags": []string{}},
 		"submit_line": slurmjob.Of(j).SubmitLine(), "failed_node": j.Failed().Node,
@@ -103,9 +103,10 @@ func stepJSON(r view.Record, o *acctfields.Options) object {
 	times["start"], times["end"] = slurmfmt.Timestamp(s.StartedAt), slurmfmt.Timestamp(s.EndedAt)
 	times["limit"] = slurmfmt.Limit(s.TimeLimit)
 	nodes, _ := core.ExpandHosts(s.Nodes) // the list is empty if the record has none
+	exit := slurmjob.StepExit(s)
 	return object{
 		"step":  object{"id": r.Job.ID.String() + "." + s.ID.String(), "name": s.Name},
-		"state": []string{s.State.String()}, "exit_code": slurmfmt.ExitCode(s.State, s.ExitCode, s.Signal), "time": times,
+		"state": []string{s.State.String()}, "exit_code": slurmfmt.ExitCode(s.State, exit.Code, exit.Signal), "time": times,
 		"nodes": object{"count": s.NodeCount, "range": s.Nodes, "list": append([]string{}, nodes...)},
 		"tasks": object{"count": s.Tasks}, "task": object{"distribution": "Unknown"}, "pid": "", "kill_request_user": "",
 		"CPU": object{

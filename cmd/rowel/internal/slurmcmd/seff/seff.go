@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -109,7 +110,7 @@ func (e efficiency) summary(clusterName string) string {
 	text += fmt.Sprintf("Cluster: %s\nUser/Group: %s/%s\nState: %s",
 		clusterName, view.Printable(j.Spec.User), slurmfmt.GroupName(j.Spec.GID), j.State)
 	if j.State.Terminal() {
-		text += fmt.Sprintf(" (exit code %d)", j.ExitCode)
+		text += fmt.Sprintf(" (exit code %d)", slurmjob.Of(j).Exit().Code)
 	}
 	if e.cpus == 1 {
 		return text + "\nCores: 1\n"

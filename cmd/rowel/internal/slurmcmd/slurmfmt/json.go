@@ -1,6 +1,7 @@
 package slurmfmt
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -63,6 +64,9 @@ func ExitCode(state core.JobState, code, signal int32) Object {
 		status = "ERROR"
 	}
 	name := strings.TrimPrefix(unix.SignalName(unix.Signal(signal)), "SIG")
+	if name == "" && signal != 0 {
+		name = strconv.Itoa(int(signal))
+	}
 	return Object{"status": []string{status}, "return_code": returned, "signal": Object{"id": signalled, "name": name}}
 }
 

@@ -42,6 +42,32 @@ func (j *Job) ReasonText() string {
 // Status is an exit code or a signal.
 type Status struct{ Code, Signal int32 }
 
+// outOfMemorySignal is what Slurm reports in place of a signal after a lack of memory.
+const outOfMemorySignal = 125
+
+func statusOf(state core.JobState, code, signal int32) Status {
+	if state == core.JobOutOfMemory {
+		return Status{Signal: outOfMemorySignal}
+	}
+	return Status{Code: code, Signal: signal}
+}
+
+// StepExit returns the exit status of a step.
+func StepExit(s *core.Step) Status { return statusOf(s.State, s.ExitCode, s.Signal) }
+
+// DerivedExit returns the highest exit code of a job's steps, without its batch script, or else the highest signal. A step
+// that ran out of memory replaces the status of the earlier ones.
+func DerivedExit(steps []view.Record) (derived Status) {
+	for _, r := range steps {
+		status := StepExit(r.Step)
+		higher := cmp.Or(cmp.Compare(status.Code, derived.Code), cmp.Compare(status.Signal, derived.Signal)) > 0
+		if r.Step.ID <= core.InteractiveStep && (higher || r.Step.State == core.JobOutOfMemory) {
+			derived = status
+		}
+	}
+	return derived
+}
+
 // String returns CODE:SIGNAL.
 func (s Status) String() string { return fmt.Sprintf("%d:%d", s.Code, s.Signal) }
 
@@ -60,7 +86,7 @@ func Wrap(records []*core.Job, cluster string) []*Job {
 }
 
 // Exit returns the exit status of the batch script.
-func (j *Job) Exit() Status { return Status{j.ExitCode, j.Signal} }
+func (j *Job) Exit() Status { return statusOf(j.State, j.ExitCode, j.Signal) }
 
 // Partitions returns the partition of a job that has started, and the eligible partitions of a pending job.
 func (j *Job) Partitions() string {

@@ -62,11 +62,7 @@ func LoadDerived(ctx context.Context, from *client.Client, jobs []*Job) error {
 	}
 	list, err := from.Steps(ctx, client.StepFilter{Jobs: finished})
 	for _, j := range jobs {
-		for _, r := range view.StepRecords(j.Job, list.Steps) {
-			if r.Step.ID != core.BatchStep {
-				j.Derived = Status{max(j.Derived.Code, r.Step.ExitCode), max(j.Derived.Signal, r.Step.Signal)}
-			}
-		}
+		j.Derived = DerivedExit(view.StepRecords(j.Job, list.Steps))
 	}
 	return err
 }
