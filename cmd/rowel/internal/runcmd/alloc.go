@@ -79,6 +79,10 @@ func alloc(c *cli.Context, now time.Time) error {
 			return err
 		}
 	}
+	directory, err := commandDirectory(lines)
+	if err != nil {
+		return err
+	}
 	return withAllocation(c, requests, "interactive", func(ctx context.Context, submission *core.Submission, job *core.Job, variables []string) (int, bool, error) {
 		announce(c, r, job)
 		for _, variable := range submission.Payload.Environment {
@@ -86,10 +90,24 @@ func alloc(c *cli.Context, now time.Time) error {
 				variables = append(variables, variable, "ROWEL_SUBMIT_"+rest)
 			}
 		}
-		code, err := runLocal(ctx, c, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), requests.JobVariables(), variables),
+		code, err := runLocal(ctx, c, directory, argv, slices.Concat(batch.WithoutOuterJob(os.Environ()), requests.JobVariables(), variables),
 			cmp.Or(r.Alloc.KillSignal, unix.SIGHUP))
 		return code, false, err
 	})
+}
+
+// commandDirectory returns the last --chdir, which must be a directory of this machine, or "".
+func commandDirectory(lines []*cli.Context) (directory string, _ error) {
+	for _, line := range lines {
+		directory = cmp.Or(line.String("chdir"), directory)
+	}
+	if directory == "" {
+		return "", nil
+	}
+	if err := unix.Access(directory+"/", unix.X_OK); err != nil {
+		return "", core.Errorf(core.Invalid, "invalid --chdir %.200q: %w; give a directory of this machine, where the command runs", directory, err)
+	}
+	return directory, nil
 }
 
 // shellCommand returns what salloc runs without a command: the user's shell, or an srun that opens it on a node.
@@ -149,10 +167,10 @@ func announce(c *cli.Context, r *batch.Request, job *core.Job) {
 }
 
 // runLocal runs a command on this machine and returns its exit code. The command gets the signal when ctx is done.
-func runLocal(ctx context.Context, c *cli.Context, argv, environment []string, kill unix.Signal) (int, error) {
+func runLocal(ctx context.Context, c *cli.Context, directory string, argv, environment []string, kill unix.Signal) (int, error) {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(kill) }
-	cmd.Env = environment
+	cmd.Dir, cmd.Env = directory, environment
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.App.Reader, c.App.Writer, c.App.ErrWriter
 	ignored := make(chan os.Signal, 1) // caught, because the shell would inherit SIG_IGN
 	signal.Notify(ignored, unix.SIGINT, unix.SIGQUIT)
