@@ -93,8 +93,32 @@ func (s Source) Form(user client.Identity, now time.Time) Form {
 		line.Parts[0].Settings = append(line.Parts[0].Settings, setting("chdir", spec.WorkDir))
 		f.Options = optionsText(line)
 	}
+	if job, err := f.Build(user, now); err == nil && s.Components[0].Attempt > 0 {
+		f.Options = optionsText(withoutPredecessors(line, job.Components[0].Spec.On()))
+	}
 	f.Environment = s.ownVariables(f, now)
 	return f
+}
+
+// withoutPredecessors removes the dependencies on other jobs, for a job that has started: they were met, and those jobs may
+// have left the queue. The option stays, even if empty, to override the script's.
+func withoutPredecessors(line batch.CommandLine, terms *core.Terms) batch.CommandLine {
+	rest, hasPredecessor := "", false
+	for _, d := range terms.Dependencies {
+		if d.Kind != core.Singleton {
+			hasPredecessor = true
+		} else if !terms.AnyOf {
+			rest = core.Singleton
+		}
+	}
+	if !hasPredecessor {
+		return line
+	}
+	line = line.Without("dependency")
+	for i := range line.Parts {
+		line.Parts[i].Settings = append(line.Parts[i].Settings, setting("dependency", rest))
+	}
+	return line
 }
 
 func optionsText(line batch.CommandLine) string {

@@ -89,6 +89,29 @@ func TestAnUneditedFormSubmitsTheSameJob(t *testing.T) {
 	}
 }
 
+func TestARerunDropsTheDependenciesThatWereMet(t *testing.T) {
+	for _, c := range []struct {
+		directive, options, want string
+		attempt                  uint32
+	}{
+		{options: "-d afterok:1", attempt: 1},
+		{options: "-d afterok:1 : -n2", attempt: 1},
+		{directive: "#SBATCH -d afterok:1", attempt: 1},
+		{options: "-d afterok:1?singleton", attempt: 1},
+		{options: "-d afterok:1,singleton", attempt: 1, want: "singleton"},
+		{options: "-d afterok:1", want: "afterok:1"},
+	} {
+		first := build(t, Form{Script: "#!/bin/sh\n" + c.directive, Options: c.options, Directory: "/w"})
+		jobs := records(first)
+		jobs[0].Attempt = c.attempt
+		for _, again := range build(t, NewSource(jobs, first[0].Payload).Form(ada, now)) {
+			if got := again.Spec.On().DependencyText(); got != c.want {
+				t.Errorf("%+v: got %q", c, got)
+			}
+		}
+	}
+}
+
 func TestRemovingAnOptionRemovesItsVariables(t *testing.T) {
 	first := build(t, Form{Script: "#!/bin/sh\n", Options: "-n4 --container-image=/a.sif", Directory: "/w", Environment: []string{"A=1"}})
 	form := NewSource(records(first), first[0].Payload).Form(ada, now)
