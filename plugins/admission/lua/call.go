@@ -151,7 +151,7 @@ func unsetValue(field string) lua.LValue {
 		return noVal16
 	case "cpu_freq_gov", "cpu_freq_max", "cpu_freq_min", "delay_boot", "max_cpus", "site_factor":
 		return noVal
-	case "immediate", "power_flags", "spank_job_env_size", "x11", "het_job_id", "pack_job_id", "end_time", "boards_per_node",
+	case "immediate", "power_flags", "spank_job_env_size", "het_job_id", "pack_job_id", "end_time", "boards_per_node",
 		"ntasks_per_board", "sockets_per_board":
 		return lua.LNumber(0)
 	}

@@ -38,7 +38,7 @@ const currentVersion = "24.11"
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
-		Name: "lua", Version: "0.3.1", ConfigSchema: schema, Description: "Runs a Slurm job_submit.lua script.",
+		Name: "lua", Version: "0.3.2", ConfigSchema: schema, Description: "Runs a Slurm job_submit.lua script.",
 	},
 	Inputs:    []string{abi.InputSubmitted, abi.InputEnvironment, abi.InputGroups, abi.InputAccess},
 	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,

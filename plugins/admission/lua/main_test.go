@@ -112,6 +112,13 @@ func TestFieldsFollowSlurmVersion(t *testing.T) {
 	}
 }
 
+func TestX11IsNoFieldAsInSlurm(t *testing.T) {
+	got := summary(sdktest.Admit(t, rule, configFor(`show(j.x11)`, nil), requestFor(t, `"partition":"gpu"`)))
+	if got != "nil" {
+		t.Error(got)
+	}
+}
+
 func TestModifySeesOnlyTheChange(t *testing.T) {
 	r := requestFor(t, `"partition":"gpu","time_seconds":6000`)
 	r.Update = &abi.Update{JobID: 7, State: "PENDING", UID: 5, Old: r.Job, Fields: []string{"time_seconds"}}
