@@ -73,7 +73,7 @@ func (s Source) Recorded() bool { return len(s.line.Parts) > 0 }
 // Form returns the form that submits the job again.
 func (s Source) Form(user client.Identity, now time.Time) Form {
 	spec := s.Components[0].Spec
-	f := Form{Script: s.Script, Arguments: shellwords.Join(s.Arguments), Directory: spec.WorkDir, Name: spec.Name, Site: s.Site}
+	f := Form{Script: s.Script, Arguments: shellwords.Join(s.Arguments), Directory: spec.WorkDir, Name: spec.LaunchName(), Site: s.Site}
 	line := s.line.Without("wrap", "wait", "parsable", "quiet", "verbose", "uid", "gid")
 	if !s.Recorded() {
 		line = s.reconstruct(f, user, now)
@@ -188,7 +188,7 @@ func optionsOf(s *core.JobSpec) (settings []batch.Setting) {
 	}
 	on := s.On()
 	gpus := func(list core.Gres) string { return strings.ReplaceAll(string(list), "gpu:", "") }
-	add("job-name", s.Name)
+	add("job-name", s.LaunchName())
 	add("partition", cmp.Or(on.Partitions, s.Partition))
 	add("account", s.Account)
 	add("qos", s.QOS)

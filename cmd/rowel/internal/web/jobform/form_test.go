@@ -112,6 +112,17 @@ func TestARerunDropsTheDependenciesThatWereMet(t *testing.T) {
 	}
 }
 
+func TestARerunHasTheNameThatItsOwnerChose(t *testing.T) {
+	first := build(t, Form{Script: "#!/bin/sh\n", Name: "mine", Options: "-o %x.log", Directory: "/w"})
+	for _, line := range []string{first[0].Spec.From().Line, ""} {
+		jobs := records(first)
+		jobs[0].Spec.Name, jobs[0].Spec.Origin = "theirs", &core.Origin{Line: line, LaunchName: "mine"}
+		if got := build(t, NewSource(jobs, first[0].Payload).Form(ada, now))[0].Spec.Name; got != "mine" {
+			t.Errorf("with the command line %q, the name is %q", line, got)
+		}
+	}
+}
+
 func TestRemovingAnOptionRemovesItsVariables(t *testing.T) {
 	first := build(t, Form{Script: "#!/bin/sh\n", Options: "-n4 --container-image=/a.sif", Directory: "/w", Environment: []string{"A=1"}})
 	form := NewSource(records(first), first[0].Payload).Form(ada, now)
