@@ -23,15 +23,22 @@ type Cluster struct {
 	Dir     string // has the daemon's output in the file "log"
 	Address string
 
-	t *testing.T
+	t      *testing.T
+	binary string
 }
 
 // Start returns once the controller listens. The text is the content of the configuration's agent block.
 func Start(t *testing.T, agent string) *Cluster {
 	t.Helper()
 	testenv.Slow(t)
+	return StartBinary(t, testenv.Binary(t), agent)
+}
+
+// StartBinary is Start with another binary, such as a release's.
+func StartBinary(t *testing.T, binary, agent string) *Cluster {
+	t.Helper()
 	dir, err := os.MkdirTemp("", "dev") // t.TempDir can be too long for a socket's path
-	c := &Cluster{Dir: dir, t: t}
+	c := &Cluster{Dir: dir, t: t, binary: binary}
 	c.check(err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 
@@ -57,7 +64,7 @@ func Start(t *testing.T, agent string) *Cluster {
 
 // Command returns a call of the binary.
 func (c *Cluster) Command(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(c.t.Context(), testenv.Binary(c.t), args...)
+	cmd := exec.CommandContext(c.t.Context(), c.binary, args...)
 	cmd.Dir = c.Dir
 	cmd.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + c.Dir, "ROWEL_ADDR=" + c.Address}
 	return cmd

@@ -83,12 +83,23 @@ func (im *importer) convertPartitions() {
 	im.convertRelative(all)
 	im.convertPreemption(all, preemptType, defaults.preemptMode)
 	im.linkPartitions(all)
+	keepOrder(all)
 	for _, p := range all {
 		if p.Alternate != "" && !slices.ContainsFunc(all, func(other *partition) bool { return other.Name == p.Alternate }) {
 			p.Alternate = ""
 			im.note(Changed, p.given["alternate"], "left out: there is no such partition")
 		}
 		im.spec.Partitions = append(im.spec.Partitions, p.Partition)
+	}
+}
+
+// keepOrder numbers the partitions, unless listings have their order anyway.
+func keepOrder(all []*partition) {
+	if slices.IsSortedFunc(all, func(a, b *partition) int { return cmp.Compare(a.Name, b.Name) }) {
+		return
+	}
+	for i, p := range all {
+		p.Order = uint32(i + 1)
 	}
 }
 

@@ -30,7 +30,7 @@ func Partitions(ctx context.Context, from *client.Client, name string, now time.
 	if err != nil {
 		return nil, err
 	}
-	list := slices.DeleteFunc(slices.Clone(v.spec.Partitions), func(p core.Partition) bool { return name != "" && p.Name != name })
+	list := slices.DeleteFunc(slurmfmt.ListedPartitions(v.spec), func(p core.Partition) bool { return name != "" && p.Name != name })
 	return view.List(list, v.partitionJSON), nil
 }
 

@@ -104,6 +104,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 		}
 	}
 	created := slurmfmt.DynamicNodes(v.spec)
+	partitions := slurmfmt.ListedPartitions(v.spec)
 	nodes := make([]node, len(v.nodes))
 	for i, n := range v.nodes {
 		nodes[i] = node{
@@ -113,7 +114,7 @@ func (v *inventory) describeNodes(loads map[string]*wire.NodeLoad) []node {
 			reservations[n.Name],
 			slurmfmt.NodeOrigin{Cloud: v.rules.IsCloud(n.Name), Dynamic: created[n.Name]},
 		}
-		for _, listed := range v.spec.Partitions {
+		for _, listed := range partitions {
 			if p, err := v.rules.Partition(listed.Name); err == nil && v.rules.Has(p, n) {
 				nodes[i].partitions = append(nodes[i].partitions, p.Name)
 			}

@@ -17,7 +17,7 @@ import (
 
 func showPartitions(s *session, args []string) error {
 	return s.withInventory(func(from *client.Client, v *inventory) (err error) {
-		shown, names := v.spec.Partitions, command.SplitList(identifiers(args))
+		shown, names := slurmfmt.ListedPartitions(v.spec), command.SplitList(identifiers(args))
 		if len(names) == 0 && !slurmcli.ShowsHidden(s.Context, "SCONTROL_ALL") {
 			if shown, err = slurmcli.VisiblePartitions(s.Context, from, shown); err != nil {
 				return err

@@ -65,17 +65,29 @@ func parseRequest(c *cli.Context, now time.Time) (*request, error) {
 		}
 		r.states = append(r.states, test)
 	}
-	keys := "P,-t"
+	keys := "#P,-t"
 	if c.Bool("Node") {
 		keys = "N"
 	}
-	// The specification has its partitions in the order of their names, so "#P" is "P".
-	keys = strings.ReplaceAll(cmp.Or(c.String("sort"), keys), "#", "")
-	if r.order, err = columns.ParseOrder(r.fields, keys); err != nil {
+	if r.order, err = parseOrder(r.fields, cmp.Or(c.String("sort"), keys)); err != nil {
 		return nil, command.UsageErrorf("%s: --sort: %w", command.Name(c), err)
 	}
 	r.sortBy = command.SplitList(strings.NewReplacer("+", "", "-", "").Replace(c.String("sort")))
 	return r, nil
+}
+
+// parseOrder reads --sort. "#" selects the configured order of partitions, and means nothing before another field.
+func parseOrder(fields []Field, keys string) (func(a, b *Line) int, error) {
+	configured := Field{Name: "#P", Compare: func(a, b *Line) int { return slurmfmt.ComparePartitions(a.partition, b.partition) }}
+	list := strings.Split(keys, ",")
+	for i, key := range list {
+		if name := strings.TrimLeft(key, "+-"); name == "#P" || name == "#R" {
+			list[i] = strings.Replace(key, name, configured.Name, 1)
+		} else {
+			list[i] = strings.ReplaceAll(key, "#", "")
+		}
+	}
+	return columns.ParseOrder(append(slices.Clip(fields), configured), strings.Join(list, ","))
 }
 
 // uses reports whether any of the named fields is displayed or given to --sort.
@@ -94,8 +106,9 @@ func (r *request) lines(c *cli.Context, s *site) []*Line {
 	var lines []*Line
 	selects, partitions := r.selection(c, s), c.StringSlice("partition")
 	withEmpty := r.shows("Partition", "PartitionName") && !c.Bool("Node") && !c.Bool("list-reasons")
-	for i := range s.spec.Partitions {
-		p, before := &s.spec.Partitions[i], len(lines)
+	listed := slurmfmt.ListedPartitions(s.spec)
+	for i := range listed {
+		p, before := &listed[i], len(lines)
 		if len(partitions) > 0 && !slices.Contains(partitions, p.Name) {
 			continue
 		}

@@ -1,13 +1,27 @@
 package slurmfmt
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
+
+// ComparePartitions gives the order of listings: by Order, with 0 last, and then by name.
+func ComparePartitions(a, b *core.Partition) int {
+	position := func(p *core.Partition) uint64 { return cmp.Or(uint64(p.Order), math.MaxUint64) }
+	return cmp.Or(cmp.Compare(position(a), position(b)), strings.Compare(a.Name, b.Name))
+}
+
+// ListedPartitions returns a copy of the partitions in the order of listings.
+func ListedPartitions(spec *core.ClusterSpec) []core.Partition {
+	return slices.SortedFunc(slices.Values(spec.Partitions), func(a, b core.Partition) int { return ComparePartitions(&a, &b) })
+}
 
 // NodesTRES returns the total capacity of nodes.
 func NodesTRES(nodes []*core.Node) TRES {

@@ -98,6 +98,10 @@ func (p *pass) keepPartitions(next, ours *core.ClusterSpec) {
 	for i := range next.Partitions {
 		partition := &next.Partitions[i]
 		partition.Default = partition.Name == standard
+		partition.Order = 0 // also a kept partition has its place from the file
+		if written := findPartition(p.result.Spec, partition.Name); written != nil {
+			partition.Order = written.Order
+		}
 		if findPartition(next, partition.Alternate) == nil {
 			partition.Alternate = ""
 		}

@@ -261,6 +261,7 @@ PartitionName=DEFAULT DefCpuPerGPU=1 DefMemPerGPU=1 TRESBillingWeights=CPU=1,Mem
 PartitionName=a AllowAccounts=lab AllowQos=q AllowGroups=g RootOnly=YES MaxMemPerCPU=2
 PartitionName=b DenyAccounts=lab DenyQos=q DisableRootJobs=YES OverSubscribe=EXCLUSIVE DefMemPerNode=1 MaxMemPerNode=2
 PartitionName=z Nodes="" Alternate=a`, `DefMemPerNode=1 MaxMemPerNode=2 PreemptType=preempt/qos
+PartitionName=b Nodes=ALL
 PartitionName=a Nodes=ALL`, `PartitionName=a Nodes=ALL OverSubscribe=FORCE:2`}
 
 // A key that is in neither group would be erased by each reconfiguration.
@@ -304,5 +305,25 @@ func walkKeys(key string, value reflect.Value, visit func(string, reflect.Value)
 		}
 	default:
 		visit(key, value)
+	}
+}
+
+func TestPartitionsHaveTheOrderOfTheFile(t *testing.T) {
+	s := newSite(t)
+	for _, c := range []struct{ file, want string }{
+		{"z a m", "map[a:2 m:3 z:1]"},
+		{"m a", "map[a:2 m:1 z:0]"},
+		{"a m z", "map[a:0 m:0 z:0]"},
+	} {
+		lines := []string{"ReconfigFlags=KeepPartInfo"}
+		for name := range strings.FieldsSeq(c.file) {
+			lines = append(lines, "PartitionName="+name+" Nodes=ALL")
+		}
+		s.reconfigure(lines...)
+		order := map[string]uint32{}
+		for _, p := range s.spec.Partitions {
+			order[p.Name] = p.Order
+		}
+		s.want(order, c.want)
 	}
 }

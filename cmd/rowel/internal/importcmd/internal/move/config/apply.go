@@ -87,6 +87,32 @@ type Plan func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterS
 
 // Apply replaces the specification in one log entry, and reports the changes. It plans again if another change came first.
 func Apply(ctx context.Context, run *move.Run, plan Plan) error {
+	ordered := false
+	err := applyPlan(ctx, run, func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
+		next, err := plan(ours, installed)
+		ordered = err == nil && slices.ContainsFunc(next.Partitions, func(p core.Partition) bool { return p.Order != 0 })
+		return next, err
+	})
+	// A cluster below feature level 9 refuses the order of partitions. To an older leader, it is an invalid key.
+	mayBeOlder := core.MessageOf(err).Code() == "feature_level_too_low" || core.KindOf(err) == core.Invalid
+	if ordered && mayBeOlder {
+		return applyPlan(ctx, run, plan.withoutOrder)
+	}
+	return err
+}
+
+func (plan Plan) withoutOrder(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
+	next, err := plan(ours, installed)
+	if err != nil {
+		return nil, err
+	}
+	for i := range next.Partitions {
+		next.Partitions[i].Order = 0
+	}
+	return next, nil
+}
+
+func applyPlan(ctx context.Context, run *move.Run, plan Plan) error {
 	for attempt := 1; ; attempt++ {
 		ours, seen, err := run.Rowel.Spec(ctx)
 		if err != nil {

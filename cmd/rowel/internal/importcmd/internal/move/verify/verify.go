@@ -67,6 +67,7 @@ func decisive(spec *core.ClusterSpec) *core.ClusterSpec {
 	for i := range part.Partitions {
 		p := &part.Partitions[i]
 		p.Nodes, p.Select, p.Plugins = "", "", nil
+		p.Order = 0
 	}
 	return part
 }
