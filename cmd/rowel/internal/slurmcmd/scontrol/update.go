@@ -11,9 +11,9 @@ import (
 )
 
 func update(s *session, args []string) error {
-	kindStandsAlone := len(args) > 1 && isReservationWord(args[0]) && strings.Contains(args[1], "=")
-	if kindStandsAlone { // as in "update reservation Reservation=NAME"
-		return updateReservation(s, args[1:])
+	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return strings.Contains(arg, "=") })
+	if len(words) == 1 && isReservationWord(words[0]) { // as in "update reservation Reservation=NAME"
+		return updateReservation(s, slices.DeleteFunc(slices.Clone(args), isReservationWord))
 	}
 	list, err := parseAssignments(args)
 	if err != nil {

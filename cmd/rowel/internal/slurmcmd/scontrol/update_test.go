@@ -12,7 +12,7 @@ func TestUpdateTakesTheWordReservation(t *testing.T) {
 	c.Rowel(strings.Fields("scontrol create reservation ReservationName=r Users=root Nodes=ALL StartTime=now Duration=5")...)
 	for line, want := range map[string]string{
 		"reservation reservation=r Users+=nobody": "nobody",
-		"Res Duration=7 ReservationName=r":        "Duration=00:07:00",
+		"ReservationName=r Res Duration=7":        "Duration=00:07:00",
 		"reservation r Duration=9":                "Duration=00:09:00",
 	} {
 		c.Rowel(strings.Fields("scontrol update " + line)...)
