@@ -141,7 +141,7 @@ func deleteAssociations(onlyOne bool) func(*call) (any, error) {
 }
 
 func (c *call) remove(entity string, where []acctedit.Setting, onlyOne bool) (names []string, _ error) {
-	err := c.editAccounting(client.SpecFilter{}, func(t sacctmgr.Changes) (err error) {
+	err := c.editAccounting(client.SpecFilter{Users: sacctmgr.UsersIn(entity, where)}, func(t sacctmgr.Changes) (err error) {
 		names, err = t.Delete(entity, where, onlyOne)
 		return err
 	})

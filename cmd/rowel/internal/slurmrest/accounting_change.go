@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -48,6 +49,9 @@ func postRecords(keys ...string) func(*call) (any, error) {
 			return nil, err
 		}
 		if err := c.checkFixedRecords(lists); err != nil {
+			return nil, err
+		}
+		if err := c.renameUsers(lists); err != nil {
 			return nil, err
 		}
 		var steps []step
@@ -98,6 +102,24 @@ func usersIn(lists map[string][]object) (names []string) {
 		names = append(names, own...)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(except(names, ""))))
+}
+
+// renameUsers gives users and associations the cluster's names, by which they are compared with the existing records.
+func (c *call) renameUsers(lists map[string][]object) error {
+	users := usersIn(lists)
+	if err := checkCount(len(users), len(entities)*maxRecords, "users"); err != nil {
+		return err
+	}
+	var names username.Names
+	err := names.Resolve(c.Context(), c.client, users...)
+	for key, member := range map[string]string{"users": "name", "associations": "user"} {
+		for _, record := range lists[key] {
+			if user, isText := record[member].(string); isText {
+				record[member] = names.Of(user)
+			}
+		}
+	}
+	return err
 }
 
 // recordName identifies a record in any case, as sacctmgr does.

@@ -108,9 +108,8 @@ func (e *Editor) SetCoordinator(account, user string, coordinates bool) (changed
 	if err != nil {
 		return false, err
 	}
-	if u := e.users.find(user); u != nil {
-		user = u.Name
-	} else if coordinates && len(e.users.byName) > 0 {
+	user = e.UserName(user)
+	if coordinates && !e.HasUser(user) && len(e.users.byName) > 0 {
 		return false, fmt.Errorf(`user %.80q does not exist: add it with "sacctmgr add user"`, user)
 	}
 	before := len(a.Coordinators)

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
@@ -25,6 +26,8 @@ var ErrPartial = errors.New("the change needs the whole specification")
 
 // Editor collects the changes of one command. After an error, discard it and its specification.
 type Editor struct {
+	Names username.Names // set by the caller: the typed user names, also in lower case
+
 	Notes  []string          // warnings for the caller
 	Resets []core.ResetUsage // for the caller to send
 

@@ -9,14 +9,14 @@ import (
 )
 
 // HasUser reports whether a user has any membership.
-func (e *Editor) HasUser(name string) bool { return e.users.find(name) != nil }
+func (e *Editor) HasUser(name string) bool { return e.findUser(name) != nil }
 
 // Resolve returns an association with its names as they are stored.
 func (e *Editor) Resolve(a Association) Association {
 	if account := e.accounts.find(a.Account); account != nil {
 		a.Account = account.Name
 	}
-	if u := e.users.find(a.User); u != nil {
+	if u := e.findUser(a.User); u != nil {
 		a.User = u.Name
 	}
 	if m := e.membership(a); m != nil {
@@ -26,7 +26,7 @@ func (e *Editor) Resolve(a Association) Association {
 }
 
 func (e *Editor) membership(a Association) *core.Membership {
-	u, account := e.users.find(a.User), e.accounts.find(a.Account)
+	u, account := e.findUser(a.User), e.accounts.find(a.Account)
 	for i := 0; u != nil && account != nil && i < len(u.Accounts); i++ {
 		if m := &u.Accounts[i]; m.Account == account.Name && strings.EqualFold(m.Partition, a.Partition) {
 			return m
@@ -41,10 +41,10 @@ func (e *Editor) AddMember(a Association) (added bool, err error) {
 	if err != nil || e.membership(a) != nil {
 		return false, err
 	}
-	u := e.users.find(a.User)
+	u := e.findUser(a.User)
 	if u == nil {
 		u = &core.User{}
-		if u.Name, err = newName("user", a.User); err != nil {
+		if u.Name, err = e.newUserName(a.User); err != nil {
 			return false, err
 		}
 		e.users.byName[u.Name] = u
@@ -85,9 +85,9 @@ func (s Setting) OfUser() bool {
 
 // SetUser applies a setting for which OfUser holds.
 func (e *Editor) SetUser(name string, s Setting) error {
-	u := e.users.find(name)
+	u := e.findUser(name)
 	if u == nil {
-		u = &core.User{Name: name} // they have only a role
+		u = &core.User{Name: e.UserName(name)} // they have only a role
 	}
 	return s.apply(func() error {
 		switch s.Key {
@@ -107,7 +107,7 @@ func (e *Editor) SetUser(name string, s Setting) error {
 
 // SetAddedUser is SetUser for "add user", where a default account that the user lacks is only a warning, as in Slurm.
 func (e *Editor) SetAddedUser(name string, s Setting) error {
-	u := e.users.find(name)
+	u := e.findUser(name)
 	if s.Key != "DefaultAccount" || u == nil {
 		return e.SetUser(name, s)
 	}

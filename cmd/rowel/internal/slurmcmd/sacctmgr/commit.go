@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -112,13 +114,21 @@ type committer struct {
 }
 
 // commit makes a change, after confirmation. It fetches only what the filter selects, unless the change needs more.
+// The filter lists every typed user name, even if it selects all users.
 func (c committer) commit(ctx context.Context, filter client.SpecFilter, change func(*transaction) error) (*transaction, error) {
+	var names username.Names
+	spellings := slices.Concat(filter.Users, view.List(filter.Users, strings.ToLower))
+	if err := names.Resolve(ctx, c.to, spellings...); err != nil {
+		return nil, err
+	}
+	filter.Users = names.Widen(filter.Users)
 	var t *transaction
 	var plugins []core.PluginUse // before the change
 	confirmed := ""
 	attempt := func(spec *core.ClusterSpec) error {
 		plugins = spec.Plugins
 		t = &transaction{Editor: acctedit.New(spec, filter.OnlyUsers), spec: spec, lines: map[string][]string{}}
+		t.Names = names
 		if err := t.run(change); err != nil || len(t.headings) == 0 && c.nothing != nil {
 			return cmp.Or(err, c.nothing)
 		}

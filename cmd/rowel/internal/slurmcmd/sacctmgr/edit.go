@@ -35,6 +35,14 @@ func (c Changes) AddAccounts(names []string, list []acctedit.Setting) error {
 	return c.addEach(addingAccounts, names, c.AddAccount, c.SetAccount, list)
 }
 
+// UsersIn returns the users that the conditions of a deletion name, for the filter of Edit.
+func UsersIn(entity string, where []acctedit.Setting) []string {
+	if entity == "users" {
+		return settings(where).values("Name", "User")
+	}
+	return settings(where).values("User")
+}
+
 // ErrAmbiguous means that a deletion of one record selects several.
 var ErrAmbiguous = errors.New("several records match")
 

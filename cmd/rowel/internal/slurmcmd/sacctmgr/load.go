@@ -48,7 +48,13 @@ func (s *session) load(args []string) error {
 	if err != nil {
 		return command.AsInvalid(err)
 	}
-	return s.commit(client.SpecFilter{}, nothingLoaded, func(t *transaction) error {
+	var users []string
+	for _, line := range lines {
+		if line.Name() == "user" {
+			users = append(users, line.Value)
+		}
+	}
+	return s.commit(client.SpecFilter{Users: users}, nothingLoaded, func(t *transaction) error {
 		l := loader{transaction: t, cluster: cluster, listed: map[acctedit.Association]bool{}}
 		t.reportsBlocks = true
 		if err := l.load(lines); err != nil || len(rest) == len(args) {

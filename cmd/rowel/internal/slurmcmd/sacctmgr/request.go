@@ -2,6 +2,7 @@ package sacctmgr
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
@@ -104,6 +106,29 @@ func (r *request) format() string {
 		parts = append(parts, "Coordinators")
 	}
 	return strings.Join(parts, ",")
+}
+
+// userKeys returns the fields whose values are user names.
+func (r *request) userKeys() []string {
+	if r.entity.name == "users" {
+		return []string{"User", "Name"}
+	}
+	return []string{"User"}
+}
+
+// resolveUsers replaces the users in the conditions with the cluster's names.
+func (r *request) resolveUsers(ctx context.Context, from *client.Client) error {
+	var names username.Names
+	for _, key := range r.userKeys() {
+		values := r.conditions[key].values
+		if err := names.Resolve(ctx, from, values...); err != nil {
+			return err
+		}
+		for i := range values {
+			values[i] = names.Of(values[i])
+		}
+	}
+	return nil
 }
 
 // namedUsers returns the users that the request names, or else the caller.

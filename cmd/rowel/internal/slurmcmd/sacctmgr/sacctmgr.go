@@ -86,6 +86,9 @@ func show(c *cli.Context, args []string, now time.Time) error {
 
 // fetch reads the specification, and what else the requested entity shows.
 func fetch(ctx context.Context, from *client.Client, r *request) (*database, error) {
+	if err := r.resolveUsers(ctx, from); err != nil {
+		return nil, err
+	}
 	spec, _, err := from.PartOfSpec(ctx, r.filter())
 	if err != nil {
 		return nil, err

@@ -119,6 +119,12 @@ func (t *transaction) selected(entity string, where settings) ([]row, error) {
 		}
 		r.require(field, s.Value)
 	}
+	for _, key := range r.userKeys() {
+		values := r.conditions[key].values
+		for i := range values {
+			values[i] = t.UserName(values[i])
+		}
+	}
 	rows := r.rows(newDatabase(t.spec, nil, true))
 	return slices.DeleteFunc(rows, func(r row) bool { return entity == "accounts" && r.user != nil }), err
 }
