@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -185,7 +186,12 @@ func importSlurm(c *cli.Context) error {
 	if c.Bool("live") {
 		return importLive(c)
 	}
-	result, err := slurmimport.Import(inputOf(c))
+	in := inputOf(c)
+	in.UserNames = func(spellings ...string) (names username.Names, err error) {
+		err = names.Resolve(c.Context, nil, spellings...)
+		return names, err
+	}
+	result, err := slurmimport.Import(in)
 	if err == nil && c.Bool("keep-source") { // the controllers would refuse the file
 		err = result.Source.Faults
 	}

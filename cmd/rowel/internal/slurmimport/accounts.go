@@ -85,6 +85,7 @@ func (im *importer) readAssociations(records []slurmconf.Record) {
 			im.readQOS(record[0], settingsOf(record[1:]))
 		}
 	}
+	users := im.resolveUsers(records)
 	parent, leftOut := root, map[string]bool{}
 	for _, record := range records {
 		first, line := record[0], settingsOf(record[1:])
@@ -97,11 +98,11 @@ func (im *importer) readAssociations(records []slurmconf.Record) {
 				im.invalid(first, "an account that an earlier line defines")
 			}
 			im.rest(line, nil, Restriction)
-		case parent == nil || !isName(first.Value):
+		case title == "user" && parent != nil && core.IsUserName(users.Of(first.Value)):
+			im.readUser(&association{name: users.Of(first.Value), at: first, parent: &parent.association}, line)
+		case title == "user" || parent == nil || !isName(first.Value):
 			leftOut[name] = true
 			im.leaveOut(first, line, "left out because its name or its account's name is invalid: "+nameRule)
-		case title == "user":
-			im.readUser(&association{name: first.Value, at: first, parent: &parent.association}, line)
 		case im.accounts[name] != nil:
 			im.invalid(first, "each account once")
 		default:

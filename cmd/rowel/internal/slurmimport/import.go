@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -35,6 +36,9 @@ type Input struct {
 	LoginNodes string // the host list for rights.login_nodes
 
 	Live *Live // nil: only the files are read
+
+	// UserNames resolves the users of Dump. If it is nil, they keep their spelling.
+	UserNames func(spellings ...string) (username.Names, error)
 
 	KeepSource bool // the controllers' file names SlurmConf for "scontrol reconfigure"
 

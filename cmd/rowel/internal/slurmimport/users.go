@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -13,6 +15,24 @@ import (
 type user struct {
 	associations                            []*association
 	defaultAccount, adminLevel, coordinates *setting
+}
+
+// resolveUsers returns the names of a dump's users. Slurm's database has them in lower case, and often without their domain.
+func (im *importer) resolveUsers(records []slurmconf.Record) username.Names {
+	if im.UserNames == nil {
+		return nil
+	}
+	var users []string
+	for _, record := range records {
+		if record[0].Name() == "user" {
+			users = append(users, record[0].Value)
+		}
+	}
+	names, err := im.UserNames(users...)
+	if err != nil {
+		im.fail(err)
+	}
+	return names
 }
 
 func (im *importer) readUser(a *association, line settings) {

@@ -117,7 +117,7 @@ func (r *Reader) failed(kind string, err error) bool {
 }
 
 func (r *Reader) readUsage(ctx context.Context, spec *core.ClusterSpec) {
-	counted, err := usage.ReadSlurm(ctx, r.Run.Slurm, r.settings, spec)
+	counted, err := usage.ReadSlurm(ctx, r.Run, r.settings, spec)
 	if r.failed("usage", err) {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -47,6 +48,8 @@ type Run struct {
 	Report     func(Item)          // a result, for standard output
 	Progress   func(text string)   // for standard error
 	Unfinished func(reason string) // asks --follow for another pass
+
+	users username.Names
 }
 
 // Direction says which system a node should go to.
@@ -69,6 +72,12 @@ func (r *Run) Spec(ctx context.Context) (*core.ClusterSpec, uint64, error) {
 		spec = r.Planned
 	}
 	return spec, index, err
+}
+
+// UserNames resolves Slurm's spellings of some users, each once in a pass. Without a cluster, this machine's name service decides.
+func (r *Run) UserNames(ctx context.Context, spellings ...string) (username.Names, error) {
+	err := r.users.Resolve(ctx, r.Rowel, spellings...)
+	return r.users, err
 }
 
 // Item is a change that a part made or would make, or something that it left in Slurm.

@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -51,7 +52,15 @@ func Convert(ctx context.Context, run *move.Run) (*slurmimport.Result, error) {
 		}
 	}
 	rename := strings.NewReplacer(dir, run.Dir).Replace
+	var unresolved error // is no fault of the input
+	in.UserNames = func(spellings ...string) (names username.Names, _ error) {
+		names, unresolved = run.UserNames(ctx, spellings...)
+		return names, unresolved
+	}
 	result, err := slurmimport.Import(in)
+	if unresolved != nil {
+		return nil, unresolved
+	}
 	if err != nil {
 		return nil, &command.ExitError{Code: core.ExitBadInput, Err: errors.New(rename(err.Error()))}
 	}
@@ -113,7 +122,7 @@ func readCluster(ctx context.Context, run *move.Run) (in slurmimport.Input, sett
 	if live.Licenses, err = run.Slurm.Licenses(ctx); err != nil {
 		return in, nil, err
 	}
-	booked, err := run.Slurm.Reservations(ctx)
+	booked, err := reservations.Records(ctx, run)
 	if hidden("reservations") {
 		err = nil
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sacctfile"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 )
 
 // maxExportedCell bounds a cell, such as a command line with a long --wrap.
@@ -25,6 +26,7 @@ type Export struct {
 	Associations map[Association]bool // of the jobs
 
 	fields *layout
+	users  username.Names
 }
 
 // Association is a user in an account.
@@ -81,6 +83,10 @@ func (e *Export) read(ctx context.Context, options []string) ([]byte, error) {
 		if !r.time("Submit").Before(e.Until) {
 			return nil
 		}
+		if err := e.users.Resolve(ctx, nil, r.get("User")); err != nil {
+			return err
+		}
+		r.renameUser(e.users)
 		for i, cell := range r.cells {
 			if i > 0 {
 				text.WriteByte('\t')

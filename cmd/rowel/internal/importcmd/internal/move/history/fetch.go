@@ -76,6 +76,11 @@ func (im *importer) fetch(ctx context.Context, entries []entry) error {
 				return err
 			}
 		}
+		names, err := im.UserNames(ctx, r.get("User"))
+		if err != nil {
+			return err
+		}
+		r.renameUser(names)
 		f.addJob(r)
 		return nil
 	})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 )
 
 // finalStates are those in which a record of Slurm's accounting has an end.
@@ -38,6 +39,13 @@ func newLayout(names ...string) *layout {
 type row struct {
 	*layout
 	cells []string
+}
+
+// renameUser replaces the spelling of Slurm's database.
+func (r row) renameUser(names username.Names) {
+	if i, known := r.at["User"]; known {
+		r.cells[i] = names.Of(r.cells[i])
+	}
 }
 
 // get returns a cell, or "" if this version of Slurm lacks the field.

@@ -127,6 +127,9 @@ func (p *pass) refresh(ctx context.Context) (err error) {
 	if p.records, err = readQueue(ctx, p.run); err != nil {
 		return err
 	}
+	if err := renameUsers(ctx, p.Run, p.records); err != nil {
+		return err
+	}
 	if err := p.renew(ctx); err != nil {
 		return err
 	}

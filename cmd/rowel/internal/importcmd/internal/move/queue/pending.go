@@ -37,6 +37,9 @@ func Pending(ctx context.Context, run *move.Run) ([]*Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := renameUsers(ctx, run, records); err != nil {
+		return nil, err
+	}
 	jobs := pendingJobs(slices.DeleteFunc(records, func(r *record) bool { return r.mark().cluster != "" }))
 	return jobs, r.read(ctx, jobs)
 }

@@ -49,7 +49,7 @@ func (p *pass) moveTablesAndQueue(ctx context.Context) error {
 // moveTable comments a table out in Slurm, and installs it in Rowel once none of its jobs runs there.
 func (p *pass) moveTable(ctx context.Context, table scrontab.Table, jobs []core.JobID) error {
 	text, err := p.run.Output(ctx, "", "scrontab", "-u", table.User, "-l")
-	if text == "no crontab for "+table.User+"\n" {
+	if strings.HasPrefix(text, "no crontab for ") { // in Slurm's spelling
 		return nil
 	}
 	ours, unread := table.Read(ctx)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
@@ -137,4 +138,18 @@ func readQueue(ctx context.Context, run runner) ([]*record, error) {
 		slices.Sort(r.indices)
 	}
 	return records, err
+}
+
+// renameUsers gives the owners of jobs the cluster's names.
+func renameUsers(ctx context.Context, run *move.Run, records []*record) error {
+	users := make([]string, len(records))
+	for i, r := range records {
+		users[i] = r.get("UserName")
+	}
+	names, err := run.UserNames(ctx, users...)
+	column := slices.Index(columns, "UserName")
+	for _, r := range records {
+		r.values[column] = names.Of(r.values[column])
+	}
+	return err
 }

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -18,12 +20,35 @@ const part = "reservations"
 
 // Read returns Slurm's reservations.
 func Read(ctx context.Context, run *move.Run, spec *core.ClusterSpec) ([]Converted, error) {
-	records, err := run.Slurm.Reservations(ctx)
+	records, err := Records(ctx, run)
 	if err != nil || len(records) == 0 {
 		return nil, err
 	}
 	nodes, err := run.Slurm.Nodes(ctx)
 	return Convert(spec, records, nodes), err
+}
+
+// Records returns Slurm's reservations, with the cluster's names for their users.
+func Records(ctx context.Context, run *move.Run) ([]slurmlive.Record, error) {
+	records, err := run.Slurm.Reservations(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, record := range records {
+		items := record.List("Users")
+		for i, item := range items {
+			user := strings.TrimPrefix(item, "-")
+			names, err := run.UserNames(ctx, user)
+			if err != nil {
+				return nil, err
+			}
+			items[i] = strings.TrimSuffix(item, user) + names.Of(user)
+		}
+		if at := slices.IndexFunc(record, func(f slurmlive.Field) bool { return f.Key == "Users" }); at >= 0 {
+			record[at].Value = strings.Join(items, ",")
+		}
+	}
+	return records, nil
 }
 
 // Comparable returns a reservation without what each system changes by itself: past repeats, and the names of

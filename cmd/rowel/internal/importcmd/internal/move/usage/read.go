@@ -34,7 +34,7 @@ func Read(ctx context.Context, run *move.Run, spec *core.ClusterSpec) (*Slurm, e
 	}
 	shares, unread := run.Rowel.Shares(ctx, false)
 	spent, uncounted := run.Rowel.SpentTime(ctx, false)
-	s, err := ReadSlurm(ctx, run.Slurm, settings, spec)
+	s, err := ReadSlurm(ctx, run, settings, spec)
 	if err := cmp.Or(err, unread, uncounted); err != nil {
 		return nil, err
 	}
@@ -42,18 +42,21 @@ func Read(ctx context.Context, run *move.Run, spec *core.ClusterSpec) (*Slurm, e
 	return s, nil
 }
 
-// ReadSlurm asks only Slurm, which has a database.
-func ReadSlurm(ctx context.Context, slurm *slurmlive.Slurm, settings slurmlive.Settings, spec *core.ClusterSpec) (*Slurm, error) {
+// ReadSlurm reads only the usage in Slurm, which has a database.
+func ReadSlurm(ctx context.Context, run *move.Run, settings slurmlive.Settings, spec *core.ClusterSpec) (*Slurm, error) {
 	s, names := &Slurm{}, namesOf(spec)
 	if halfLife := settings.Duration("prioritydecayhalflife"); halfLife > 0 {
 		s.drift = 1 - math.Exp2(-2*float64(settings.Duration("prioritycalcperiod"))/float64(halfLife))
 	}
-	out, err := slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
+	out, err := run.Slurm.Output(ctx, "scontrol", "show", "assoc_mgr", "flags=assoc,qos")
 	if err != nil {
 		return nil, err
 	}
+	if err := names.addSpellings(ctx, run, out); err != nil {
+		return nil, err
+	}
 	s.Spent = parseSpent(out, names)
-	out, err = slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
+	out, err = run.Slurm.Output(ctx, "sshare", "--all", "--noheader", "--parsable2", "--format=Account,User,RawUsage")
 	if err != nil && strings.HasSuffix(settings["prioritytype"], "basic") { // old versions refuse it then
 		return s, nil
 	} else if err != nil {
@@ -88,6 +91,28 @@ func namesOf(spec *core.ClusterSpec) holderNames {
 		}
 	}
 	return names
+}
+
+// addSpellings adds the associations in the output of "scontrol show assoc_mgr" whose user has another name in Rowel.
+func (n holderNames) addSpellings(ctx context.Context, run *move.Run, text string) error {
+	var associations [][]string
+	var users []string
+	for line := range strings.Lines(text) {
+		if m := associationLine.FindStringSubmatch(line); m != nil {
+			associations = append(associations, m)
+			users = append(users, m[2])
+		}
+	}
+	names, err := run.UserNames(ctx, users...)
+	for _, m := range associations {
+		account, user := m[1], m[2]
+		for _, partition := range []string{m[3], ""} {
+			if holder := n.find(core.HolderOf(account, names.Of(user), partition)); holder != "" {
+				n[strings.ToLower(core.HolderOf(account, user, partition))] = holder
+			}
+		}
+	}
+	return err
 }
 
 func (n holderNames) find(holder string) string { return n[strings.ToLower(holder)] }

@@ -30,7 +30,11 @@ func Usage(ctx context.Context, run *move.Run) ([]Difference, error) {
 	growing, rules := map[string]bool{}, cluster.New(spec)
 	columns := []string{"NodeList", "UserName", "Account", "QOS", "Partition"}
 	err = slurmlive.Runner(run.Slurm.Run).Squeue(ctx, columns, []string{"--all", "--states=all"}, func(cells []string) error {
-		if job := (core.JobSpec{User: cells[1], Account: cells[2], QOS: cells[3], Partition: cells[4]}); cells[0] != "" {
+		names, err := run.UserNames(ctx, cells[1])
+		if err != nil {
+			return err
+		}
+		if job := (core.JobSpec{User: names.Of(cells[1]), Account: cells[2], QOS: cells[3], Partition: cells[4]}); cells[0] != "" {
 			growing[core.HolderOf(job.Account, job.User, "")] = true
 			for _, holder := range rules.HoldersOf(&job) {
 				growing[holder.Name] = true
