@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -56,7 +57,11 @@ func limits(c *cli.Context, client *api.Client) error {
 	if err != nil {
 		return err
 	}
-	if users := c.StringSlice("user"); len(users) > 0 {
+	users, err := username.Widen(c.Context, client, c.StringSlice("user"))
+	if err != nil {
+		return err
+	}
+	if len(users) > 0 {
 		all = slices.DeleteFunc(all, func(l api.LimitUsage) bool { return !slices.Contains(users, l.User) })
 	}
 	t := view.NewTable(

@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctfields"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )
@@ -24,6 +25,7 @@ import (
 // query selects jobs and steps.
 type query struct {
 	filter     client.HistoryFilter // the part that the controller applies, without IDs, states and times
+	owners     slurmjob.Owners      // only if the controller cannot filter by them
 	refs       []jobflag.StepRef
 	states     []core.JobState
 	byState    bool // --state is given, possibly only with states that Rowel does not have
@@ -100,7 +102,7 @@ func parseQuery(c *cli.Context, now time.Time) (q *query, err error) {
 		return nil, err
 	}
 	if len(owners.Names()) < len(owners) {
-		q.conditions = append(q.conditions, owners.Own)
+		q.owners = owners
 	}
 	return q, jobflag.ApplyHistoryFlags(c, &q.filter)
 }
@@ -133,6 +135,9 @@ func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfie
 	filter.Attempts = filter.Attempts || options.Strict // of an imported job, Slurm shows the last attempt that is selected
 	jobs, truncated, err := from.History(ctx, filter)
 	if err != nil {
+		return nil, err
+	}
+	if q.owners, err = username.Widen(ctx, from, q.owners); err != nil {
 		return nil, err
 	}
 	if truncated {
@@ -193,7 +198,7 @@ func (q *query) matches(j *core.Job, options *acctfields.Options) bool {
 		return jobflag.RefersTo(ref.Job, j) && (!alone || ref.Job.Offset != nil || ref.Job.ID == j.ID)
 	}
 	switch {
-	case len(q.refs) > 0 && !slices.ContainsFunc(q.refs, named):
+	case len(q.refs) > 0 && !slices.ContainsFunc(q.refs, named), !q.owners.Own(j):
 		return false
 	case slices.ContainsFunc(q.conditions, func(holds func(*core.Job) bool) bool { return !holds(j) }):
 		return false

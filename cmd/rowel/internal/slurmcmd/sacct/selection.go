@@ -28,8 +28,11 @@ type Selection struct {
 }
 
 func (s Selection) query() (*query, error) {
-	q := &query{filter: s.Filter, refs: s.Refs, window: window{s.Start, s.End}, conditions: []predicate{s.Owners.Own}}
+	q := &query{filter: s.Filter, refs: s.Refs, window: window{s.Start, s.End}}
 	q.filter.Users = s.Owners.Names()
+	if q.filter.Users == nil {
+		q.owners = s.Owners
+	}
 	for _, condition := range conditions() {
 		if values := s.Conditions[condition.flag]; len(values) > 0 {
 			holds, err := condition.parse(values)

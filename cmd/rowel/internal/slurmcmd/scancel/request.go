@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -160,7 +161,11 @@ func (r *request) resolve(ctx context.Context, from *client.Client, confirm func
 	if err != nil {
 		return err
 	}
-	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !r.passes(j) })
+	owners, err := username.Widen(ctx, from, r.owners)
+	if err != nil {
+		return err
+	}
+	jobs = slices.DeleteFunc(jobs, func(j *core.Job) bool { return !slurmjob.Owners(owners).Own(j) || !r.passes(j) })
 	named := len(r.refs) > 0
 	if !named {
 		unsignalled := func(j *core.Job) bool { return r.Signal != 0 && !j.State.Allocated() }
@@ -209,7 +214,7 @@ func (r *request) passes(j *core.Job) bool {
 		return len(list) == 0 || slices.ContainsFunc(values, func(value string) bool { return slices.Contains(list, value) })
 	}
 	elsewhere := func(partition string) bool { return !in(f.Partitions, partition) } // a job that can still run there stays
-	return r.owners.Own(j) && in(f.Names, s.Name) && !slices.ContainsFunc(strings.Split(slurmjob.Of(j).Partitions(), ","), elsewhere) &&
+	return in(f.Names, s.Name) && !slices.ContainsFunc(strings.Split(slurmjob.Of(j).Partitions(), ","), elsewhere) &&
 		in(slurmcli.WithLowerCase(f.Accounts), s.Account) && in(slurmcli.WithLowerCase(f.QOS), s.QOS) &&
 		in(f.Reservations, s.On().Reservation) && in(f.Nodes, j.NodeNames()...) &&
 		in(r.wckeys, s.On().WCKey) && (len(f.States) == 0 || slices.Contains(f.States, j.State))

@@ -37,7 +37,12 @@ func (s *session) setPartition(name string, list []assignment, creates bool) err
 
 // SetPartitions makes all of the changes, or none.
 func (e *Editor) SetPartitions(ctx context.Context, changes ...Change) error {
+	users, err := e.resolveUsers(ctx, changes)
+	if err != nil {
+		return err
+	}
 	return e.editSpec(ctx, func(v *inventory) error {
+		v.userNames = users
 		for _, c := range changes {
 			if err := v.setPartition(c); err != nil {
 				return err
@@ -121,11 +126,11 @@ func (v *inventory) partitionSetters(p *core.Partition) []setter {
 		{"AllowAccounts", allowList(&p.Allow.Accounts, v.foldAccount)},
 		{"AllowGroups", allowList(&p.Allow.Groups, nil)},
 		{"AllowQOS", allowList(&p.Allow.QOS, v.foldQOS)},
-		{"AllowUsers", allowList(&p.Allow.Users, nil)},
+		{"AllowUsers", allowList(&p.Allow.Users, v.foldUser)},
 		{"DenyAccounts", nameList(&p.Deny.Accounts, v.foldAccount)},
 		{"DenyGroups", nameList(&p.Deny.Groups, nil)},
 		{"DenyQOS", nameList(&p.Deny.QOS, v.foldQOS)},
-		{"DenyUsers", nameList(&p.Deny.Users, nil)},
+		{"DenyUsers", nameList(&p.Deny.Users, v.foldUser)},
 		{"QOS", func(a assignment) error {
 			p.QOS, p.QOSOverrides = a.sign+a.text(), a.text() != ""
 			v.foldQOS(&p.QOS)

@@ -85,9 +85,14 @@ func (s *session) setReservation(name string, list []assignment, creates bool) e
 
 // SetReservations makes all of the changes, or none. It returns the names, which it chooses for those that have none.
 func (e *Editor) SetReservations(ctx context.Context, changes ...Change) (names []string, _ error) {
+	users, err := e.resolveUsers(ctx, changes)
+	if err != nil {
+		return nil, err
+	}
 	var bookings []*booking
 	released := false
 	change := func(v *inventory) error {
+		v.userNames = users
 		jobs, err := e.Client.Jobs(ctx, client.JobFilter{})
 		bookings = nil
 		for i := 0; i < len(changes) && err == nil; i++ {
@@ -96,7 +101,7 @@ func (e *Editor) SetReservations(ctx context.Context, changes ...Change) (names 
 		}
 		return err
 	}
-	err := e.editSpec(ctx, change)
+	err = e.editSpec(ctx, change)
 	if err != nil && core.MessageOf(err).Code() == "feature_level_too_low" {
 		released = true
 		err = e.editSpec(ctx, change)
@@ -164,7 +169,7 @@ func (b *booking) book(name string, list []assignment) error {
 		return refusal(slurmerr.InvalidTime, "a reservation cannot start in the past, and must end after its start")
 	}
 	for n := 1; r.Name == "" || b.findReservation(r.Name) >= 0; n++ {
-		r.Name = fmt.Sprint(holders[0], "_", n)
+		r.Name = fmt.Sprint(strings.NewReplacer(`\`, "_", " ", "_").Replace(holders[0]), "_", n)
 	}
 	err := cmp.Or(b.checkNames(), b.chooseReplacement(), b.chooseNodes())
 	b.spec.Reservations = append(b.spec.Reservations, *r)
@@ -207,7 +212,7 @@ func (b *booking) setters() []setter {
 		{"PartitionName", parsed(&b.partition, asText)},
 		{"Flags", b.setFlags},
 		{"Features", parsed(&b.features, asText)},
-		{"Users", accessList(&r.Users, &r.DenyUsers, nil)},
+		{"Users", accessList(&r.Users, &r.DenyUsers, b.foldUser)},
 		{"Accounts", accessList(&r.Accounts, &r.DenyAccounts, b.foldAccount)},
 		{"Groups", nameList(&r.Groups, nil)},
 		{"Licenses", parsed(&r.Licenses, func(text string) (core.Gres, error) { return core.ParseGres(strings.TrimPrefix(text, null)) })},

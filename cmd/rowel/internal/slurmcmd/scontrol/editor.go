@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -60,10 +62,31 @@ func (e *Editor) editSpec(ctx context.Context, change func(*inventory) error) er
 	}
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
 	return e.note(e.Client.EditSpec(ctx, client.SpecFilter{OnlyUsers: true}, func(spec *core.ClusterSpec) error {
-		return change(&inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, e.Now})
+		return change(&inventory{cluster: spec.Slurm.Name(), spec: spec, rules: cluster.New(spec), nodes: nodes, now: e.Now})
 	}))
 }
 
 func (e *Editor) inventory(ctx context.Context) (*inventory, error) {
 	return fetchInventory(ctx, e.Client, withoutAssociations, e.Now)
 }
+
+// resolveUsers finds the cluster's names for the lists of users in some changes.
+func (e *Editor) resolveUsers(ctx context.Context, changes []Change) (username.Names, error) {
+	var users []string
+	for _, c := range changes {
+		for _, a := range c.Assignments {
+			abbreviated := func(key string) bool { return slurmcli.Abbreviates(a.key, key) }
+			if !slices.ContainsFunc([]string{"Users", "AllowUsers", "DenyUsers"}, abbreviated) {
+				continue
+			}
+			for _, item := range a.items() {
+				users = append(users, strings.TrimLeft(item, "+-"))
+			}
+		}
+	}
+	var names username.Names
+	err := names.Resolve(ctx, e.Client, users...)
+	return names, err
+}
+
+func (v *inventory) foldUser(name *string) { *name = v.userNames.Of(*name) }

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/balance"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -35,6 +36,9 @@ func showAssociations(s *session, args []string) error {
 		}
 		tree, err := from.Shares(s.ctx(), false)
 		if err != nil {
+			return err
+		}
+		if filters["users"], err = username.Widen(s.ctx(), from, filters["users"]); err != nil {
 			return err
 		}
 		a := associations{inventory: v, filters: filters, oneLine: s.Bool("oneliner"), shares: map[cluster.Payer]cluster.FairShare{}}

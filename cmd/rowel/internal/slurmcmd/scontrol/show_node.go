@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -25,12 +26,14 @@ type inventory struct {
 	rules   *cluster.Rules
 	nodes   []*core.Node
 	now     time.Time
+
+	userNames username.Names // of the users that a change names
 }
 
 func newInventory(spec *core.ClusterSpec, nodes []*core.Node, now time.Time) *inventory {
 	spec.Normalize()
 	slices.SortFunc(nodes, func(a, b *core.Node) int { return core.CompareHosts(a.Name, b.Name) })
-	return &inventory{spec.Slurm.Name(), spec, cluster.New(spec), nodes, now}
+	return &inventory{cluster: spec.Slurm.Name(), spec: spec, rules: cluster.New(spec), nodes: nodes, now: now}
 }
 
 // withoutAssociations leaves out the accounts and users.

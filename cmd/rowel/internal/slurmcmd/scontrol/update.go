@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmjob"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
@@ -115,10 +116,14 @@ func updateByName(s *session, name string, list []assignment) error {
 	owner, _ := take(&list, "userid")
 	var ids []string
 	err := s.connect(func(from *client.Client, _ string) error {
+		owners, err := username.Widen(s.ctx(), from, command.SplitList(owner))
+		if err != nil {
+			return err
+		}
 		jobs, err := from.Jobs(s.ctx(), client.JobFilter{})
 		for _, j := range jobs {
 			switch {
-			case j.Spec.Name != name || !slurmjob.Owners(command.SplitList(owner)).Own(j):
+			case j.Spec.Name != name || !slurmjob.Owners(owners).Own(j):
 			case j.HetLeader() != 0: // the other components may have other names
 				ids = append(ids, j.DisplayID())
 			default:

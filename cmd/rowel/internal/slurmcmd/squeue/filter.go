@@ -61,6 +61,10 @@ type filter struct {
 	owners slurmjob.Owners
 	states []core.JobState
 	tests  []func(*core.Job) bool
+
+	// Set by fetch:
+	localOwners slurmjob.Owners // the owners, unless the controller filters by them
+	excluded    []string        // users
 }
 
 // parseFilter reads the filter flags.
@@ -68,10 +72,6 @@ func parseFilter(c *cli.Context, now time.Time) (*filter, error) {
 	f := &filter{now: now, owners: values(c, "user")}
 	if c.Bool("me") {
 		f.owners = append(f.owners, jobflag.UserName())
-	}
-	if c.Bool("notme") {
-		me := jobflag.UserName()
-		f.tests = append(f.tests, func(j *core.Job) bool { return j.Spec.User != me })
 	}
 	f.addLists(c)
 	for _, err := range []error{f.parseJobs(c), f.parseStates(c), f.parseNodes(c), f.parseRunTime(c, now)} {
@@ -209,7 +209,7 @@ func (f *filter) parseRunTime(c *cli.Context, now time.Time) error {
 
 func (f *filter) passes(j *core.Job) bool {
 	names := func(ref core.JobRef) bool { return jobflag.RefersTo(ref, j) }
-	return slices.Contains(f.states, j.State) && f.owners.Own(j) &&
+	return slices.Contains(f.states, j.State) && f.localOwners.Own(j) && !slices.Contains(f.excluded, j.Spec.User) &&
 		(f.refs == nil || slices.ContainsFunc(f.refs[j.ID], names) || slices.ContainsFunc(f.refs[j.WholeID()], names)) &&
 		!slices.ContainsFunc(f.tests, func(test func(*core.Job) bool) bool { return !test(j) })
 }
@@ -218,6 +218,9 @@ func (f *filter) passes(j *core.Job) bool {
 // [client.Client.JobSummaries].
 func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*core.Job, error) {
 	if err := checkNodesExist(c, from); err != nil {
+		return nil, err
+	}
+	if err := f.resolveUsers(c, from); err != nil {
 		return nil, err
 	}
 	list := func(ctx context.Context, request client.JobFilter) ([]*core.Job, error) {
@@ -238,6 +241,9 @@ func (f *filter) fetch(c *cli.Context, from *client.Client, summary bool) ([]*co
 		}
 		request.IDs = nil
 		jobs, err = list(c.Context, request)
+	}
+	if err == nil {
+		reportInvalidUsers(c, from, jobs)
 	}
 	seen := map[core.JobID]bool{}
 	return slices.DeleteFunc(jobs, func(j *core.Job) bool {

@@ -3,6 +3,7 @@ package sreport
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
@@ -109,8 +111,26 @@ func fetch(c *cli.Context, q *query, now time.Time) (s *site, _ error) {
 			Since: wire.FromTime(q.start), Until: wire.FromTime(q.end), Partitions: q.partitions, Archive: c.Bool("archive"),
 			Usages: true, UsagesByQos: true,
 		})
+		if err != nil {
+			return err
+		}
 		s.usages = report.GetUsages()
-		return err
+		return resolveUsers(c.Context, from, q, s)
 	})
 	return s, err
+}
+
+// resolveUsers gives the query and the usage the cluster's names, so that a user has one line. Older jobs may have others.
+func resolveUsers(ctx context.Context, from *client.Client, q *query, s *site) error {
+	users := slices.Clone(q.users)
+	for _, u := range s.usages {
+		users = append(users, u.GetUser())
+	}
+	var names username.Names
+	err := names.Resolve(ctx, from, users...)
+	q.users = names.Widen(q.users)
+	for _, u := range s.usages {
+		u.User = names.Of(u.GetUser())
+	}
+	return err
 }

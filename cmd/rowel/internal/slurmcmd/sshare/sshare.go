@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/balance"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -82,7 +83,11 @@ func run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		shares := selectShares(c, annotate(tree, name))
+		users, err := username.Widen(c.Context, from, selectedUsers(c))
+		if err != nil {
+			return err
+		}
+		shares := selectShares(c, users, annotate(tree, name))
 		ofBudgets := func(f *columns.Field[Share]) bool { return strings.Contains(f.Name, "TRES") }
 		if slurmcli.WantsDocument(c) || slices.ContainsFunc(layout.Fields(), ofBudgets) {
 			if err := addBalances(c.Context, from, tree, shares); err != nil {
@@ -156,14 +161,19 @@ func mergeRoot(tree []cluster.FairShare) []cluster.FairShare {
 	return tree
 }
 
-func selectShares(c *cli.Context, shares []Share) []Share {
-	users, accounts := slurmcli.UserNames(c.StringSlice("users")), c.StringSlice("accounts")
-	if len(users) == 0 {
-		users = []string{jobflag.UserName()}
-	}
+// selectedUsers returns nil for all users.
+func selectedUsers(c *cli.Context) []string {
 	if c.Bool("all") {
-		users = nil
+		return nil
 	}
+	if users := c.StringSlice("users"); len(users) > 0 {
+		return slurmcli.UserNames(users)
+	}
+	return []string{jobflag.UserName()}
+}
+
+func selectShares(c *cli.Context, users []string, shares []Share) []Share {
+	accounts := c.StringSlice("accounts")
 	shares = slices.DeleteFunc(shares, func(s Share) bool { return !s.matches(accounts, users) || s.User == "" && c.Bool("Users") })
 	indent(shares)
 	return shares
@@ -185,6 +195,9 @@ func indent(shares []Share) {
 func Shares(ctx context.Context, from *client.Client, clusterName string, accounts, users []string) (slurmfmt.Object, error) {
 	tree, err := from.Shares(ctx, false)
 	if err != nil {
+		return nil, err
+	}
+	if users, err = username.Widen(ctx, from, users); err != nil {
 		return nil, err
 	}
 	shares := slices.DeleteFunc(annotate(tree, clusterName), func(s Share) bool { return !s.matches(accounts, users) })

@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -135,9 +136,13 @@ func jobList(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	users, err := r.filteredUsers()
+	if err != nil {
+		return nil, err
+	}
 	page.UnknownOrder = unfinished.unknownOrder
-	found, ended := r.filterJobs(unfinished, wanted), r.filterJobs(finished, wanted)
-	if len(found) > 0 && len(ended) > 0 { // the two reads differ in age
+	found, ended := r.filterJobs(unfinished, users, wanted), r.filterJobs(finished, nil, wanted) // the history has filtered by user
+	if len(found) > 0 && len(ended) > 0 {                                                        // the two reads differ in age
 		hasEnded := map[core.JobID]bool{}
 		for _, j := range ended {
 			hasEnded[j.ID] = true
@@ -154,10 +159,25 @@ func jobList(r *request) (any, error) {
 	return page, err
 }
 
-func (r *request) filterJobs(all queue, wanted func(core.JobState) bool) (found []*core.Job) {
-	user, account, partition, words, matches := r.Param("user"), r.Param("account"), r.Param("partition"), r.Param("q"), r.search()
+// filteredUsers returns the spellings of the user by whom the page filters, or nil.
+func (r *request) filteredUsers() ([]string, error) {
+	switch user := r.Param("user"); user {
+	case "":
+		return nil, nil
+	case r.Caller.User:
+		return []string{user}, nil
+	default:
+		return read(r, r.replicated(r.private("spellings of "+user)), func(c *client.Client) ([]string, error) {
+			return username.Widen(r.ctx, c, []string{user})
+		})
+	}
+}
+
+func (r *request) filterJobs(all queue, users []string, wanted func(core.JobState) bool) (found []*core.Job) {
+	account, partition, words, matches := r.Param("account"), r.Param("partition"), r.Param("q"), r.search()
 	for i, j := range all.jobs {
-		if wanted(j.State) && (user == "" || user == j.Spec.User) && (account == "" || account == j.Spec.Account) &&
+		ofUser := len(users) == 0 || slices.Contains(users, j.Spec.User)
+		if wanted(j.State) && ofUser && (account == "" || account == j.Spec.Account) &&
 			(partition == "" || partition == j.Spec.Partition || j.State == core.JobPending && slices.Contains(j.Spec.Partitions(), partition)) &&
 			(words == "" || matches(all.texts()[i])) {
 			found = append(found, j)
