@@ -24,6 +24,19 @@ if ! command -v docker-registry >/dev/null; then
 	(cd "$tools" && apt-get update -q && apt-get download -q docker-registry && dpkg -x docker-registry_*.deb . && rm docker-registry_*.deb)
 fi
 
+# SSSD and OpenLDAP's server, whose packages would start them and change PAM and nsswitch.conf. Their test lays this
+# directory over /usr in its own mount namespace.
+export ROWEL_TEST_SSSD=$tools/sssd
+if [[ ! -e $ROWEL_TEST_SSSD/unpacked ]]; then
+	mkdir -p "$ROWEL_TEST_SSSD/archives/partial"
+	apt-get update -q
+	apt-get install -q -y --download-only --reinstall --no-install-recommends -o APT::Sandbox::User=root \
+		-o Dir::Cache::archives="$ROWEL_TEST_SSSD/archives" slapd sssd-ldap libnss-sss
+	for package in "$ROWEL_TEST_SSSD"/archives/*.deb; do dpkg -x "$package" "$ROWEL_TEST_SSSD"; done
+	[[ ! -d $ROWEL_TEST_SSSD/lib ]] || cp -a "$ROWEL_TEST_SSSD/lib" "$ROWEL_TEST_SSSD/usr"
+	rm -r "$ROWEL_TEST_SSSD/archives" && touch "$ROWEL_TEST_SSSD/unpacked"
+fi
+
 if [[ -z ${KUBEBUILDER_ASSETS:-} ]]; then
 	kubernetes=1.34.3
 	export KUBEBUILDER_ASSETS=$tools/kubernetes-$kubernetes/bin
