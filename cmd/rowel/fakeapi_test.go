@@ -119,7 +119,10 @@ func (f fakeJobs) Submit(_ context.Context, r *connect.Request[wire.SubmitReques
 func (f fakeJobs) List(_ context.Context, r *connect.Request[wire.ListJobsRequest]) (*connect.Response[wire.ListJobsResponse], error) {
 	defer f.lock()()
 	f.listed = r.Msg
-	return connect.NewResponse(&wire.ListJobsResponse{Jobs: f.wireJobs()}), f.refuse
+	jobs := slices.DeleteFunc(f.wireJobs(), func(job *wire.Job) bool {
+		return len(r.Msg.GetUsers()) > 0 && !slices.Contains(r.Msg.GetUsers(), job.GetSpec().GetUser())
+	})
+	return connect.NewResponse(&wire.ListJobsResponse{Jobs: jobs}), f.refuse
 }
 
 func (f fakeJobs) Priorities(_ context.Context, r *connect.Request[wire.PrioritiesRequest]) (*connect.Response[wire.PrioritiesResponse], error) {
