@@ -178,7 +178,7 @@ func (s *spellingSite) checkEarlierSpelling() {
 	s.prints(deeUID, "rowel squeue -h -o%u --me", "dee")
 	s.prints(deeUID, "rowel squeue -h -o%u --notme", "")
 	s.shell(0, "rowel sacctmgr -i add user DEE@ad.test account=other")
-	s.shell(0, "rowel sacctmgr -i modify account other set Fairshare=2")
 	s.prints(deeUID, "rowel sshare -nPU -o Account,User", "lab|dee other|dee")
+	s.shell(deeUID, "rowel scrontab -r")
 	s.prints(deeUID, "rowel scancel --me; rowel squeue -h", "")
 }

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -34,6 +35,8 @@ func (r *Rules) WithUsers(users []core.User) *Rules {
 	next := *r
 	next.spec = new(*r.spec)
 	next.spec.Users = users
+	spec := next.spec
+	next.fairLayout = sync.OnceValue(func() *fairLayout { return newFairLayout(spec) })
 	next.findTimedLimits()
 	next.findBudgets()
 	return &next

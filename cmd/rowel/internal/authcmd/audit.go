@@ -11,7 +11,6 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
@@ -77,10 +76,7 @@ func runAudit(c *cli.Context, now time.Time) error {
 			return command.UsageErrorf("audit: --since: %w", err)
 		}
 	}
-	return remote.Do(c, func(client *api.Client) (err error) {
-		if filter.Users, err = username.Widen(c.Context, client, filter.Users); err != nil {
-			return err
-		}
+	return remote.Do(c, func(client *api.Client) error {
 		events, err := client.Audit(c.Context, filter)
 		if err != nil {
 			return err

@@ -82,24 +82,15 @@ func (a *Authenticator) Headers(r *http.Request) (*client.Client, client.Identit
 	if signed := parseSigned(token); signed != nil {
 		caller, err = a.portalUser(r.Context(), signed, name)
 	} else if caller, err = a.Token(r.Context(), token); err == nil && name != "" && name != caller.User {
-		holder := caller
+		holder := caller.User
 		if caller, err = a.tokenFor(r.Context(), token, name); core.KindOf(err) == core.Denied {
-			if holder.hasSpelling(r.Context(), name) {
-				return holder.Client, holder.Identity, nil
-			}
-			err = core.Errorf(core.Denied, "X-SLURM-USER-NAME is %.80q, but the token belongs to %.80q: %w", name, holder.User, err)
+			err = core.Errorf(core.Denied, "X-SLURM-USER-NAME is %.80q, but the token belongs to %.80q: %w", name, holder, err)
 		}
 	}
 	if err != nil {
 		return nil, client.Identity{}, err
 	}
 	return caller.Client, caller.Identity, nil
-}
-
-// hasSpelling reports whether a name is another spelling of the caller's.
-func (c *Caller) hasSpelling(ctx context.Context, name string) bool {
-	names, err := c.Client.UserNames(ctx, name)
-	return err == nil && names[name] == c.User
 }
 
 // Bearer returns the token in a request's Authorization header, or "".
