@@ -23,7 +23,7 @@ type Field[T any] struct {
 	Compare func(a, b T) int // sort order; nil: by Value, with numbers compared as numbers
 
 	// UserText marks values that users choose, such as a job name. Delimiters in them are printed as "_", unless the
-	// value ends the line.
+	// value ends the line of a format string.
 	UserText bool
 
 	Overflow Overflow

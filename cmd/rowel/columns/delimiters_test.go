@@ -38,12 +38,9 @@ func TestLastColumnKeepsJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var formatted, separated strings.Builder
+	var formatted strings.Builder
 	if err := layout.Write(&formatted, records, false); err != nil || formatted.String() != want {
 		t.Errorf("formatted: %q, %v; want %q", formatted.String(), err, want)
-	}
-	if err := layout.WriteSeparated(&separated, records, false, ",", false); err != nil || separated.String() != want {
-		t.Errorf("separated: %q, %v; want %q", separated.String(), err, want)
 	}
 }
 

@@ -144,27 +144,25 @@ func (l *Layout[T]) WriteSeparated(w io.Writer, records []T, header bool, separa
 		end = separator + end
 	}
 	var b strings.Builder
-	row := func(cell func(c column[T], last bool) string) {
+	row := func(cell func(c column[T]) string) {
 		cells := make([]string, len(l.columns))
 		for i, c := range l.columns {
-			cells[i] = cell(c, i == len(cells)-1)
+			cells[i] = cell(c)
 		}
 		b.WriteString(strings.Join(cells, separator) + end)
 	}
 	if header {
-		row(func(c column[T], _ bool) string { return c.Title })
+		row(func(c column[T]) string { return c.Title })
 	}
 	delimiters := separator
 	if trimmed := strings.TrimSpace(separator); trimmed != "" {
 		delimiters = trimmed
 	}
+	if len(l.columns) == 1 && !closed {
+		delimiters = ""
+	}
 	for _, record := range records {
-		row(func(c column[T], last bool) string {
-			if last && !closed {
-				return c.cell(record, "")
-			}
-			return c.cell(record, delimiters)
-		})
+		row(func(c column[T]) string { return c.cell(record, delimiters) })
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
