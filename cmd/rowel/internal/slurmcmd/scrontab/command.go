@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -50,7 +51,15 @@ func run(c *cli.Context, to *client.Client) error {
 	if c.NArg()+count[edits]+count[lists]+count[removes] > 1 || c.IsSet("user") && c.String("user") == "" {
 		return command.UsageErrorf("scrontab: invalid arguments: expected [-u USER] [FILE | - | -e | -l | -r]")
 	}
-	t := Table{to, cmp.Or(slurmcli.UserNames([]string{c.String("user")})[0], jobflag.UserName())}
+	user := cmp.Or(slurmcli.UserNames([]string{c.String("user")})[0], jobflag.UserName())
+	var names username.Names
+	if err := names.Resolve(c.Context, to, user, jobflag.UserName()); err != nil {
+		return err
+	}
+	t := Table{Client: to, User: names.Of(user)}
+	if t.User == names.Of(jobflag.UserName()) {
+		t.localName = jobflag.UserName()
+	}
 	id, err := to.Identity(c.Context)
 	var text []byte
 	switch {
@@ -58,7 +67,7 @@ func run(c *cli.Context, to *client.Client) error {
 		return err
 	case t.User != id.User && id.Role < core.RoleAdmin && (!lists || id.Role < core.RoleOperator):
 		return core.Errorf(core.Denied, "permission denied: the table of %s requires the admin role, or with -l the operator role", t.User)
-	case t.User != id.User && t.User == jobflag.UserName() && id.UID != ^uint32(0) && !lists:
+	case t.User != id.User && t.localName != "" && id.UID != ^uint32(0) && !lists:
 		return core.Errorf(core.Denied, "permission denied: you are logged in as %s; give --user=%[1]s", id.User)
 	case lists:
 		text, err := t.Read(c.Context)

@@ -28,6 +28,8 @@ const automation = "scrontab"
 type Table struct {
 	Client *client.Client
 	User   string
+
+	localName string // this machine's spelling of User, if that is the caller
 }
 
 // IsEntry reports whether a job recurs. The job of a removed or disabled entry has NoRequeue.
@@ -143,12 +145,13 @@ func (t Table) prepare(ctx context.Context, text string) (table *core.JobTable, 
 func (t Table) submission(e entry, old []*core.Job) (*core.Submission, []string, error) {
 	request := batch.New(time.Now())
 	implied, _ := batch.ParseOptions("--requeue --get-user-env")
-	account, err := client.PatientAccounts().User(t.User)
+	localName := cmp.Or(t.localName, t.User)
+	account, err := client.PatientAccounts().User(localName)
 	if err := cmp.Or(err, request.Apply(append(implied.Parts[0].Settings, e.settings...))); err != nil {
 		return nil, nil, err
 	}
 	by := batch.Submitter{User: t.User, UID: core.DelegatedUID, Directory: account.Home}
-	if t.User == jobflag.UserName() {
+	if localName == jobflag.UserName() {
 		by.UID, by.GID = uint32(os.Getuid()), uint32(os.Getgid())
 	}
 	script := core.Payload{Script: []byte("#!/bin/sh\n" + e.command + "\n")}
