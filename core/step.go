@@ -88,6 +88,11 @@ type StepUsage struct {
 	DiskRead    TaskCount // bytes
 	DiskWritten TaskCount
 	Energy      TaskCount // joules; each node's count for its first task
+
+	// The least CPU time of any task, from feature level 9. Without a node, it was not measured.
+	MinCPU     time.Duration
+	MinCPUTask uint32
+	MinCPUNode string
 }
 
 // CPUTime returns the user and system time together.
@@ -102,16 +107,20 @@ func (u StepUsage) Plus(other StepUsage) StepUsage {
 	if other.MaxRSS > u.MaxRSS || u.MaxRSSNode == "" {
 		u.MaxRSS, u.MaxRSSTask, u.MaxRSSNode = other.MaxRSS, other.MaxRSSTask, other.MaxRSSNode
 	}
+	if other.MinCPUNode != "" && (other.MinCPU < u.MinCPU || u.MinCPUNode == "") {
+		u.MinCPU, u.MinCPUTask, u.MinCPUNode = other.MinCPU, other.MinCPUTask, other.MinCPUNode
+	}
 	u.GPUMemory, u.GPUUtilization = u.GPUMemory.plus(other.GPUMemory), u.GPUUtilization.plus(other.GPUUtilization)
 	u.DiskRead, u.DiskWritten = u.DiskRead.Plus(other.DiskRead), u.DiskWritten.Plus(other.DiskWritten)
 	u.Energy = u.Energy.Plus(other.Energy)
 	return u
 }
 
-// MaxNodes returns the fields that name the nodes of its maximums.
+// MaxNodes returns the fields that name the nodes of its maximums, and of its minimum.
 func (u *StepUsage) MaxNodes() []*string {
 	return []*string{
 		&u.MaxRSSNode, &u.GPUMemory.MaxNode, &u.GPUUtilization.MaxNode, &u.DiskRead.MaxNode, &u.DiskWritten.MaxNode, &u.Energy.MaxNode,
+		&u.MinCPUNode,
 	}
 }
 

@@ -376,3 +376,15 @@ func TestStopEndsJobsWhereTheyAreToEndWithTheAgent(t *testing.T) {
 	}
 	n.stop()
 }
+
+func TestAdvertisedHostIsTheNodesAddress(t *testing.T) {
+	t.Parallel()
+	connected(t, func(a *Agent) {
+		for advertise, want := range map[string]string{"n1-ib:6824": "n1-ib", ":6824": ""} {
+			a.cfg.DirectLinks.Advertise = advertise
+			if got := a.hello().GetNode().GetAddress(); got != want {
+				t.Errorf("with %q the address is %q", advertise, got)
+			}
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -124,9 +125,11 @@ func (a *Agent) hello() *wire.AgentHello {
 	for key := range listed {
 		running = append(running, key.Message())
 	}
+	address, _, _ := net.SplitHostPort(a.cfg.DirectLinks.Advertise) // without one, the leader takes the connection's
 	return &wire.AgentHello{
 		Node: wire.FromRegisterNode(core.RegisterNode{
 			Name:     a.cfg.NodeName,
+			Address:  address,
 			Labels:   a.cfg.Labels,
 			Capacity: a.capacity,
 			Agent:    a.incarnation,

@@ -3396,6 +3396,9 @@ func decodeStepUsage(v *core.StepUsage, m *StepUsage) {
 	if m.Energy != nil {
 		decodeTaskCount(&v.Energy, m.Energy)
 	}
+	v.MinCPU = toCPUTime(m.MinCpuMicroseconds)
+	v.MinCPUTask = m.MinCpuTask
+	v.MinCPUNode = m.MinCpuNode
 }
 
 func decodeStoredReceipt(v *core.Receipt, m *StoredReceipt) {
@@ -5506,6 +5509,9 @@ func encodeStepUsage(m *StepUsage, v *core.StepUsage) {
 		m.Energy = new(TaskCount)
 		encodeTaskCount(m.Energy, &v.Energy)
 	}
+	m.MinCpuMicroseconds = fromCPUTime(v.MinCPU)
+	m.MinCpuTask = v.MinCPUTask
+	m.MinCpuNode = v.MinCPUNode
 }
 
 func encodeStoredReceipt(m *StoredReceipt, v *core.Receipt) {

@@ -107,6 +107,10 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.StepUsage.disk_written": true,
 	"rowel.v1.StepUsage.energy":       true,
 
+	"rowel.v1.StepUsage.min_cpu_microseconds": true, // without these three, MinCPU is not recorded
+	"rowel.v1.StepUsage.min_cpu_task":         true,
+	"rowel.v1.StepUsage.min_cpu_node":         true,
+
 	"rowel.v1.JobReport.failure":        true, // without these two, the first failure is not recorded
 	"rowel.v1.StepRecord.first_failure": true,
 

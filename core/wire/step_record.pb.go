@@ -252,7 +252,10 @@ type StepUsage struct {
 	GpuUtilization     *TaskUsage             `protobuf:"bytes,9,opt,name=gpu_utilization,json=gpuUtilization,proto3" json:"gpu_utilization,omitempty"` // percent of one GPU; not set: not measured
 	DiskRead           *TaskCount             `protobuf:"bytes,10,opt,name=disk_read,json=diskRead,proto3" json:"disk_read,omitempty"`                  // bytes; not set: not measured, like the next two
 	DiskWritten        *TaskCount             `protobuf:"bytes,11,opt,name=disk_written,json=diskWritten,proto3" json:"disk_written,omitempty"`
-	Energy             *TaskCount             `protobuf:"bytes,12,opt,name=energy,proto3" json:"energy,omitempty"` // joules
+	Energy             *TaskCount             `protobuf:"bytes,12,opt,name=energy,proto3" json:"energy,omitempty"`                                                      // joules
+	MinCpuMicroseconds uint64                 `protobuf:"varint,13,opt,name=min_cpu_microseconds,json=minCpuMicroseconds,proto3" json:"min_cpu_microseconds,omitempty"` // the least CPU time of any task
+	MinCpuTask         uint32                 `protobuf:"varint,14,opt,name=min_cpu_task,json=minCpuTask,proto3" json:"min_cpu_task,omitempty"`
+	MinCpuNode         string                 `protobuf:"bytes,15,opt,name=min_cpu_node,json=minCpuNode,proto3" json:"min_cpu_node,omitempty"` // empty: it was not measured
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -369,6 +372,27 @@ func (x *StepUsage) GetEnergy() *TaskCount {
 		return x.Energy
 	}
 	return nil
+}
+
+func (x *StepUsage) GetMinCpuMicroseconds() uint64 {
+	if x != nil {
+		return x.MinCpuMicroseconds
+	}
+	return 0
+}
+
+func (x *StepUsage) GetMinCpuTask() uint32 {
+	if x != nil {
+		return x.MinCpuTask
+	}
+	return 0
+}
+
+func (x *StepUsage) GetMinCpuNode() string {
+	if x != nil {
+		return x.MinCpuNode
+	}
+	return ""
 }
 
 // One counter over the tasks of a step.
@@ -1404,7 +1428,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x06shards\x18\x13 \x01(\rR\x06shards\x12:\n" +
 	"\rfirst_failure\x18\x14 \x01(\v2\x15.rowel.v1.TaskFailureR\ffirstFailure\x12D\n" +
 	"\x10job_submitted_at\x18\x1e \x01(\v2\x1a.google.protobuf.TimestampR\x0ejobSubmittedAt\x12\x1a\n" +
-	"\bimported\x18\x1f \x01(\tR\bimported\"\x82\x04\n" +
+	"\bimported\x18\x1f \x01(\tR\bimported\"\xf8\x04\n" +
 	"\tStepUsage\x12+\n" +
 	"\x11user_microseconds\x18\x01 \x01(\x04R\x10userMicroseconds\x12/\n" +
 	"\x13system_microseconds\x18\x02 \x01(\x04R\x12systemMicroseconds\x12\x17\n" +
@@ -1421,7 +1445,12 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\tdisk_read\x18\n" +
 	" \x01(\v2\x13.rowel.v1.TaskCountR\bdiskRead\x126\n" +
 	"\fdisk_written\x18\v \x01(\v2\x13.rowel.v1.TaskCountR\vdiskWritten\x12+\n" +
-	"\x06energy\x18\f \x01(\v2\x13.rowel.v1.TaskCountR\x06energy\"i\n" +
+	"\x06energy\x18\f \x01(\v2\x13.rowel.v1.TaskCountR\x06energy\x120\n" +
+	"\x14min_cpu_microseconds\x18\r \x01(\x04R\x12minCpuMicroseconds\x12 \n" +
+	"\fmin_cpu_task\x18\x0e \x01(\rR\n" +
+	"minCpuTask\x12 \n" +
+	"\fmin_cpu_node\x18\x0f \x01(\tR\n" +
+	"minCpuNode\"i\n" +
 	"\tTaskCount\x12\x10\n" +
 	"\x03max\x18\x01 \x01(\x04R\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +

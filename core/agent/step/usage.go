@@ -86,6 +86,7 @@ func (c *crew) usage() *wire.StepUsage {
 		own := core.StepUsage{
 			UserTime: t.used.User, SystemTime: t.used.System,
 			MaxRSS: t.used.RSS, MaxRSSTask: t.rank, MaxRSSNode: c.node(), TotalRSS: t.used.RSS, Tasks: 1,
+			MinCPU: t.used.User + t.used.System, MinCPUTask: t.rank, MinCPUNode: c.node(),
 		}
 		own.GPUMemory, own.GPUUtilization = t.gpuUsage(c.node())
 		own.SetCounters(core.Counters{ReadBytes: t.used.Read, WrittenBytes: t.used.Written, Joules: joules}, t.rank, c.node())

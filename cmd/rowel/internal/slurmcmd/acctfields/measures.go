@@ -81,7 +81,25 @@ func (o *Options) measured() []definition {
 	for i, d := range table {
 		table[i].step = func(r step) string { return o.measure(r.Step.Usage, d.name) }
 	}
-	return table
+	return append(table,
+		leastCPU("MinCPU", func(u core.StepUsage) string { return notation.Duration(u.MinCPU) }),
+		leastCPU("MinCPUNode", func(u core.StepUsage) string { return u.MinCPUNode }),
+		leastCPU("MinCPUTask", func(u core.StepUsage) string { return view.Decimal(u.MinCPUTask) }),
+	)
+}
+
+// leastCPU returns a field about the task with the least CPU time.
+func leastCPU(name string, value func(core.StepUsage) string) definition {
+	return definition{name: name, width: 10, step: func(r step) string {
+		u := r.Step.Usage
+		if u.Tasks == 1 { // as for a batch script, which has no minimum of its own
+			u.MinCPU, u.MinCPUTask, u.MinCPUNode = u.CPUTime(), u.MaxRSSTask, u.MaxRSSNode
+		}
+		if u.MinCPUNode == "" {
+			return ""
+		}
+		return value(u)
+	}}
 }
 
 // measure returns a TRESUsage field, or the one item of it that a field such as MaxRSS is.

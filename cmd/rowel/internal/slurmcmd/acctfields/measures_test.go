@@ -78,3 +78,14 @@ func TestMeasuresHaveSlurmsTRESIDs(t *testing.T) {
 		}
 	}
 }
+
+func TestMinCPUIsThatOfTheLeastBusyTask(t *testing.T) {
+	const fields = "MinCPU,MinCPUTask,MinCPUNode"
+	var sum core.StepUsage
+	wantFields(t, &Options{}, sum, map[string]string{fields: "||"})
+	for task, used := range []time.Duration{5 * time.Second, 2 * time.Second, 9 * time.Second} {
+		sum = sum.Plus(core.StepUsage{Tasks: 1, MinCPU: used, MinCPUTask: uint32(task), MinCPUNode: "n"})
+	}
+	wantFields(t, &Options{}, sum.Plus(core.StepUsage{}), map[string]string{fields: "00:00:02|1|n"})
+	wantFields(t, &Options{}, core.StepUsage{Tasks: 1, UserTime: time.Second, MaxRSSNode: "b"}, map[string]string{fields: "00:00:01|0|b"})
+}
