@@ -2,6 +2,7 @@ package sacctfile
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +51,7 @@ func TestRebuildsRequests(t *testing.T) {
 		{columns: "ReqTRES|AllocTRES", cells: "cpu=1,node=1|cpu=8,node=1", want: "1 nodes, 1x1 CPUs, 0 and 0 MiB, exclusive"},
 		{columns: "ReqTRES|AllocTRES", cells: "cpu=1,node=1|cpu=2,node=1", want: "1 nodes, 2x1 CPUs, 0 and 0 MiB, "},
 		{columns: "NCPUS|SubmitLine", cells: "6|sbatch -N1 -c3 job.sh -n 9", want: "1 nodes, 2x3 CPUs, 0 and 0 MiB, "},
-		{columns: "NCPUS|SubmitLine", cells: "1|sbatch --wrap sleep 1 -N1 --mem=5", want: "1 nodes, 1x1 CPUs, 5 and 0 MiB, "},
+		{columns: "NCPUS|SubmitLine", cells: "1|sbatch -N1 --mem=5 --wrap sleep 1", want: "1 nodes, 1x1 CPUs, 5 and 0 MiB, "},
 	} {
 		spec := recordsOf(t, "JobID|Submit|Elapsed|"+c.columns+"\n1|9|60|"+c.cells+"\n")[0].Request.Spec
 		got := fmt.Sprintf("%d nodes, %dx%d CPUs, %d and %d MiB, %s", spec.Nodes, spec.Tasks, spec.CPUsPerTask, spec.MemoryMiB, spec.MemPerCPU, string(spec.Gres))
@@ -67,5 +68,16 @@ func TestAShortenedCellNamesItsLine(t *testing.T) {
 	_, err := Read(strings.NewReader("JobID User Submit Elapsed NCPUS\n----- ---- ------ ------- -----\n7     anna+   100   01:00     4\n8     ann+    100   01:00     4\n"), Site{})
 	if err == nil || !strings.HasPrefix(err.Error(), `line 4: sacct has shortened the User "ann+"`) {
 		t.Error(err)
+	}
+}
+
+func TestArgumentsOfAWrappedCommandAreNoRequest(t *testing.T) {
+	const export = "JobID|Submit|Elapsed|ReqTRES|SubmitLine\n1|9|60|cpu=2,mem=1G,node=1|sbatch --wrap tool "
+	want := recordsOf(t, export+"-v\n")[0].Request
+	for _, arguments := range []string{"--gpus 2", "--mem 900G", "-L genes.bed", "-C dir", "-w SECRET", "-p SECRET", "-t SECRET", "--secret"} {
+		got := recordsOf(t, export+arguments+"\n")[0]
+		if got.Unsupported != "" || !reflect.DeepEqual(got.Request.Spec, want.Spec) {
+			t.Errorf("%s gives %q and %+v", arguments, got.Unsupported, got.Request.Spec)
+		}
 	}
 }

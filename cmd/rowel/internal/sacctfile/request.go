@@ -156,9 +156,7 @@ func (r *requests) fromLine(row *row, offset uint32, submitted time.Time) (made 
 		made.Submission, _, err = options.Submission(payload, "trace", batch.Submitter{User: "unknown", Directory: "/"})
 	}
 	if err != nil {
-		if line.Whole || !strings.Contains(row.line, "--wrap") { // else the option may be the wrapped command's
-			made.unsupported = cmp.Or(made.unsupported, unique.Make(err.Error()).Value())
-		}
+		made.unsupported = cmp.Or(made.unsupported, unique.Make(err.Error()).Value())
 		return made
 	}
 	made.Payload, made.Spec.Origin, made.complete = payload, nil, line.Whole

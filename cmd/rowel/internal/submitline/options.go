@@ -29,17 +29,17 @@ func ReadOptions(line, jobName string, site batch.Site) (o Options) {
 	o.Components = [][]batch.Setting{nil}
 	rest, last := o.read(rest, jobName, site)
 	if last == "wrap" {
-		o.readAfterWrap(rest, jobName)
+		o.Whole = o.Refused == nil && !strings.Contains(" "+rest, " -")
 	} else {
 		o.Whole = o.Program != "sbatch" && o.Refused == nil && !slices.Contains(freeText, last)
 	}
 	return o
 }
 
-// read takes the options at the start of a text, up to a word that is none or the value of --wrap. It returns the rest,
-// and the name of the last option.
+// read takes the options at the start of a text, up to a word that is none, or may belong to a value or a command:
+// such a word may be a secret. It returns the rest, and the name of the last option.
 func (o *Options) read(text, jobName string, site batch.Site) (rest, last string) {
-	for text != "" && last != "wrap" {
+	for text != "" {
 		word, after, _ := strings.Cut(text, " ")
 		if word == ":" {
 			o.Components, text = append(o.Components, nil), after
@@ -59,6 +59,9 @@ func (o *Options) read(text, jobName string, site batch.Site) (rest, last string
 		if text, separate = strings.CutPrefix(text[length:], " "); !separate && text != "" { // more letters, as in -HW
 			text = "-" + text
 		}
+		if mayContainOptions(setting) {
+			break
+		}
 	}
 	return text, last
 }
@@ -70,29 +73,12 @@ func (o *Options) skipUnknown(text string, unknown error, site batch.Site) strin
 		return strings.Join(words, " ")
 	}
 	o.Refused = cmp.Or(o.Refused, err)
-	word, rest, _ := strings.Cut(text, " ")
-	if value, more, followed := strings.Cut(rest, " "); followed && !strings.Contains(word, "=") && !strings.HasPrefix(value, "-") {
-		return more
-	}
+	_, rest, _ := strings.Cut(text, " ") // the next word stays: it may be the command, and not a value
 	return rest
 }
 
-// maxWrapWords bounds the search for options behind the command of --wrap.
-const maxWrapWords = 200
-
-// readAfterWrap takes the longest end of a text that consists of options. Those may also belong to the wrapped command.
-func (o *Options) readAfterWrap(text, jobName string) {
-	for range maxWrapWords {
-		if text == "" {
-			o.Whole = o.Refused == nil
-			return
-		}
-		trailing := Options{Components: [][]batch.Setting{nil}}
-		if rest, _ := trailing.read(text, jobName, nil); rest == "" && trailing.Refused == nil {
-			last := len(o.Components) - 1
-			o.Components[last] = append(o.Components[last], trailing.Components[0]...)
-			return
-		}
-		_, text, _ = strings.Cut(text, " ")
-	}
+// mayContainOptions reports whether the words after a setting may be more of its value, although they look like options.
+func mayContainOptions(s batch.Setting) bool {
+	setsVariable := s.Option.Name == "export" && strings.Contains(s.Value, "=")
+	return setsVariable || s.Option.Name == "wrap" || s.Option.Name == "comment"
 }
