@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"net"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -146,5 +148,33 @@ func TestDevStaysUpUntilInterrupted(t *testing.T) {
 	}
 	if code := p.stop(); code != core.ExitOK {
 		t.Errorf("dev exited %d on SIGTERM", code)
+	}
+}
+
+func TestDevCleansUpAfterAHangup(t *testing.T) {
+	t.Parallel()
+	for _, job := range [][]string{nil, {"--", "sh", "-c", "echo running; exec sleep 600"}} {
+		dir := t.TempDir()
+		ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
+		defer cancel()
+		// The tests themselves may run under nohup.
+		dev := exec.CommandContext(ctx, "env", append([]string{"--default-signal=HUP", rowel, "dev", "--port", "0"}, job...)...)
+		dev.Dir = t.TempDir()
+		dev.Env = append(os.Environ(), "TMPDIR="+dir, "ROWEL_LOGIN="+filepath.Join(dir, "login.json"), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+		output, err := dev.StdoutPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := dev.Start(); err != nil {
+			t.Fatal(err)
+		}
+		if !bufio.NewScanner(output).Scan() {
+			t.Error("dev prints nothing")
+		}
+		_ = dev.Process.Signal(syscall.SIGHUP)
+		_ = dev.Wait()
+		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+			t.Errorf("dev %q leaves %v: %v", job, left, err)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -85,6 +86,9 @@ func runDev(c *cli.Context, console Console) error {
 	if len(argv) > 0 && argv[0] == "--" {
 		argv = argv[1:]
 	}
+	cleaned, done := context.WithCancel(c.Context)
+	defer done()
+	terminateOnHangup(cleaned)
 	if c.IsSet("data") {
 		if loaded.DataDir, err = filepath.Abs(c.String("data")); err != nil {
 			return command.UsageErrorf("--data: %w", err)
@@ -105,6 +109,14 @@ func runDev(c *cli.Context, console Console) error {
 		loaded.Log.Level = "error" // keep logs out of the job's output and the instructions
 	}
 	return devCluster(c, loaded, argv, console)
+}
+
+// terminateOnHangup turns the first SIGHUP into SIGTERM until ctx is done, except under nohup. It drops later ones: a closed
+// terminal sends two, and a second interrupt would leave the job running.
+func terminateOnHangup(ctx context.Context) {
+	if !signal.Ignored(unix.SIGHUP) {
+		onSIGHUP(ctx, sync.OnceFunc(func() { _ = unix.Kill(os.Getpid(), unix.SIGTERM) }))
+	}
 }
 
 // linkCodeCache lets a temporary cluster reuse the machine code in ROWEL_CODE_CACHE.

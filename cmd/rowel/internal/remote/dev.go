@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	api "github.com/rowelhq/rowel/core/api/client"
@@ -27,8 +28,24 @@ func runningDev() string {
 	if err != nil {
 		return ""
 	}
-	_ = conn.Close()
+	defer conn.Close()
+	if !peerIsCaller(conn.(*net.UnixConn)) { // a link can outlive its cluster, and another user can then take the path
+		return ""
+	}
 	return socket
+}
+
+// peerIsCaller reports whether the other end of a connection has this process's UID.
+func peerIsCaller(conn *net.UnixConn) (same bool) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return false
+	}
+	err = raw.Control(func(fd uintptr) {
+		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
+		same = err == nil && peer.Uid == uint32(os.Geteuid())
+	})
+	return err == nil && same
 }
 
 // localAddress returns a socket of this machine's controller or agent, and otherwise that of "rowel dev".
