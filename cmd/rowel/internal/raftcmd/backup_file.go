@@ -3,8 +3,10 @@ package raftcmd
 import (
 	"archive/zip"
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/wire"
@@ -44,6 +47,7 @@ type backupContents struct {
 	history *int // records; nil in a snapshot
 	format  int  // of the backup; 0 in a snapshot
 	config  bool // it has the encrypted configuration
+	newer   bool // the state has a later feature level, so only its header and checksum are known
 }
 
 // backupWriter writes a backup from its start to its end, so that the destination can be a pipe.
@@ -163,6 +167,28 @@ func openBackup(file *os.File) (*zip.Reader, error) {
 	return archive, nil
 }
 
+// inspectState verifies and describes a snapshot. For one of a later feature level, the checksum suffices.
+func (c *backupContents) inspectState(from io.Reader) error {
+	var start bytes.Buffer
+	probe, err := consensus.OpenSnapshot(io.TeeReader(from, &start))
+	from = io.MultiReader(&start, from)
+	c.newer = err == nil && probe.Header.Level > wire.FeatureLevel
+	if !c.newer {
+		c.SnapshotContents, err = controller.InspectSnapshot(from)
+		return err
+	}
+	c.SnapshotHeader = probe.Header
+	snapshot, err := consensus.OpenSnapshot(from)
+	if err == nil {
+		_, err = io.Copy(io.Discard, snapshot)
+	}
+	if err != nil {
+		return core.Errorf(core.Invalid, "%w", err)
+	}
+	c.SHA256 = hex.EncodeToString(snapshot.SHA256())
+	return nil
+}
+
 // inspectFile verifies all of a backup or a snapshot, and copies the snapshot to a writer.
 func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, err error) {
 	archive, err := openBackup(file)
@@ -178,7 +204,7 @@ func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, er
 	if snapshot != io.Discard {
 		from = inputfile.Limit(from, file.Name(), core.MaxSnapshotBytes)
 	}
-	contents.SnapshotContents, err = controller.InspectSnapshot(io.TeeReader(from, snapshot)) // a wrong file is refused at its header
+	err = contents.inspectState(io.TeeReader(from, snapshot)) // a wrong file is refused at its header
 	if err == nil {
 		_, err = io.Copy(snapshot, from)
 	}

@@ -100,6 +100,9 @@ func runRestore(c *cli.Context, kind string) error {
 	if err != nil {
 		return core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
 	}
+	if contents.newer {
+		return core.Errorf(core.Invalid, "%s is newer than this command: restore it with version %s or later; nothing was changed", path, contents.Version)
+	}
 	r := &restorer{Context: c, file: file, snapshot: snapshot.Bytes(), contents: contents, out: snapshotRestoreOutput{File: path}}
 	r.options = api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job")), Rerun: c.Bool("rerun")}
 	if skip := c.Uint64("skip-jobs"); skip > 0 {

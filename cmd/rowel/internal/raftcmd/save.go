@@ -23,7 +23,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
-	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -74,9 +73,14 @@ func runSave(c *cli.Context, client *api.Client, kind string) error {
 	if err != nil {
 		return err
 	}
-	out, parts := toSnapshotOutput(c.Args().First(), s.written.total, s.contents), ""
+	out := toSnapshotOutput(c.Args().First(), s.written.total, s.contents)
+	parts := fmt.Sprintf("%d jobs, %d nodes, %d plugins", s.contents.Jobs.Total(), out.Nodes, out.Plugins)
+	if out.Newer {
+		parts = "a state of version " + s.contents.Version
+		command.Warn(c.App.ErrWriter, "the cluster is newer than this command: the checksum is valid, but a restore requires version "+s.contents.Version)
+	}
 	if out.History != nil {
-		parts = fmt.Sprintf(", %d records of history", *out.History)
+		parts += fmt.Sprintf(", %d records of history", *out.History)
 	}
 	if out.Config {
 		parts += ", the encrypted " + recovery.Dir
@@ -85,8 +89,8 @@ func runSave(c *cli.Context, client *api.Client, kind string) error {
 		defer func(stdout io.Writer) { c.App.Writer = stdout }(c.App.Writer)
 		c.App.Writer = c.App.ErrWriter
 	}
-	return command.Printf(c, out, "Saved cluster %s up to entry %d: %d jobs, %d nodes, %d plugins%s; %s has %d bytes\n",
-		s.contents.ClusterID, out.Index, s.contents.Jobs.Total(), out.Nodes, out.Plugins, parts, out.File, out.Bytes)
+	return command.Printf(c, out, "Saved cluster %s up to entry %d: %s; %s has %d bytes\n",
+		s.contents.ClusterID, out.Index, parts, out.File, out.Bytes)
 }
 
 // saver is one run of the command.
@@ -144,7 +148,7 @@ func (s *saver) download(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.contents.SnapshotContents, err = controller.InspectSnapshot(bytes.NewReader(received.data)); err != nil {
+	if err := s.contents.inspectState(bytes.NewReader(received.data)); err != nil {
 		return nil, fmt.Errorf("the state received from the controller is corrupt and was discarded: %w", err)
 	}
 	return received.data, nil

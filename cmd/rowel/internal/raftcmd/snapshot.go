@@ -104,6 +104,8 @@ type snapshotOutput struct {
 
 	BackupFormat int  `json:"backup_format,omitempty"` // version of the archive around the state; only in a backup
 	Config       bool `json:"config,omitempty"`        // the backup has the encrypted /etc/rowel
+
+	Newer bool `json:"newer,omitempty"` // the state is newer than the command, so next_job and the numbers of its contents are unknown and 0
 }
 
 func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput {
@@ -113,7 +115,7 @@ func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput 
 		Index:   s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version),
 		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
-		History: s.history, BackupFormat: s.format, Config: s.config,
+		History: s.history, BackupFormat: s.format, Config: s.config, Newer: s.newer,
 	}
 	for state := core.JobPending; state.Known(); state++ {
 		if n := s.Jobs.Of(state); n > 0 {
@@ -151,9 +153,13 @@ func snapshotText(s snapshotOutput) string {
 	} else {
 		fact("Checksum", "valid")
 	}
-	fact("Jobs", "%s; the next job ID is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
-	fact("Nodes", "%d", s.Nodes)
-	fact("Plugins", "%d", s.Plugins)
+	if s.Newer {
+		fact("Contents", "unknown: the state is newer than this command")
+	} else {
+		fact("Jobs", "%s; the next job ID is %d", view.StateCounts(s.Jobs, view.JobStateNames()), s.NextJob)
+		fact("Nodes", "%d", s.Nodes)
+		fact("Plugins", "%d", s.Plugins)
+	}
 	if s.History != nil {
 		fact("History", "%d records", *s.History)
 	}
