@@ -1,5 +1,6 @@
 // Package recovery encrypts a controller's configuration directory, with its CA key, for a backup. Controllers have only
 // the public half of the recovery key. The format is a tar archive in age encryption, so the tools age and tar read it too.
+// The directories follow the files in a second archive, because 0.6.0 refuses any in the first and reads no further.
 package recovery
 
 import (
@@ -42,7 +43,7 @@ func NewKey() (secret, public string, _ error) {
 	return identity.String(), identity.Recipient().String(), nil
 }
 
-// File is one file of the directory.
+// File is a file or a directory.
 type File struct {
 	Path     string // relative
 	Mode     fs.FileMode
@@ -67,12 +68,16 @@ func Seal(dir, publicKeyFile string) ([]byte, error) {
 		return nil, err
 	}
 	archive, files := tar.NewWriter(encrypted), os.DirFS(dir)
-	err = fs.WalkDir(files, ".", func(path string, _ fs.DirEntry, err error) error {
+	var directories []string
+	err = fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
 		if path == FormerName {
 			return fs.SkipDir
 		}
 		info, missing := fs.Stat(files, path)
 		switch {
+		case err == nil && entry.IsDir():
+			directories = append(directories, path)
+			return nil
 		case err != nil || missing != nil || !info.Mode().IsRegular():
 			return err
 		case int64(sealed.Len())+info.Size() > maxBytes:
@@ -80,10 +85,29 @@ func Seal(dir, publicKeyFile string) ([]byte, error) {
 		}
 		return add(archive, files, path, info)
 	})
-	if err = errors.Join(err, archive.Close(), encrypted.Close()); err != nil {
+	if err = errors.Join(err, archive.Close(), writeDirectories(encrypted, files, directories), encrypted.Close()); err != nil {
 		return nil, fmt.Errorf("include %s: %w", dir, err)
 	}
 	return sealed.Bytes(), nil
+}
+
+func writeDirectories(to io.Writer, files fs.FS, paths []string) error {
+	archive := tar.NewWriter(to)
+	for _, path := range paths {
+		info, err := fs.Stat(files, path)
+		if err != nil {
+			return err
+		}
+		header, err := tar.FileInfoHeader(info, "")
+		if err != nil {
+			return err
+		}
+		header.Name = path
+		if err := archive.WriteHeader(header); err != nil {
+			return err
+		}
+	}
+	return archive.Close()
 }
 
 func add(archive *tar.Writer, files fs.FS, path string, info fs.FileInfo) error {
@@ -103,7 +127,8 @@ func add(archive *tar.Writer, files fs.FS, path string, info fs.FileInfo) error 
 	return err
 }
 
-// Unseal returns the files in a backup. It asks for the secret key only if there are any.
+// Unseal returns the directories in a backup, parents first, and then its files. One of 0.6.0 has only files.
+// It asks for the secret key only if there are any.
 func Unseal(backup string, secret func() (string, error)) ([]File, error) {
 	archive, err := zip.OpenReader(backup)
 	if err != nil {
@@ -126,17 +151,21 @@ func Unseal(backup string, secret func() (string, error)) ([]File, error) {
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
 		return nil, core.Errorf(core.Denied, "wrong recovery key: %s was saved for another one", backup)
 	}
-	var files []File
+	var files, directories []File
 	if err == nil {
-		files, err = readFiles(tar.NewReader(io.LimitReader(plain, 2*maxBytes)))
+		plain = io.LimitReader(plain, 2*maxBytes)
+		files, err = readFiles(tar.NewReader(plain), tar.TypeReg)
+	}
+	if err == nil {
+		directories, err = readFiles(tar.NewReader(plain), tar.TypeDir)
 	}
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "the configuration in %s is corrupt: %w", backup, err)
 	}
-	return files, nil
+	return append(directories, files...), nil
 }
 
-func readFiles(archive *tar.Reader) (files []File, _ error) {
+func readFiles(archive *tar.Reader, kind byte) (files []File, _ error) {
 	for {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
@@ -145,15 +174,19 @@ func readFiles(archive *tar.Reader) (files []File, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name) {
+		if header.Typeflag != kind || !filepath.IsLocal(header.Name) {
 			return nil, fmt.Errorf("%.80q is no file of %s", header.Name, Dir)
 		}
 		contents, err := io.ReadAll(archive)
 		if err != nil {
 			return nil, err
 		}
+		mode := header.FileInfo().Mode()
+		if kind == tar.TypeReg {
+			mode = mode.Perm()
+		}
 		files = append(files, File{
-			Path: header.Name, Mode: header.FileInfo().Mode().Perm(), Owner: header.Uname, Group: header.Gname, Contents: contents,
+			Path: header.Name, Mode: mode, Owner: header.Uname, Group: header.Gname, Contents: contents,
 		})
 	}
 }

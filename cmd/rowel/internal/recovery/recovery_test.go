@@ -33,7 +33,7 @@ func TestOnlyTheRecoveryKeyOpensTheConfiguration(t *testing.T) {
 	dir := t.TempDir()
 	secret, public, err := NewKey()
 	other, _, _ := NewKey()
-	must(t, err, os.Mkdir(dir+"/tls", 0o755), os.Mkdir(dir+"/former", 0o700),
+	must(t, err, os.Chmod(dir, 0o751), os.Mkdir(dir+"/tls", 0o700), os.Mkdir(dir+"/former", 0o700),
 		os.WriteFile(dir+"/tls/ca.key", []byte("the CA key"), 0o600), os.WriteFile(dir+"/former/ca.key", nil, 0o600),
 		os.WriteFile(dir+"/pub", []byte(public+"\n"), 0o600), os.Symlink("tls/ca.key", dir+"/link"), os.Symlink("gone", dir+"/broken"))
 	sealed, err := Seal(dir, dir+"/pub")
@@ -47,9 +47,9 @@ func TestOnlyTheRecoveryKeyOpensTheConfiguration(t *testing.T) {
 	files, err := open(backup, " "+secret+"\r")
 	got := ""
 	for _, f := range files {
-		got += fmt.Sprintf("%s %o %.4s; ", f.Path, f.Mode, f.Contents)
+		got += fmt.Sprintf("%s %o %.4s; ", f.Path, f.Mode.Perm(), f.Contents)
 	}
-	if want := "link 600 the ; pub 600 age1; tls/ca.key 600 the ; "; got != want || err != nil {
+	if want := ". 751 ; tls 700 ; link 600 the ; pub 600 age1; tls/ca.key 600 the ; "; got != want || err != nil {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 	for name, c := range map[string]struct {
@@ -73,7 +73,7 @@ func TestNoFileLeavesTheDirectory(t *testing.T) {
 		var b bytes.Buffer
 		archive := tar.NewWriter(&b)
 		must(t, archive.WriteHeader(&header), archive.Close())
-		if files, err := readFiles(tar.NewReader(&b)); err == nil {
+		if files, err := readFiles(tar.NewReader(&b), tar.TypeReg); err == nil {
 			t.Errorf("%s gives %v", header.Name, files)
 		}
 	}

@@ -100,7 +100,16 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 
 func (m *Machine) restoreFile(file recovery.File) error {
 	path := filepath.Join(recovery.Dir, file.Path)
-	if err := m.write(path, file.Contents, file.Mode); err != nil {
+	if err := m.restoreUnsavedDir(filepath.Dir(file.Path)); err != nil {
+		return err
+	}
+	var err error
+	if file.Mode.IsDir() {
+		err = publicDir(path) // it is empty until it has its mode
+	} else {
+		err = m.write(path, file.Contents, file.Mode)
+	}
+	if err != nil {
 		return err
 	}
 	uid, gid := 0, 0 // for a name that this machine lacks
@@ -111,6 +120,17 @@ func (m *Machine) restoreFile(file recovery.File) error {
 		gid = int(group.GID)
 	}
 	return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, file.Mode))
+}
+
+// restoreUnsavedDir creates a directory of the site whose mode the backup lacks. That mode may have been all that protected a secret.
+func (m *Machine) restoreUnsavedDir(relative string) error {
+	path := filepath.Join(recovery.Dir, relative)
+	createdBySetup := slices.Contains([]string{recovery.Dir, filepath.Clean(tlsDir), joinDir, mergedDir}, path)
+	if createdBySetup || exists(path) {
+		return nil
+	}
+	m.Warn("the backup lacks the mode of " + path + ", so only root and the group rowel can read it: use chmod if others must")
+	return m.restoreFile(recovery.File{Path: relative, Mode: fs.ModeDir | 0o750, Owner: "root", Group: "rowel"})
 }
 
 // restore gives the new controller the backup, unless it has a cluster's nodes or jobs already.
