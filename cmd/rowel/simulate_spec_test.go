@@ -435,3 +435,41 @@ func TestReplayOfAnAssessmentIsCloseToSlurm(t *testing.T) {
 		t.Errorf("%+v of %+v, and %d settings", r.All, r.Acceptance, len(r.Settings))
 	}
 }
+
+func TestSlurmConfReplaysEveryJobThatFitsItsNodes(t *testing.T) {
+	c := replayCase{jobs: `JobID|Submit|ElapsedRaw|NCPUS|Partition|TimelimitRaw|Constraints|Reservation|ReqTRES
+		1|@0|60|4|main|5|||
+		2|@0|60|4|main|5|||
+		3|@200|60|1|gone|5|||
+		4|@300|60|1|main|600|||
+		5|@400|60|8|main|5|||
+		6|@500|60|1|down|5|||
+		7|@600|60|1|main|5|gone||
+		8|@700|60|1|main|5||gone|
+		9|@800|60|1|main|5|||cpu=1,license/gone=1
+		10|@900|60|1|main|5|||cpu=1,mem=3G,node=1
+		11_5000|@1000|60|1|main|5|||
+		12|@1100|60|9|main|5|||`}
+	dir := c.write(t)
+	conf := writeFile(t, dir+"/slurm.conf", `ClusterName=site
+SlurmctldHost=ctl
+MaxMemPerNode=2000
+MaxArraySize=10
+AccountingStorageEnforce=associations,limits,qos
+NodeName=n[1-2] CPUs=4 RealMemory=4000
+PartitionName=main Nodes=n1 Default=YES MaxTime=10
+PartitionName=down Nodes=n2 State=DOWN
+`)
+	got := rowel(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
+	const want = "1:0 2:60 3:0 4:0 5:0 6:0 7:0 8:0 9:0 10:0 11_5000:0 12:-" // job 2 still waits for its partition's node
+	if waits := readWaits(t, dir+"/waits"); waits != want || !strings.Contains(got.stderr, "a partition of all nodes") {
+		t.Errorf("the waits are %q, want %q:\n%s", waits, want, got.stderr)
+	}
+}
+
+func TestSimulationThatRefusesEveryJobFails(t *testing.T) {
+	lacking := (&replayCase{jobs: "ann 0 60 -p old"}).write(t)
+	having := (&replayCase{jobs: "ann 0 60 -p old", spec: `partition "old" {}`}).write(t)
+	rowel(t, "simulate", "--trace", lacking, "--json").fails(t, core.ExitBadInput, "no job ran under "+lacking)
+	rowel(t, "simulate", "--trace", having, "--against-spec", lacking).fails(t, core.ExitBadInput, "no job ran under "+lacking)
+}

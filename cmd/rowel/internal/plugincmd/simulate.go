@@ -37,7 +37,7 @@ who gains and who loses. --automation and --faults add automations and node faul
 			rowel simulate --policy pack-gpu --trace pods.csv --inventory nodes.csv --fill 1.3 --runs 10
 			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
 			command.ExitDone, command.ExitUsage,
-			"65 an input file is invalid, or a policy refuses its configuration",
+			"65 an input file is invalid, a policy refuses its configuration, or every job is refused",
 			command.ExitUnavailable, command.ExitCannotCreate),
 		Flags: remote.Flags(append([]cli.Flag{
 			&cli.StringFlag{
@@ -146,11 +146,18 @@ func simulate(c *cli.Context) error {
 		return s.pack(c)
 	}
 	replays, err := s.replay(c)
+	onlySlurmConf := s.baseline.converted && !c.IsSet("against-spec")
+	if err == nil && onlySlurmConf && s.moveUnmatchedJobs(replays.Simulated.Runs[0]) {
+		replays, err = s.replay(c)
+	}
 	if err != nil {
 		return err
 	}
 	report := comparison.New(replays)
 	command.WarnAll(c.App.ErrWriter, report.Warnings())
+	if err := checkSomeJobRan(replays); err != nil {
+		return err
+	}
 	if err := s.writeFiles(c, replays, report); err != nil {
 		return err
 	}

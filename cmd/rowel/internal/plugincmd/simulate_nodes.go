@@ -137,6 +137,7 @@ func (s *workload) importSlurmConf(c *cli.Context, withSpec bool) {
 		return
 	}
 	s.baseline.Spec, s.baseline.Feeds, s.baseline.specName = cluster.Spec, cluster.Feeds, path
+	s.baseline.converted = true
 	for i := range cluster.Spec.Partitions { // without the accounts, Slurm's acceptance stands for their access
 		p := &cluster.Spec.Partitions[i]
 		if p.Allow, p.Deny = (core.Access{}), (core.Access{}); p.State == core.PartitionInactive {

@@ -46,6 +46,7 @@ type side struct {
 	sitedir.Cluster
 	specName       string // for the reader; empty: there is no specification
 	installed      bool   // the specification is the cluster's own, whose plugins it has
+	converted      bool   // the specification is that of --slurm-conf
 	direct         bool   // the specification's shipped policies run as native code, which counts no fuel
 	policy, config string // of the flags; empty: the specification's policy
 
