@@ -40,9 +40,15 @@ var onlyReads = regexp.MustCompile(`^(cat|grep|sacct|seff|sinfo|sprio|squeue|sre
 	`(sacctmgr|scontrol)( -\S+)* (list|show)|` +
 	`rowel (audit|events|explain|history|limits|logs|nodes|priority|queue|report|shares|status|\w+ (list|show)))\s`)
 
+// manualVersions chooses the programs with which a page is followed.
+type manualVersions struct {
+	repository        string // the source tree that has the page
+	commands, daemons string // rowel binaries
+}
+
 // newManualShell starts a cluster for a page, and a shell in an empty directory.
-func newManualShell(t *testing.T, examples []manualExample) *manualShell {
-	repository, err := filepath.Abs("..")
+func newManualShell(t *testing.T, examples []manualExample, with manualVersions) *manualShell {
+	repository, err := filepath.Abs(with.repository)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,11 +58,11 @@ func newManualShell(t *testing.T, examples []manualExample) *manualShell {
 		testenv.Program(t, "curl", "curl")
 	}
 	work, temporary, bin := t.TempDir(), t.TempDir(), filepath.Join(s.dir, "bin")
-	command(t, rowel, "slurm-links", bin)
+	command(t, with.commands, "slurm-links", bin)
 	bash := exec.Command("bash", "-u", "-o", "pipefail")
 	bash.Dir, bash.SysProcAttr = work, &syscall.SysProcAttr{Setpgid: true}
-	bash.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Dir(rowel)+":"+os.Getenv("PATH"),
-		"ROWEL_ADDR="+newManualCluster(t, examples), "ROWEL_LOGIN="+filepath.Join(s.dir, "login.json"),
+	bash.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Dir(with.commands)+":"+os.Getenv("PATH"),
+		"ROWEL_ADDR="+newManualCluster(t, examples, with.daemons), "ROWEL_LOGIN="+filepath.Join(s.dir, "login.json"),
 		"ROWEL_CODE_CACHE="+testguest.CodeCache(t), "GOPROXY=off", "GOFLAGS=-trimpath",
 		"TMPDIR="+temporary, "TZ=UTC", "USER=root", "no_proxy=127.0.0.1", "repository="+repository,
 		"build_flags="+os.Getenv("GOFLAGS")) // with which the repository's packages are already compiled
@@ -83,14 +89,14 @@ func newManualShell(t *testing.T, examples []manualExample) *manualShell {
 
 // newManualCluster starts a controller with TLS in strict mode, and the nodes n1 to n4 with 8 CPUs, 8 GiB and 2 GPUs each.
 // It returns the address of the controller's socket.
-func newManualCluster(t *testing.T, examples []manualExample) string {
+func newManualCluster(t *testing.T, examples []manualExample, binary string) string {
 	settings := map[string]string{}
 	for _, example := range examples {
 		if example.daemon != "" && example.needs == nil {
 			settings[example.daemon] += example.text
 		}
 	}
-	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t)}
+	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t), binary: binary}
 	c.secure.signs = true
 	c.form(1, "", "bootstrap { strict = true }\n"+settings["controller"])
 	c.secure.signs = false
@@ -171,6 +177,12 @@ func (s *manualShell) compare(line int, typed, shown string) {
 
 // run types a command and waits for its end.
 func (s *manualShell) run(typed string) (printed string, succeeded bool) {
+	printed, status := s.runForStatus(typed)
+	return printed, status == "0"
+}
+
+// runForStatus is run with the exit status, which is "exit" if the shell has ended.
+func (s *manualShell) runForStatus(typed string) (printed, status string) {
 	script, output := writeFile(s.t, s.dir, "command", s.ownPorts.Replace(typed), 0o644), filepath.Join(s.dir, "output")
 	_ = os.Remove(output) // a command in the background keeps the old file
 	_, _ = fmt.Fprintf(s.input, "source %q </dev/null >%q 2>&1; echo $? >&9; set +e\n", script, output)
@@ -180,7 +192,7 @@ func (s *manualShell) run(typed string) (printed string, succeeded bool) {
 	if err != nil {
 		s.t.Fatalf("%s%s%v", typed, text, err)
 	}
-	return string(text), status == "0\n"
+	return string(text), strings.TrimSpace(status)
 }
 
 // cutCommand cuts a script after the fewest lines that bash reads as a complete command.

@@ -15,7 +15,7 @@ import (
 // test/README.md describes the blocks and markers. test/structure checks that all HCL is valid.
 func TestManualExamples(t *testing.T) {
 	t.Parallel()
-	for _, page := range manualPages(t) {
+	for _, page := range manualPages(t, "..") {
 		t.Run(strings.TrimPrefix(page, "../"), func(t *testing.T) {
 			t.Parallel()
 			text, err := os.ReadFile(page)
@@ -30,7 +30,7 @@ func TestManualExamples(t *testing.T) {
 				return
 			}
 			testenv.Root(t, "follow the manual as an administrator")
-			shell := newManualShell(t, examples)
+			shell := newManualShell(t, examples, manualVersions{repository: "..", commands: rowel, daemons: rowel})
 			for _, example := range examples {
 				shell.follow(example)
 			}
@@ -39,10 +39,10 @@ func TestManualExamples(t *testing.T) {
 }
 
 // manualPages returns README.md and the pages below docs, without the generated ones and the decision records.
-func manualPages(t *testing.T) []string {
-	pages := []string{"../README.md"}
-	err := filepath.WalkDir("../docs", func(path string, _ fs.DirEntry, err error) error {
-		if path == "../docs/decisions" || path == "../docs/reference" {
+func manualPages(t *testing.T, tree string) []string {
+	pages := []string{tree + "/README.md"}
+	err := filepath.WalkDir(tree+"/docs", func(path string, _ fs.DirEntry, err error) error {
+		if path == tree+"/docs/decisions" || path == tree+"/docs/reference" {
 			return fs.SkipDir
 		}
 		if filepath.Ext(path) == ".md" {
