@@ -25,6 +25,16 @@ var intendedDifferences = []intendedDifference{
 		status: "0", prints: "never started 0",
 		reason: "the jobs of a partition that slurm.conf lacks are replayed, as in 0.5.0",
 	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel (backup|snapshot) save`,
+		status: "1", prints: "upgrade rowel",
+		reason: "the command would discard a newer state as corrupt, so the cluster refuses it",
+	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel backup (inspect|restore)`,
+		status: "65", prints: "no such file",
+		reason: "the page's backup was refused",
+	},
 }
 
 func isIntended(release string, shell int, typed string, got commandOutcome) bool {
