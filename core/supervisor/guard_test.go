@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/supervisor"
 )
@@ -58,6 +59,10 @@ func TestMain(m *testing.M) {
 	}
 	if behaviour == "report" {
 		fmt.Fprint(guarded.Reports, "all is well")
+		for unread := 1; unread > 0; { // the guard stops reading when its child ends
+			time.Sleep(time.Millisecond)
+			unread, _ = unix.IoctlGetInt(int(guarded.Reports.(*os.File).Fd()), unix.TIOCINQ)
+		}
 	}
 	if behaviour == "exit through the guard" {
 		guarded.Exit(9)
