@@ -40,7 +40,8 @@ func (s snapshotService) Save(
 	ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse],
 ) error {
 	header := request.Header()
-	isOlderCommand := !request.Msg.GetAnyFormat() && header.Get(rpc.UserHeader) != "" && header.Get(rpc.ForwardedHeader) == ""
+	mayBeOwnClient := header.Get(rpc.UserHeader) != "" || header.Get(rpc.NodeCallerHeader) != "" // an agent drops the first
+	isOlderCommand := !request.Msg.GetAnyFormat() && mayBeOwnClient && header.Get(rpc.ForwardedHeader) == ""
 	if isOlderCommand && s.server.config.View().Has(feature.NewerSnapshots) {
 		return s.refuseOlderCommand(ctx)
 	}

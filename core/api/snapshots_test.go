@@ -149,11 +149,11 @@ func TestSnapshotIsSentWholeOrEndsWithAnError(t *testing.T) {
 }
 
 func TestOlderSaveCommandIsRefusedAsAFailedBackup(t *testing.T) {
-	for _, every := range []time.Duration{0, time.Hour} {
+	for header, every := range map[string]time.Duration{rpc.UserHeader: 0, rpc.NodeCallerHeader: time.Hour} {
 		f := newFixture(t)
 		f.must(core.RecordBackup{Host: "host", Interval: every})
 		request := connect.NewRequest(&wire.SaveSnapshotRequest{})
-		request.Header().Set(rpc.UserHeader, "eve")
+		request.Header().Set(header, "eve")
 		coded(t, "the answer", snapshotService{f.server}.Save(asAdmin.context(), request, nil), "backup_command_too_old")
 		status := f.view().Backups()
 		same(t, "the schedule", status.Interval, every)
