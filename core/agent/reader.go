@@ -119,6 +119,7 @@ func (r *readers) serve(ctx context.Context, request *wire.ReadOutput, age *int6
 	if err != nil {
 		return offset, err
 	}
+	output.ForOther = request.GetForOther()
 	key := spool.Attempt{Job: job.ID, Number: job.Attempt}
 	file, err := r.open(ctx, key, job, output, request.GetFollow())
 	if err != nil {

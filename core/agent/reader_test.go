@@ -246,19 +246,24 @@ func TestOnlyTheFileThatTheAttemptOpenedIsServed(t *testing.T) {
 		name, script string
 		input        string
 		ranElsewhere bool
+		appends      bool
+		forOwner     bool
 		served       bool
 	}{
 		{name: "its own", script: "chmod 400 out", served: true},
 		{name: "replaced", script: "echo secret >key; mv key out"},
 		{name: "linked", script: "echo secret >key; ln -sf key out"},
 		{name: "never opened", input: "missing"},
-		{name: "without a note", ranElsewhere: true, served: true},
-		{name: "so, and read-only", script: "chmod 400 out", ranElsewhere: true},
-		{name: "so, and older", script: "touch -d yesterday out", ranElsewhere: true},
+		{name: "appended to", appends: true},
+		{name: "so, for its owner", appends: true, forOwner: true, served: true},
+		{name: "without a note", ranElsewhere: true},
+		{name: "so, for its owner", ranElsewhere: true, forOwner: true, served: true},
+		{name: "so, and public", script: "chmod 444 out", ranElsewhere: true, served: true},
+		{name: "so, and older", script: "touch -d yesterday out", ranElsewhere: true, forOwner: true},
 	} {
 		job := testJob(t, core.JobID(i+1))
 		job.StartedAt = time.Now()
-		job.Spec.WorkDir, job.Spec.Output, job.Spec.Terms = t.TempDir(), "out", &core.Terms{Input: c.input}
+		job.Spec.WorkDir, job.Spec.Output, job.Spec.Terms = t.TempDir(), "out", &core.Terms{Input: c.input, Append: c.appends}
 		if err := os.WriteFile(filepath.Join(job.Spec.WorkDir, "out"), []byte("secret"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -267,7 +272,7 @@ func TestOnlyTheFileThatTheAttemptOpenedIsServed(t *testing.T) {
 		if c.ranElsewhere {
 			job.Attempt++
 		}
-		s.read(&wire.ReadOutput{Request: uint64(job.ID)}, job)
+		s.read(&wire.ReadOutput{Request: uint64(job.ID), ForOther: !c.forOwner}, job)
 		got, problem := s.rest(uint64(job.ID), 0)
 		if (got != "") != c.served || (problem == "") != c.served {
 			t.Errorf("%s: got %q, error %q", c.name, got, problem)

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/rowelhq/rowel/core"
@@ -22,7 +23,7 @@ func (s historyPurgeService) environments(ctx context.Context, q *wire.PurgeRequ
 		peer := historyPeer{server: s.server, address: address}
 		other, err := askPeer(ctx, peer, wireconnect.HistoryPurgeServiceClient.OwnEnvironments, q)
 		if err != nil {
-			return nil, core.Refuse(core.Conflict, "history_purge_incomplete", address, err)
+			return nil, core.Refuse(core.Conflict, "history_purge_incomplete", cmp.Or(s.server.peerAt(address).Name, address), err.Error())
 		}
 		answer.Deleted = max(answer.GetDeleted(), other.GetDeleted())
 	}

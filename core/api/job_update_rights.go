@@ -1,7 +1,10 @@
 package api
 
 import (
+	"context"
+
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -9,11 +12,23 @@ import (
 // A job opens files and runs programs with its owner's rights, so only the owner and an admin decide which. Coordinators
 // and operators decide when and where it runs. TestEveryUpdatableFieldIsClassified lists the fields of each kind.
 
+func (id identity) hasOwnersRights(job *core.Job) bool {
+	return id.Role >= core.RoleAdmin || id.UID == job.Spec.UID
+}
+
+// readingAs returns the context in which a job's output is read for the caller.
+func readingAs(ctx context.Context, job *core.Job) context.Context {
+	if callerOf(ctx).hasOwnersRights(job) {
+		return ctx
+	}
+	return diagnose.ForOtherReader(ctx)
+}
+
 // limitToCaller returns an update as far as its caller may decide it, or a Denied error.
 func limitToCaller(id identity, view *state.View, update core.UpdateJobs, preview *state.UpdatePreview) (core.UpdateJobs, error) {
 	for i := range preview.Jobs {
 		job := &preview.Jobs[i]
-		decides := id.Role >= core.RoleAdmin || id.UID == job.Spec.UID
+		decides := id.hasOwnersRights(job)
 		if !decides && (update.Changes.Output != nil || update.Changes.Error != nil) {
 			return update, core.Refuse(core.Denied, "job_files_denied", preview.Ref)
 		}

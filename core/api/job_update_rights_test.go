@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/pattern"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -62,6 +63,7 @@ func TestOnlyTheOwnerOrAnAdminChoosesAJobsFiles(t *testing.T) {
 		valueOf(f.change(asCarol, core.JobChanges{Name: new("first")}, id))
 		valueOf(f.change(c.caller, core.JobChanges{Name: new("second")}, id))
 		job := f.job(id)
+		same(t, "reads as another", diagnose.IsForOtherReader(readingAs(c.caller.context(), job)), c.code != "")
 		sameList(t, c.caller.User, []string{job.Spec.Name, pattern.StreamFile(job, false)}, "second", c.file)
 	}
 }

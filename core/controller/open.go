@@ -234,6 +234,9 @@ func (c *Controller) openComponents(context.Context) error {
 	}, view, c.log.Named("mail"))
 	c.mail.Steps = c.history
 	c.mail.Diagnose = func(ctx context.Context, attempt *core.Job) *core.Diagnosis {
+		if attempt.Spec.On().MailTo != "" { // a coordinator may have set it
+			ctx = diagnose.ForOtherReader(ctx)
+		}
 		diagnosis, _ := diagnose.Attempt(ctx, c.dispatch, attempt, true)
 		return diagnosis
 	}

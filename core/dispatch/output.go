@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/pattern"
+	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -75,6 +76,7 @@ func (s *session) read(ctx context.Context, ask *wire.ReadOutput, each func(*wir
 			return err
 		}
 		asked := &wire.ReadOutput{Request: reader.request, Job: ask.Job, Stream: ask.Stream, Offset: ask.Offset, Follow: ask.Follow, Tail: ask.Tail}
+		asked.ForOther = diagnose.IsForOtherReader(ctx)
 		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_ReadOutput{ReadOutput: asked}})
 		done, err := s.pass(ctx, reader, ask, each)
 		if done || err != nil {

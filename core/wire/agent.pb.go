@@ -2488,8 +2488,9 @@ type ReadOutput struct {
 	Job           *Job                   `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`          // identifies the output files; the job may have finished
 	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"`
 	Offset        uint64                 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
-	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"` // continue until the job finishes; otherwise stop at the end of the file
-	Tail          uint64                 `protobuf:"varint,6,opt,name=tail,proto3" json:"tail,omitempty"`     // not 0: start so many bytes before the end of the file, and ignore offset
+	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"`                     // continue until the job finishes; otherwise stop at the end of the file
+	Tail          uint64                 `protobuf:"varint,6,opt,name=tail,proto3" json:"tail,omitempty"`                         // not 0: start so many bytes before the end of the file, and ignore offset
+	ForOther      bool                   `protobuf:"varint,7,opt,name=for_other,json=forOther,proto3" json:"for_other,omitempty"` // the reader is neither the job's owner nor an admin
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2564,6 +2565,13 @@ func (x *ReadOutput) GetTail() uint64 {
 		return x.Tail
 	}
 	return 0
+}
+
+func (x *ReadOutput) GetForOther() bool {
+	if x != nil {
+		return x.ForOther
+	}
+	return false
 }
 
 type StopOutput struct {
@@ -3023,7 +3031,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"ReportsAck\x12(\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\x12)\n" +
-	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xbb\x01\n" +
+	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xd8\x01\n" +
 	"\n" +
 	"ReadOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x1f\n" +
@@ -3031,7 +3039,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06stream\x18\x03 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\x04R\x06offset\x12\x16\n" +
 	"\x06follow\x18\x05 \x01(\bR\x06follow\x12\x12\n" +
-	"\x04tail\x18\x06 \x01(\x04R\x04tail\"&\n" +
+	"\x04tail\x18\x06 \x01(\x04R\x04tail\x12\x1b\n" +
+	"\tfor_other\x18\a \x01(\bR\bforOther\"&\n" +
 	"\n" +
 	"StopOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\"\xa8\x01\n" +

@@ -31,7 +31,7 @@ type account struct {
 
 	mounts *mountns.Namespace // in which do resolves paths; nil: the node's
 
-	ownLinksOnly bool // a path's last component may be a symbolic link only of this user's or of root's
+	forOutput bool // openPath then distrusts other users' symbolic links
 }
 
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/spool"
-	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -100,18 +98,40 @@ func TestOnlyGroupsThatTheNodeCannotFindComeFromTheLeader(t *testing.T) {
 	}
 }
 
-func TestOutputIsNotReadThroughAnotherUsersLink(t *testing.T) {
+func TestAnotherUsersLinkChoosesNoOutputFile(t *testing.T) {
 	testenv.Root(t, "give a link to another user")
-	link := filepath.Join(t.TempDir(), "out")
-	if err := errors.Join(os.Symlink(os.DevNull, link), os.Lchown(link, 7004, 7004)); err != nil {
+	private, shared := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.Chmod(private, 0o700), os.Chmod(shared, 0o770)); err != nil {
 		t.Fatal(err)
 	}
-	job := &core.Job{Spec: &core.JobSpec{Output: link}}
-	output, err := FindOutput(spool.At(t.TempDir()), job, "n1", wire.OutputStream_OUTPUT_STREAM_STDOUT)
-	if err == nil {
-		_, err = output.Open()
+	for _, c := range []struct {
+		target, rest string
+		owner        int
+		want         error
+	}{
+		{target: private + "/key", owner: 7004, want: errOthersLink},
+		{target: private, rest: "/key", owner: 7004, want: errOthersLink},
+		{target: private + "/.//", rest: "//new/key", owner: 7004, want: errOthersLink},
+		{target: shared, rest: "/own/out", owner: 7004},
+		{target: private, rest: "/out", owner: 999},
+		{target: private + "/out", owner: 65534},
+	} {
+		link := filepath.Join(t.TempDir(), "link")
+		if err := errors.Join(os.Symlink(c.target, link), os.Lchown(link, c.owner, c.owner)); err != nil {
+			t.Fatal(err)
+		}
+		file, err := openOutputAs(account{}, link+c.rest, os.O_WRONLY|os.O_CREATE, 0o600)
+		if !errors.Is(err, c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+		_ = file.Close()
 	}
-	if !errors.Is(err, errOthersLink) {
-		t.Errorf("got %v", err)
+}
+
+func TestAllocationsVariablesHaveTheLaunchName(t *testing.T) {
+	spec := &core.JobSpec{Name: "../key", Nodes: 1, Tasks: 1, CPUsPerTask: 1, Origin: &core.Origin{LaunchName: "own"}}
+	variables := Description{Job: &core.Job{Spec: spec, Placements: []core.Placement{{Node: "n1"}}}}.Variables()
+	if !slices.Contains(variables, "SLURM_JOB_NAME=own") || strings.Contains(strings.Join(variables, " "), spec.Name) {
+		t.Errorf("the variables are %q", variables)
 	}
 }

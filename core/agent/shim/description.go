@@ -76,7 +76,7 @@ func identify(job *core.Job) variables {
 	v.set("JOB_ID", job.ID.String())
 	v.set("JOBID", job.ID.String())
 	v = append(v, "ROWEL_ATTEMPT="+number(uint64(job.Attempt))) // steps address their messages with it
-	v.set("JOB_NAME", spec.Name)
+	v.set("JOB_NAME", spec.LaunchName())
 	v.set("JOB_USER", spec.User)
 	v.set("JOB_UID", number(uint64(spec.UID)))
 	v.set("JOB_GID", number(uint64(spec.GID)))

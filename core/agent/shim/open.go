@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,7 @@ var (
 	// errOwnDescriptor is for a path that leads to /proc/self/fd/N. It would be the agent's descriptor, not the job's.
 	errOwnDescriptor = errors.New("permission denied: the path leads to /proc/self/fd; name an ordinary file")
 
-	errOthersLink = errors.New("permission denied: it is another user's symbolic link")
+	errOthersLink = errors.New("permission denied: the path has another user's symbolic link; name its target instead")
 	errProcFile   = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
 )
 
@@ -59,6 +60,7 @@ func openAs(acc account, path string, flags int, mode uint32) (*os.File, error) 
 // openOutputAs is openAs for a file that this process also reads or writes itself. It refuses all of /proc, whose
 // files check the credentials of each read and write.
 func openOutputAs(acc account, path string, flags int, mode uint32) (*os.File, error) {
+	acc.forOutput = true
 	file, err := openAs(acc, path, flags, mode)
 	if err == nil && isProc(int(file.Fd())) {
 		_ = file.Close()
@@ -79,6 +81,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		dir = next
 	}
 	defer enter(-1)
+	var afterLinks []string // the rest of the path behind each distrusted link to a directory
 	for links := 0; ; {
 		name, rest, inner := strings.Cut(path, "/")
 		if name == "" && inner {
@@ -106,6 +109,9 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		switch {
 		case err == nil && inner:
 			enter(fd)
+			if slices.Contains(afterLinks, rest) && isOwnUnshared(dir) {
+				return -1, errOthersLink
+			}
 			path = rest
 			continue
 		case err != unix.ELOOP && err != unix.ENOTDIR:
@@ -114,9 +120,17 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if links++; links > maxLinks {
 			return -1, unix.ELOOP
 		}
-		if path, err = a.linkTarget(dir, name, inner); err != nil {
+		target, owner, err := linkTarget(dir, name, inner)
+		if err != nil {
 			return -1, err
 		}
+		if a.forOutput && isOtherPerson(owner) {
+			if !inner {
+				return -1, errOthersLink
+			}
+			afterLinks = append(afterLinks, rest)
+		}
+		path = target
 		if inner {
 			path += "/" + rest
 		}
@@ -132,34 +146,45 @@ func openAt(dir int, name string, flags int, mode uint32) (fd int, err error) {
 
 // linkTarget returns the path that a name stands for, under the kernel's rules for following links: the mount option
 // nosymfollow, and fs.protected_symlinks for the last component.
-func (a account) linkTarget(dir int, name string, inner bool) (string, error) {
+func linkTarget(dir int, name string, inner bool) (_ string, owner uint32, _ error) {
 	fd, err := openAt(dir, name, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
-		return "", err
+		return "", 0, err
 	}
 	defer unix.Close(fd)
 	var link, parent unix.Stat_t
 	var mount unix.Statfs_t
 	if err := errors.Join(unix.Fstat(fd, &link), unix.Fstatat(dir, ".", &parent, 0), unix.Fstatfs(fd, &mount)); err != nil {
-		return "", fmt.Errorf("symbolic link %s: %w", name, err)
+		return "", 0, fmt.Errorf("symbolic link %s: %w", name, err)
 	}
 	const shared = unix.S_ISVTX | unix.S_IWOTH
-	ofOtherUser := link.Uid != 0 && int(link.Uid) != os.Geteuid()
 	switch isLink := link.Mode&unix.S_IFMT == unix.S_IFLNK; {
 	case !isLink && inner && link.Mode&unix.S_IFMT != unix.S_IFDIR:
-		return "", unix.ENOTDIR
+		return "", 0, unix.ENOTDIR
 	case !isLink: // it was replaced meanwhile
-		return name, nil
+		return name, 0, nil
 	case mount.Flags&noSymlinks != 0:
-		return "", unix.ELOOP
-	case !inner && a.ownLinksOnly && ofOtherUser:
-		return "", errOthersLink
+		return "", 0, unix.ELOOP
 	case !inner && parent.Mode&shared == shared && link.Uid != parent.Uid && int(link.Uid) != os.Geteuid():
-		return "", unix.EACCES
+		return "", 0, unix.EACCES
 	}
 	target := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", target)
-	return string(target[:max(n, 0)]), err
+	return string(target[:max(n, 0)]), link.Uid, err
+}
+
+// isOtherPerson reports whether a UID is neither the calling thread's nor the system's. NFS shows root as nobody.
+func isOtherPerson(uid uint32) bool {
+	const firstPerson, nobody = 1000, 65534
+	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
+}
+
+// isOwnUnshared reports whether only the calling thread's user can write to a directory. Another user's link to it would
+// choose which of its files a job overwrites.
+func isOwnUnshared(dir int) bool {
+	var info unix.Stat_t
+	err := unix.Fstat(dir, &info)
+	return err != nil || (int(info.Uid) == os.Geteuid() && info.Mode&(unix.S_IWGRP|unix.S_IWOTH) == 0)
 }
 
 func isProc(fd int) bool {

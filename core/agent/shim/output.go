@@ -60,7 +60,9 @@ func openInput(job *core.Job, node string, acc account) (*os.File, error) {
 
 // Output is what a job wrote on this node, or will have written.
 type Output struct {
-	Path string
+	Path     string
+	ForOther bool // it is read for a person who lacks the rights of the job's user
+
 	file outputFile
 	acc  account
 
@@ -80,7 +82,6 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		stdout = stderr
 	}
-	acc.ownLinksOnly = true
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
 	return Output{Path: stdout.path, file: stdout, acc: acc, spool: s, attempt: attempt, startedAt: job.StartedAt}, nil
 }

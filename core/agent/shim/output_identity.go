@@ -15,20 +15,24 @@ import (
 // put another file of that user's under its name. So the shim notes which file it has opened, and only that one is served.
 
 // ErrOtherFile is in the chain of the error for a file that is not known to be an attempt's output.
-var ErrOtherFile = errors.New("it is not the file that the job opened for its output")
+var ErrOtherFile = errors.New("it is not known to be the output that the job has written")
 
 // clockTolerance is how far the clock of a file server may be behind the leader's.
 const clockTolerance = 2 * time.Second
 
-// fileID asks no file server.
-func fileID(file *os.File) (spool.FileID, error) {
-	var info unix.Statx_t
-	err := unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_INO|unix.STATX_BTIME, &info)
+// statCached asks no file server.
+func statCached(file *os.File) (info unix.Statx_t, err error) {
+	const fields = unix.STATX_INO | unix.STATX_BTIME | unix.STATX_MODE | unix.STATX_SIZE
+	err = unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, fields, &info)
+	return info, err
+}
+
+func fileID(info *unix.Statx_t) spool.FileID {
 	id := spool.FileID{Inode: info.Ino}
 	if info.Mask&unix.STATX_BTIME != 0 {
 		id.Born = time.Unix(info.Btime.Sec, int64(info.Btime.Nsec)).UnixNano()
 	}
-	return id, err
+	return id
 }
 
 // noteOpened records the file of a stream, which is nil if it could not be opened.
@@ -36,13 +40,14 @@ func (j *job) noteOpened(f outputFile, file *os.File) {
 	if f.spool || f.path == os.DevNull {
 		return
 	}
-	var id spool.FileID
+	var info unix.Statx_t
 	var err error
 	if file != nil {
-		id, err = fileID(file)
+		info, err = statCached(file)
 	}
-	if err == nil {
-		err = j.spool.NoteOpened(j.attempt, f.stream, id)
+	hasPrivateText := j.info.Spec.On().Append && info.Size > 0 && info.Mode&unix.S_IROTH == 0 // not of this attempt
+	if err == nil && !hasPrivateText {
+		err = j.spool.NoteOpened(j.attempt, f.stream, fileID(&info))
 	}
 	if err != nil {
 		j.logger.Debug("output file not recorded", "error", err)
@@ -50,12 +55,12 @@ func (j *job) noteOpened(f outputFile, file *os.File) {
 }
 
 // checkOpened returns ErrOtherFile unless the attempt has opened a file. Without a note, as on another node or from an older
-// shim, it must be one that the attempt can have written.
+// shim, it must be one that the attempt can have written, and that is no secret from the reader.
 func (o Output) checkOpened(file *os.File, info os.FileInfo) error {
 	noted, isNoted := o.spool.Opened(o.attempt, o.file.stream)
 	if isNoted {
-		id, err := fileID(file)
-		if err != nil || id.Is(noted) {
+		now, err := statCached(file)
+		if err != nil || fileID(&now).Is(noted) {
 			return err
 		}
 	}
@@ -64,8 +69,8 @@ func (o Output) checkOpened(file *os.File, info os.FileInfo) error {
 		return fmt.Errorf("%s: %w", o.Path, ErrOtherFile)
 	case info.ModTime().Before(o.startedAt.Add(-clockTolerance)):
 		return fmt.Errorf("%s is older than job %d: %w", o.Path, o.attempt.Job, ErrOtherFile)
-	case info.Mode()&0o222 == 0:
-		return fmt.Errorf("%s is read-only: %w", o.Path, ErrOtherFile)
+	case o.ForOther && info.Mode()&unix.S_IROTH == 0:
+		return fmt.Errorf("permission denied: %s is private, and %w", o.Path, ErrOtherFile)
 	}
 	return nil
 }

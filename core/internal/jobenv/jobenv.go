@@ -31,7 +31,7 @@ func Of(job *core.Job, cluster string) (v Variables) {
 	v.Set("CLUSTER_NAME", cluster)
 	v.Set("JOB_ID", job.ID)
 	v.Set("JOBID", job.ID)
-	v.Set("JOB_NAME", spec.Name)
+	v.Set("JOB_NAME", spec.LaunchName())
 	v.Set("JOB_USER", spec.User)
 	v.Set("UID", spec.UID)
 	v.Set("JOB_UID", spec.UID)

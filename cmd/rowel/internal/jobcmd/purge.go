@@ -28,7 +28,7 @@ jobs.store_environments. Requires the admin role, and that all controllers are u
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(c.App.Writer, "Deleted the environments of %d failed jobs\n", deleted)
+			_, err = fmt.Fprintf(c.App.Writer, "Environments deleted: %d\n", deleted)
 			return err
 		}),
 	}
