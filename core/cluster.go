@@ -39,8 +39,8 @@ type ClusterSpec struct {
 
 	Topologies []Topology `json:"topologies,omitempty" hcl:"topology"` // feature level 8
 
-	// UserAliases has the user for each other spelling that has been resolved. The cluster maintains it, and reads it when its
-	// name service fails. Feature level 9.
+	// UserAliases has the user for each other spelling that has been resolved. The cluster maintains it, for outages of its
+	// name service and for users who keep an earlier spelling. Feature level 9.
 	UserAliases map[string]string `json:"user_aliases,omitempty"`
 }
 

@@ -124,8 +124,7 @@ func renamed(list []string, rename func(string) string) (next []string) {
 	return next
 }
 
-// InheritUserAliases adds those that UserAliases lacks, to a copy. It keeps only the aliases that stand for a user of the
-// specification, and are none themselves.
+// InheritUserAliases adds those that UserAliases lacks, to a copy. It drops each alias that the specification uses as a name.
 func (s *ClusterSpec) InheritUserAliases(earlier map[string]string) {
 	all := map[string]string{}
 	maps.Copy(all, earlier)
@@ -135,10 +134,9 @@ func (s *ClusterSpec) InheritUserAliases(earlier map[string]string) {
 		return
 	}
 	names := s.UserNames()
-	maps.DeleteFunc(all, func(alias, user string) bool {
+	maps.DeleteFunc(all, func(alias, _ string) bool {
 		_, isUser := slices.BinarySearch(names, alias)
-		_, isNeeded := slices.BinarySearch(names, user)
-		return isUser || !isNeeded
+		return isUser
 	})
 	if len(all) > 0 {
 		s.UserAliases = all

@@ -24,8 +24,8 @@ func TestDirectoriesUserNamesNeedLevel9(t *testing.T) {
 	}
 }
 
-func TestMailGoesToTheNameWithoutItsWindowsDomain(t *testing.T) {
-	if to, err := (&JobSpec{User: `AD\ann`}).Recipients(); err != nil || to[0] != "ann" {
+func TestMailGoesToTheNameWithItsWindowsDomain(t *testing.T) {
+	if to, err := (&JobSpec{User: `AD\ann`}).Recipients(); err != nil || to[0] != `AD\ann` {
 		t.Errorf("%q, %v", to, err)
 	}
 }

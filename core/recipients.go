@@ -20,7 +20,10 @@ const maxRecipients = 10
 func (s *JobSpec) Recipients() ([]string, error) {
 	to := s.On().MailTo
 	if to == "" {
-		to = s.User[strings.LastIndexByte(s.User, '\\')+1:] // no mailbox has the domain of DOMAIN\name
+		to = s.User
+		if domain, name, _ := strings.Cut(to, `\`); recipient().MatchString(domain) && recipient().MatchString(name) {
+			return []string{to}, nil // without its domain, the name may be another user's
+		}
 	}
 	list := strings.Split(to, ",")
 	if len(list) > maxRecipients {

@@ -72,6 +72,7 @@ func newDirectoryHost(t *testing.T, settings string) *directoryHost {
 		t.Fatal(err)
 	}
 	writeFile(t, etc, "nsswitch.conf", "passwd: files sss\ngroup: files sss\nhosts: files\n", 0o644)
+	writeFile(t, etc, "passwd", localAccounts+"Twin:x:72001:100::/:\ntwin:x:72002:100::/:\nO'Lee:x:72003:100::/:\n", 0o644)
 	writeFile(t, etc, "resolv.conf", "nameserver 127.0.0.1\n", 0o644)
 	writeFile(t, etc, "sssd.conf", fmt.Sprintf(sssdConf, settings), 0o600)
 	writeFile(t, etc, "slapd.conf", slapdConf, 0o600)

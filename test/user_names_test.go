@@ -2,7 +2,6 @@ package test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -41,6 +40,8 @@ func TestUserIsOneUserUnderEverySpelling(t *testing.T) {
 			s.checkFilters()
 			s.checkRoles()
 			s.checkAccessLists()
+			s.checkFile()
+			s.checkSimilarNames()
 			s.checkWeb()
 			s.checkOutage()
 			s.checkEarlierSpelling()
@@ -94,7 +95,7 @@ func (s *spellingSite) checkHistoryAndMail() {
 	s.prints(0, "rowel sacct -nPX -o User -u ann.lee,0", s.ann)
 	s.prints(0, "rowel sreport -nP -t seconds user top start=now-1days end=now+1days users=ann.lee@ad.test format=Login", s.ann)
 	s.await("test -s /run/recipients")
-	s.prints(0, "cat /run/recipients", strings.TrimPrefix(s.ann, `ad.test\`))
+	s.prints(0, "cat /run/recipients", s.ann)
 }
 
 func (s *spellingSite) checkFilters() {
@@ -137,6 +138,21 @@ func (s *spellingSite) checkAccessLists() {
 	s.shell(annUID, "! "+spellingJob+"-p p")
 	s.shell(0, "rowel scontrol update partition=p DenyUsers-=ANN.LEE")
 	s.shell(annUID, spellingJob+"-p p --wait")
+}
+
+func (s *spellingSite) checkFile() {
+	s.shell(0, `rowel export | sed 's/^user .*Ann.Lee.*/user "ANN.LEE" {/' >/run/spec.hcl; rowel apply --yes /run/spec.hcl`)
+	s.shell(0, "rowel export | tee /run/export.hcl | grep -A1 user_aliases | grep ANN.LEE")
+	for _, file := range []string{"/run/spec.hcl", "/run/export.hcl"} {
+		s.shell(0, "rowel apply --yes "+file+"; rowel export | diff - /run/export.hcl")
+	}
+}
+
+func (s *spellingSite) checkSimilarNames() {
+	s.shell(0, `rowel sacctmgr -i add user "Twin,O'Lee" account=lab; rowel sacctmgr -i add user twin account=lab`)
+	s.shell(0, "rowel sacctmgr -i modify user twin set MaxJobs=3; rowel sacctmgr -i delete user twin")
+	s.shell(0, "rowel sacctmgr dump rowel file=/run/all; rowel sacctmgr -i load /run/all || true")
+	s.prints(0, "rowel sacctmgr -nP show association format=User,MaxJobs | grep -i '^twin\\|^o.*lee'", "O'Lee| Twin|")
 }
 
 func (s *spellingSite) checkWeb() {

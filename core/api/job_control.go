@@ -69,6 +69,9 @@ func (s *Server) selection(ctx context.Context, id identity, m *wire.JobSelectio
 		return core.JobSelection{}, err
 	}
 	jobs.Filter.Accounts, jobs.Filter.QOS = s.config.View().Rules().FoldFilter(jobs.Filter.Accounts, jobs.Filter.QOS)
+	if err := s.userNames().CheckKnown(jobs.Filter.Users); err != nil {
+		return core.JobSelection{}, err
+	}
 	jobs.Filter.Users = s.userNames().All(ctx, jobs.Filter.Users)
 	jobs.Owner = nil
 	if id.Role < core.RoleOperator {

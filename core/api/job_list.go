@@ -16,6 +16,9 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	view := s.server.config.View()
 	var found []*core.Job
 	access := s.server.jobAccessOf(ctx)
+	if err := s.server.userNames().CheckKnown(q.GetUsers()); err != nil {
+		return nil, err
+	}
 	users := s.server.userNames().All(ctx, q.GetUsers())
 	keep := func(job *core.Job) {
 		// To list jobs by user would tell whose they are.

@@ -27,6 +27,7 @@ func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.Get
 		answer.UserAliases = spec.UserAliases
 	}
 	if q.GetOnlyUsers() {
+		spec.UserAliases = nil // there may be one for each user
 		resolved := maps.Values(s.server.userNames().Changed(ctx, q.GetUsers()))
 		spec.Users = usersNamed(spec.Users, slices.AppendSeq(q.GetUsers(), resolved))
 	}

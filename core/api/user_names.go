@@ -2,16 +2,11 @@ package api
 
 import (
 	"context"
-	"maps"
 	"slices"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/spelling"
-	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
-	"github.com/rowelhq/rowel/core/internal/retry"
-	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -36,6 +31,9 @@ func (s *Server) resolveEditedUsers(ctx context.Context, view *state.View, befor
 		_, isKnown := slices.BinarySearch(known, name)
 		return isKnown
 	})
+	if err := s.userNames().CheckKnown(added); err != nil {
+		return err
+	}
 	changed := s.userNames().Changed(ctx, added)
 	blocks := map[string]bool{}
 	for _, user := range after.Users {
@@ -51,51 +49,5 @@ func (s *Server) resolveEditedUsers(ctx context.Context, view *state.View, befor
 	aliases := after.UserAliases // only a file is applied again, and needs them
 	after.RenameUsers(changed)
 	after.UserAliases = aliases
-	return nil
-}
-
-// spellingsInterval is how soon a name is resolved that was unknown when it entered the specification.
-const spellingsInterval = time.Minute
-
-// WatchUserNames gives the cluster's spelling to the names in roles, reservations and other lists that have entered
-// without it: before an upgrade, during an outage, or before their account existed. It is a leader-only task.
-func (s *Server) WatchUserNames(ctx context.Context) error {
-	for view := s.config.View(); !view.Has(feature.UserSpellings); view = s.config.View() {
-		if !chans.Await(ctx, view.Changed()) {
-			return nil
-		}
-	}
-	for {
-		watchdog.Busy(ctx)
-		if err := s.respellUsers(ctx); err != nil && ctx.Err() == nil {
-			s.log.Warn("resolving the user names of the specification failed, retrying", "error", err)
-		}
-		watchdog.Idle(ctx)
-		if !retry.Sleep(ctx, spellingsInterval) {
-			return nil
-		}
-	}
-}
-
-func (s *Server) respellUsers(ctx context.Context) error {
-	current, index := s.config.View().Spec()
-	names, changed := s.userNames(), map[string]string{}
-	for _, name := range current.UserNames() {
-		watchdog.Advance(ctx)
-		maps.Copy(changed, names.Changed(ctx, []string{name}))
-	}
-	if len(changed) == 0 {
-		return nil
-	}
-	next := current
-	next.RenameUsers(changed)
-	edit := current.EditTo(&next)
-	if len(edit.Keys) == 0 {
-		return nil
-	}
-	if _, err := s.config.Replica.Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: index, By: "rowel"}); err != nil {
-		return err
-	}
-	s.log.Info("user names in the specification now have the name service's spelling", "blocks", editedText(edit.Keys))
 	return nil
 }

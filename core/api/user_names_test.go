@@ -107,8 +107,8 @@ func TestLeaderResolvesTheNamesOfAnEarlierRelease(t *testing.T) {
 		s.Rights.Admins, s.Rights.Viewers = []string{"ann"}, []string{"ann@ad.example.org"}
 		s.Rights.FeedWriters = []core.FeedWriter{{User: "ann", Feeds: []string{"*"}}}
 	})
-	must(t, f.server.respellUsers(t.Context()))
-	must(t, f.server.respellUsers(t.Context()))
+	must(t, f.server.respellUsers(t.Context(), 0))
+	must(t, f.server.respellUsers(t.Context(), 1))
 	same(t, "edits", len(f.proposed), 1)
 	sameList(t, "the names", new(f.spec()).UserNames(), annsName, "ann@ad.example.org")
 	sameList(t, "coordinators", f.spec().Accounts[0].Coordinators, annsName)
@@ -145,4 +145,54 @@ func TestNamesOfRootAndOfAMixedClusterStayApart(t *testing.T) {
 	same(t, "UID 0", f.server.userIdentity("toor").User, "toor")
 	f.atLevel(8)
 	same(t, "at level 8", f.server.userIdentity("ann").User, "ann")
+}
+
+func TestSpellingWithDataStaysTheUsersName(t *testing.T) {
+	const kept = `AD\Ann Lee`
+	for _, hasBlock := range []bool{false, true} {
+		f := withDirectory(t)
+		id := f.pending(ofAnnAs(kept))
+		f.respecify(func(s *core.ClusterSpec) {
+			s.Rights.Operators = []string{annsName}
+			if hasBlock {
+				s.Users = inPhysics(kept)
+			}
+		})
+		for pass := range 3 {
+			must(t, f.server.respellUsers(t.Context(), pass))
+		}
+		same(t, "edits", len(f.proposed), 1)
+		same(t, "her name", f.server.accountOf(annsUID).name, kept)
+		same(t, "her role", f.server.userIdentity("ann").Role, core.RoleOperator)
+		f.loseAnn()
+		listed := valueOf(ask(asAdmin, jobService{f.server}.List, &wire.ListJobsRequest{Users: []string{annsName}}))
+		sameList(t, "her jobs in an outage", idsOf(listed.GetJobs()), id)
+
+		f.must(core.CancelJobs{JobSelection: selecting(id), By: "root"})
+		f.respecify(func(s *core.ClusterSpec) { s.Users, s.Rights.Operators = nil, nil })
+		must(t, f.server.respellUsers(t.Context(), 3))
+		same(t, "aliases without a use", len(f.spec().UserAliases), 0)
+	}
+}
+
+func TestAliasGivesANamesakeNothing(t *testing.T) {
+	f := withDirectory(t)
+	f.respecify(func(s *core.ClusterSpec) { s.UserAliases = map[string]string{"ANN": annsName} })
+	f.loseAnn()
+	sameList(t, "the name", []string{f.server.accountOf(annsUID + 1).name, f.server.userIdentity("ANN").User}, "ANN", "ANN")
+}
+
+func TestSpellingThatAnOutageHidesIsAnError(t *testing.T) {
+	f := withDirectory(t)
+	f.respecify(func(s *core.ClusterSpec) { s.Users = inPhysics(annsName) })
+	must(t, f.server.userNames().CheckKnown([]string{"ann@elsewhere"}))
+	f.loseAnn()
+	must(t, f.server.userNames().CheckKnown([]string{annsName, "ANN", "future"}))
+	for what, err := range map[string]error{
+		"add":    f.server.resolveEditedUsers(t.Context(), f.view(), &core.ClusterSpec{}, &core.ClusterSpec{Users: inPhysics("ann")}),
+		"list":   errOf(ask(asAdmin, jobService{f.server}.List, &wire.ListJobsRequest{Users: []string{"ann"}})),
+		"cancel": errOf(f.server.selection(t.Context(), asAdmin, &wire.JobSelection{Filter: &wire.JobFilter{Users: []string{"ann"}}})),
+	} {
+		coded(t, what, err, "user_spelling_unknown")
+	}
 }

@@ -98,6 +98,12 @@ func toCty(value reflect.Value) cty.Value {
 			list[i] = cty.StringVal(v[i])
 		}
 		return cty.TupleVal(list)
+	case map[string]string:
+		entries := make(map[string]cty.Value, len(v))
+		for key, text := range v {
+			entries[key] = cty.StringVal(text)
+		}
+		return cty.ObjectVal(entries)
 	case []uint32:
 		list := make([]cty.Value, len(v))
 		for i := range v {

@@ -78,3 +78,12 @@ func lookUp(ctx context.Context, cluster *client.Client, spellings []string) (ma
 	}
 	return found, ctx.Err()
 }
+
+// EqualFold compares two names in any case, as Slurm's database does, unless they are two accounts of this machine.
+func EqualFold(a, b string) bool {
+	if a == b || !strings.EqualFold(a, b) {
+		return a == b
+	}
+	first, second := Local(a), Local(b)
+	return first == "" || second == "" || first == second
+}

@@ -1,8 +1,8 @@
 // Package spelling gives each user one name in the cluster, although a directory accepts several, such as "ann.lee",
 // "Ann.Lee" and "ann.lee@ad.example.org". The API uses it wherever a name enters, so that all else compares names as text.
 //
-// The cluster's name is the one that the name service gives the UID. If the specification has the user's associations under
-// another spelling, that one is, because usage, budgets and jobs are stored under it. Two names are one user only if the name
+// The cluster's name is the one that the name service gives the UID. If the user's associations, usage or jobs are
+// stored under another spelling, that one is. Two names are one user only if the name
 // service gives them one UID: their likeness merely suggests what to look up.
 package spelling
 
@@ -31,7 +31,8 @@ type Accounts interface {
 
 // Names resolves names under one specification. It is safe for concurrent use. A nil *Names leaves every name as it is.
 type Names struct {
-	Rules *cluster.Rules
+	Rules   *cluster.Rules
+	Aliases map[string]string // see core.ClusterSpec.UserAliases
 
 	accounts Accounts
 	isShared func(uid uint32) bool
@@ -47,7 +48,7 @@ func New(rules *cluster.Rules, accounts Accounts, isShared func(uid uint32) bool
 		}
 		return users
 	})
-	return &Names{Rules: rules, accounts: accounts, isShared: isShared, byStem: byStem}
+	return &Names{Rules: rules, Aliases: rules.Spec().UserAliases, accounts: accounts, isShared: isShared, byStem: byStem}
 }
 
 // Stem returns a name in lower case, without its domain.
@@ -65,6 +66,9 @@ func (n *Names) OfAccount(account nameservice.User) string {
 		if n.isNameOf(name, account.UID) {
 			return name
 		}
+	}
+	if kept := n.Aliases[account.Name]; kept != "" && n.isNameOf(kept, account.UID) {
+		return kept
 	}
 	return account.Name
 }
@@ -106,7 +110,7 @@ func (n *Names) OfCaller(name string) string {
 		return own
 	}
 	// An alias gives rights only in an outage: while its user is found, it has ceased to be a name of theirs.
-	if user := n.Rules.Spec().UserAliases[name]; user != "" {
+	if user := n.Aliases[name]; user != "" {
 		if _, err := n.accounts.User(user); err != nil {
 			return user
 		}
@@ -132,7 +136,7 @@ func (n *Names) Changed(ctx context.Context, names []string) map[string]string {
 		if errors.Is(err, nameservice.ErrNoAnswer) {
 			stop()
 		}
-		own = cmp.Or(own, n.Rules.Spec().UserAliases[name], name)
+		own = cmp.Or(own, n.Aliases[name], name)
 		if own != name {
 			changed[name] = own
 		}
@@ -165,6 +169,9 @@ func (n *Names) All(ctx context.Context, names []string) []string {
 func (n *Names) spellingsOf(name string) []string {
 	all := []string{n.OfCaller(name)}
 	account, _ := n.accounts.User(name)
+	if user := n.Aliases[name]; account.Name == "" && user != "" {
+		return append(all, user)
+	}
 	if account.Name == "" || n.isShared(account.UID) {
 		return all
 	}

@@ -1,7 +1,6 @@
 package acctedit
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
@@ -19,7 +18,14 @@ func (e *Editor) UserName(spelling string) string {
 }
 
 func (e *Editor) findUser(spelling string) *core.User {
-	return cmp.Or(e.users.byName[spelling], e.users.find(e.Names.Of(spelling)))
+	if u := e.users.byName[spelling]; u != nil {
+		return u
+	}
+	name := e.Names.Of(spelling)
+	if u := e.users.find(name); u != nil && username.EqualFold(u.Name, name) {
+		return u
+	}
+	return nil
 }
 
 // newUserName returns the name of a new user. One whom no name service knows is stored in lower case, as in Slurm.

@@ -103,7 +103,7 @@ func (d *database) lineWriter(b *bytes.Buffer, title, keys string) func(name str
 	}
 	return func(name string, r row) {
 		r.name = name
-		fmt.Fprintf(b, "%s - '%s'", title, name)
+		fmt.Fprintf(b, "%s - %s", title, quote(name))
 		for i, column := range columns {
 			key, quoted := strings.CutSuffix(list[i], "'")
 			value := dumpedValue(column.Name, column.Value(r))

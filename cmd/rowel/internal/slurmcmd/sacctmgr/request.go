@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
@@ -78,7 +80,19 @@ func findKeyword(word string) string {
 	return ""
 }
 
-func unquote(text string) string { return strings.NewReplacer(`"`, "", "'", "").Replace(text) }
+// unquote removes all quotes, but not the apostrophe between two letters that a name such as O'Neill has.
+func unquote(text string) string {
+	var plain strings.Builder
+	for i, r := range text {
+		before, _ := utf8.DecodeLastRuneInString(text[:i])
+		after, _ := utf8.DecodeRuneInString(text[i+1:])
+		isQuote := r == '"' || (r == '\'' && !(unicode.IsLetter(before) && unicode.IsLetter(after)))
+		if !isQuote {
+			plain.WriteRune(r)
+		}
+	}
+	return plain.String()
+}
 
 // require adds comma-separated values to a field's condition. No value selects the rows where the field is empty.
 func (r *request) require(field *Field, list string) {
@@ -186,6 +200,8 @@ func (r *request) matches(candidate row) bool {
 				return candidate.association.below(value)
 			case name == "QOS" && candidate.qos != nil:
 				return strings.EqualFold(value, candidate.name)
+			case slices.Contains(r.userKeys(), name):
+				return username.EqualFold(own[0], value)
 			case name == "Admin":
 				return slurmcli.Abbreviates(value, own[0])
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 )
 
@@ -181,4 +182,8 @@ func has(list []string, name string) bool {
 // passes reports whether a filter is empty or has one of the names.
 func passes(filter []string, names ...string) bool {
 	return len(filter) == 0 || slices.ContainsFunc(names, func(name string) bool { return has(filter, name) })
+}
+
+func (q *query) selectsUser(name string) bool {
+	return len(q.users) == 0 || slices.ContainsFunc(q.users, func(user string) bool { return username.EqualFold(user, name) })
 }

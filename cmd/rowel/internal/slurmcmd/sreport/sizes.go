@@ -23,7 +23,7 @@ func jobSizes(q *query, s *site) *table {
 	sums, totals, total := map[string][]float64{}, seconds{}, 0.0
 	for _, u := range s.usages {
 		account, value := q.listedAs(s.path(u.GetAccount())), u.GetSeconds()[resource]
-		if account == "" || !passes(q.users, u.GetUser()) {
+		if account == "" || !q.selectsUser(u.GetUser()) {
 			continue
 		}
 		if counts {

@@ -72,7 +72,7 @@ func accountsByUser(q *query, s *site) *table {
 	all := consumers{}
 	for _, u := range s.usages {
 		path, key, depth := s.path(u.GetAccount()), "", 0
-		if !passes(q.accounts, path...) || !passes(q.users, u.GetUser()) {
+		if !passes(q.accounts, path...) || !q.selectsUser(u.GetUser()) {
 			continue
 		}
 		for i, account := range path {
@@ -120,7 +120,7 @@ func (q *query) rankedUsers(s *site) []*consumer {
 		if !has(q.switches, "group") {
 			key += "\x01" + account
 		}
-		if passes(q.accounts, account) && passes(q.users, u.GetUser()) {
+		if passes(q.accounts, account) && q.selectsUser(u.GetUser()) {
 			all.add(key, consumer{user: u.GetUser()}, account, u.GetSeconds())
 		}
 	}

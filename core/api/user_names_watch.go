@@ -1,0 +1,123 @@
+package api
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+const (
+	spellingsInterval = 30 * time.Second // between two passes
+	usersPerPass      = 250              // of those with associations or usage; a leader's first pass takes all
+)
+
+// WatchUserNames resolves the stored names that have entered without the cluster's spelling: before an upgrade, during an
+// outage, or before their account existed or was renamed. It is a leader-only task.
+func (s *Server) WatchUserNames(ctx context.Context) error {
+	for view := s.config.View(); !view.Has(feature.UserSpellings); view = s.config.View() {
+		if !chans.Await(ctx, view.Changed()) {
+			return nil
+		}
+	}
+	for pass := 0; ; pass++ {
+		watchdog.Busy(ctx)
+		if err := s.respellUsers(ctx, pass); err != nil && ctx.Err() == nil {
+			s.log.Warn("resolving the user names of the specification failed, retrying", "error", err)
+		}
+		watchdog.Idle(ctx)
+		if !retry.Sleep(ctx, spellingsInterval) {
+			return nil
+		}
+	}
+}
+
+// respellUsers makes one pass. A name with data stays, and gets an alias. One in a role or another list is replaced.
+func (s *Server) respellUsers(ctx context.Context, pass int) error {
+	view := s.config.View()
+	current, index := view.Spec()
+	names, inUse := s.userNames().Keeping(), usersWithData(view, pass == 0)
+	for _, name := range shareOfPass(slices.Sorted(maps.Keys(inUse)), pass) {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		watchdog.Advance(ctx)
+		names.Keep(name, inUse)
+	}
+
+	named := current.UserNames()
+	for _, token := range view.Tokens("") {
+		if token.Role == core.TokenUser && pass == 0 { // new ones have the cluster's spelling
+			named = append(named, token.Name)
+		}
+		inUse[names.Aliases[token.Name]] = true
+	}
+	changed := map[string]string{}
+	for _, name := range named {
+		watchdog.Advance(ctx)
+		maps.Copy(changed, names.Changed(ctx, []string{name}))
+		inUse[name] = true
+	}
+	maps.DeleteFunc(names.Aliases, func(_, user string) bool { return !inUse[user] })
+	maps.DeleteFunc(changed, func(alias, _ string) bool { return !core.IsUserName(alias) }) // a token's name may be anything
+	if len(changed) == 0 && maps.Equal(names.Aliases, current.UserAliases) {
+		return nil
+	}
+
+	next := current
+	next.UserAliases = names.Aliases
+	next.RenameUsers(changed)
+	next.InheritUserAliases(nil)
+	edit := current.EditTo(&next)
+	if len(edit.Keys) == 0 {
+		return nil
+	}
+	if _, err := s.config.Replica.Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: index, By: "rowel"}); err != nil {
+		return err
+	}
+	s.log.Info("spellings of user names recorded in the specification", "blocks", editedText(edit.Keys))
+	return nil
+}
+
+// usersWithData returns the names with associations, usage or jobs. Without allJobs, it finds a user who has only pending
+// jobs only if an alias names them.
+func usersWithData(view *state.View, allJobs bool) map[string]bool {
+	users := map[string]bool{}
+	for _, user := range view.Rules().Spec().Users {
+		users[user.Name] = true
+	}
+	for payer := range view.Bills() {
+		users[payer.User] = true
+	}
+	for _, user := range view.Rules().Spec().UserAliases {
+		for range view.PendingOf(user) {
+			users[user] = true
+			break
+		}
+	}
+	jobs := view.Allocated()
+	if allJobs {
+		jobs = view.Jobs()
+	}
+	for job := range jobs {
+		users[job.Spec.User] = true
+	}
+	delete(users, "")
+	return users
+}
+
+// shareOfPass returns the users whose turn it is.
+func shareOfPass(users []string, pass int) []string {
+	shares := slices.Collect(slices.Chunk(users, usersPerPass))
+	if pass == 0 || len(shares) == 0 {
+		return users
+	}
+	return shares[pass%len(shares)]
+}
