@@ -31,7 +31,7 @@ type account struct {
 
 	mounts *mountns.Namespace // in which do resolves paths; nil: the node's
 
-	forOutput bool // openPath then distrusts other users' symbolic links
+	trustsLinks bool // openPath then has no linkGuard
 }
 
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid

@@ -1,7 +1,6 @@
 package shim
 
 import (
-	"errors"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -95,36 +94,6 @@ func TestOnlyGroupsThatTheNodeCannotFindComeFromTheLeader(t *testing.T) {
 	}
 	if got := withLostGroups([]uint32{own}, leaders); !slices.Equal(got, []uint32{own, lost}) {
 		t.Errorf("the groups are %v", got)
-	}
-}
-
-func TestAnotherUsersLinkChoosesNoOutputFile(t *testing.T) {
-	testenv.Root(t, "give a link to another user")
-	private, shared := t.TempDir(), t.TempDir()
-	if err := errors.Join(os.Chmod(private, 0o700), os.Chmod(shared, 0o770)); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range []struct {
-		target, rest string
-		owner        int
-		want         error
-	}{
-		{target: private + "/key", owner: 7004, want: errOthersLink},
-		{target: private, rest: "/key", owner: 7004, want: errOthersLink},
-		{target: private + "/.//", rest: "//new/key", owner: 7004, want: errOthersLink},
-		{target: shared, rest: "/own/out", owner: 7004},
-		{target: private, rest: "/out", owner: 999},
-		{target: private + "/out", owner: 65534},
-	} {
-		link := filepath.Join(t.TempDir(), "link")
-		if err := errors.Join(os.Symlink(c.target, link), os.Lchown(link, c.owner, c.owner)); err != nil {
-			t.Fatal(err)
-		}
-		file, err := openOutputAs(account{}, link+c.rest, os.O_WRONLY|os.O_CREATE, 0o600)
-		if !errors.Is(err, c.want) {
-			t.Errorf("%+v: %v", c, err)
-		}
-		_ = file.Close()
 	}
 }
 

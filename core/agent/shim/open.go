@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,8 +28,7 @@ var (
 	// errOwnDescriptor is for a path that leads to /proc/self/fd/N. It would be the agent's descriptor, not the job's.
 	errOwnDescriptor = errors.New("permission denied: the path leads to /proc/self/fd; name an ordinary file")
 
-	errOthersLink = errors.New("permission denied: the path has another user's symbolic link; name its target instead")
-	errProcFile   = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
+	errProcFile = errors.New("permission denied: a file in /proc cannot hold a job's output; name an ordinary file")
 )
 
 // openAs opens a path with an account's rights. It does not wait for the other end of a
@@ -60,7 +58,6 @@ func openAs(acc account, path string, flags int, mode uint32) (*os.File, error) 
 // openOutputAs is openAs for a file that this process also reads or writes itself. It refuses all of /proc, whose
 // files check the credentials of each read and write.
 func openOutputAs(acc account, path string, flags int, mode uint32) (*os.File, error) {
-	acc.forOutput = true
 	file, err := openAs(acc, path, flags, mode)
 	if err == nil && isProc(int(file.Fd())) {
 		_ = file.Close()
@@ -81,7 +78,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		dir = next
 	}
 	defer enter(-1)
-	var afterLinks []string // the rest of the path behind each distrusted link to a directory
+	var guard linkGuard
 	for links := 0; ; {
 		name, rest, inner := strings.Cut(path, "/")
 		if name == "" && inner {
@@ -100,6 +97,10 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if inner {
 			how = unix.O_PATH | unix.O_DIRECTORY
 		}
+		onlyNew := !inner && flags&unix.O_CREAT != 0 && guard.protectsFromWriting()
+		if onlyNew {
+			how |= unix.O_EXCL
+		}
 		fd, err := openAt(dir, name, how|unix.O_NOFOLLOW, mode)
 		if err == unix.ENOENT && inner && flags&unix.O_CREAT != 0 {
 			if err = unix.Mkdirat(dir, name, 0o755); err == nil || err == unix.EEXIST { // another job may have been faster
@@ -109,11 +110,14 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		switch {
 		case err == nil && inner:
 			enter(fd)
-			if slices.Contains(afterLinks, rest) && isOwnUnshared(dir) {
-				return -1, errOthersLink
-			}
+			guard.entered(dir, rest)
 			path = rest
 			continue
+		case err == unix.EEXIST && onlyNew:
+			return -1, guard.refusal()
+		case err == nil && flags&unix.O_CREAT == 0 && guard.protectsFromReading(fd):
+			_ = unix.Close(fd)
+			return -1, guard.refusal()
 		case err != unix.ELOOP && err != unix.ENOTDIR:
 			return fd, err
 		}
@@ -124,11 +128,11 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if err != nil {
 			return -1, err
 		}
-		if a.forOutput && isOtherPerson(owner) {
-			if !inner {
-				return -1, errOthersLink
+		if !a.trustsLinks && isOtherPerson(owner) {
+			guard.follow(name, rest)
+			if !inner && flags&unix.O_CREAT != 0 { // it would choose the name of a new file too
+				return -1, guard.refusal()
 			}
-			afterLinks = append(afterLinks, rest)
 		}
 		path = target
 		if inner {
@@ -171,20 +175,6 @@ func linkTarget(dir int, name string, inner bool) (_ string, owner uint32, _ err
 	target := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", target)
 	return string(target[:max(n, 0)]), link.Uid, err
-}
-
-// isOtherPerson reports whether a UID is neither the calling thread's nor the system's. NFS shows root as nobody.
-func isOtherPerson(uid uint32) bool {
-	const firstPerson, nobody = 1000, 65534
-	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
-}
-
-// isOwnUnshared reports whether only the calling thread's user can write to a directory. Another user's link to it would
-// choose which of its files a job overwrites.
-func isOwnUnshared(dir int) bool {
-	var info unix.Stat_t
-	err := unix.Fstat(dir, &info)
-	return err != nil || (int(info.Uid) == os.Geteuid() && info.Mode&(unix.S_IWGRP|unix.S_IWOTH) == 0)
 }
 
 func isProc(fd int) bool {

@@ -89,6 +89,7 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 // Open opens it for reading, with the rights it was made with.
 func (o Output) Open() (*os.File, error) {
 	acc := o.acc
+	acc.trustsLinks = !o.ForOther
 	if o.file.spool {
 		acc = account{}
 	}

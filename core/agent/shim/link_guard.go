@@ -1,0 +1,67 @@
+package shim
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+var errOthersLink = errors.New("is another user's symbolic link; name its target instead")
+
+// linkGuard follows one walk of a path, on a thread with the rights of the job's user. In a shared directory, another user
+// can plant a link and so choose which of the job's user's files it reads or overwrites. Links to shared places are ordinary,
+// so the guard looks only at what a link's own target passes. The zero value has seen no link.
+type linkGuard struct {
+	link  string   // the last one's name
+	rests []string // the path behind each link whose target is still being walked
+
+	unshared bool // a target was a directory that only the user can write to
+	private  bool // a target has passed a directory that only the user can enter
+}
+
+// isOtherPerson reports whether a UID is neither the calling thread's nor the system's. NFS shows root as nobody.
+func isOtherPerson(uid uint32) bool {
+	const firstPerson, nobody = 1000, 65534
+	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
+}
+
+// follow notes another person's link, and the rest of the path behind it.
+func (g *linkGuard) follow(link, rest string) {
+	g.link = link
+	g.rests = append(g.rests, rest)
+}
+
+// entered notes a directory, and the rest of the path behind it.
+func (g *linkGuard) entered(dir int, rest string) {
+	if len(g.rests) == 0 {
+		return
+	}
+	g.private = g.private || isOwnWithout(dir, unix.S_IXGRP|unix.S_IXOTH)
+	if at := slices.Index(g.rests, rest); at >= 0 {
+		g.unshared = g.unshared || isOwnWithout(dir, unix.S_IWGRP|unix.S_IWOTH)
+		g.rests = g.rests[:at]
+	}
+}
+
+// protectsFromWriting reports whether an existing file at the end of the path must stay as it is.
+func (g *linkGuard) protectsFromWriting() bool { return g.private || g.unshared }
+
+// protectsFromReading reports whether a link has chosen a file that only the user can read.
+func (g *linkGuard) protectsFromReading(file int) bool {
+	isChosen := g.unshared || len(g.rests) > 0
+	return g.private || (isChosen && isOwnWithout(file, unix.S_IRGRP|unix.S_IROTH))
+}
+
+func (g *linkGuard) refusal() error {
+	return fmt.Errorf("permission denied: %q %w", g.link, errOthersLink)
+}
+
+// isOwnWithout reports whether a file belongs to the user, and has none of some permissions.
+func isOwnWithout(file int, permissions uint32) bool {
+	var info unix.Stat_t
+	err := unix.Fstat(file, &info)
+	return err != nil || (int(info.Uid) == os.Geteuid() && info.Mode&permissions == 0)
+}
