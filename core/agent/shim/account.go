@@ -31,7 +31,8 @@ type account struct {
 
 	mounts *mountns.Namespace // in which do resolves paths; nil: the node's
 
-	trustsLinks bool // openPath then has no linkGuard
+	trustsLinks bool      // openPath then has no linkGuard
+	submittedAt time.Time // of the job, for that guard
 }
 
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid

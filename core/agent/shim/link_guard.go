@@ -5,16 +5,21 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-var errOthersLink = errors.New("is another user's symbolic link; name its target instead")
+var errOthersLink = errors.New("is a symbolic link that another user may have placed; name its target instead")
 
 // linkGuard follows one walk of a path, on a thread with the rights of the job's user. In a shared directory, another user
 // can plant a link and so choose which of the job's user's files it reads or overwrites. Links to shared places are ordinary,
-// so the guard looks only at what a link's own target passes. The zero value has seen no link.
+// so the guard looks only at what a link's own target passes, unless the link is newer than the job.
 type linkGuard struct {
+	submittedAt time.Time
+	creates     bool // the file is opened for writing
+
+	isNew bool     // a link was made or renamed after the submission
 	link  string   // the last one's name
 	rests []string // the path behind each link whose target is still being walked
 
@@ -28,15 +33,22 @@ func isOtherPerson(uid uint32) bool {
 	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
 }
 
-// follow notes another person's link, and the rest of the path behind it.
-func (g *linkGuard) follow(link, rest string) {
-	g.link = link
-	g.rests = append(g.rests, rest)
+// follow notes a link and the rest of the path behind it, and reports whether the walk may go on.
+func (g *linkGuard) follow(name string, link *unix.Stat_t, rest string) bool {
+	isNew := time.Unix(link.Ctim.Unix()).After(g.submittedAt.Add(clockTolerance))
+	isOutput := g.creates && rest == ""
+	mayBeMoved := isNew && isOutput && int(link.Uid) == os.Geteuid() // a rename keeps the owner
+	if isOtherPerson(link.Uid) || mayBeMoved {
+		g.link = name
+		g.rests = append(g.rests, rest)
+		g.isNew = g.isNew || isNew
+	}
+	return !isOutput || !isOtherPerson(link.Uid) // that link would choose the name of a new file too
 }
 
 // entered notes a directory, and the rest of the path behind it.
 func (g *linkGuard) entered(dir int, rest string) {
-	if len(g.rests) == 0 {
+	if len(g.rests) == 0 && !g.isNew {
 		return
 	}
 	g.private = g.private || isOwnWithout(dir, unix.S_IXGRP|unix.S_IXOTH)
@@ -47,11 +59,14 @@ func (g *linkGuard) entered(dir int, rest string) {
 }
 
 // protectsFromWriting reports whether an existing file at the end of the path must stay as it is.
-func (g *linkGuard) protectsFromWriting() bool { return g.private || g.unshared }
+func (g *linkGuard) protectsFromWriting() bool { return g.creates && (g.private || g.unshared) }
 
 // protectsFromReading reports whether a link has chosen a file that only the user can read.
 func (g *linkGuard) protectsFromReading(file int) bool {
-	isChosen := g.unshared || len(g.rests) > 0
+	if g.creates {
+		return false
+	}
+	isChosen := g.isNew || g.unshared || len(g.rests) > 0
 	return g.private || (isChosen && isOwnWithout(file, unix.S_IRGRP|unix.S_IROTH))
 }
 

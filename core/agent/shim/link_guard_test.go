@@ -6,18 +6,20 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestAnotherUsersLinkChoosesNoPrivateFile(t *testing.T) {
 	testenv.Root(t, "give a link to another user")
-	const tree = `umask 022; mkdir -m 700 home; mkdir -m 770 home/group shared; mkdir open shared/own
+	const tree = `umask 022; mkdir -m 700 home; mkdir -m 770 home/group shared; mkdir open; mkdir -m 700 shared/own
 touch home/group/file open/file open/key shared/own/key; chmod 600 open/key shared/own/key`
 	for _, c := range []struct {
 		target, rest  string
 		owner         int
 		reads, writes bool
+		age           time.Duration // of the job, when the link is made
 	}{
 		{target: "open/key", owner: 7004},
 		{target: "open/file", owner: 7004, reads: true},
@@ -28,6 +30,10 @@ touch home/group/file open/file open/key shared/own/key; chmod 600 open/key shar
 		{target: "home/group/file", owner: 7004},
 		{target: "home", rest: "/new", owner: 7004, reads: true, writes: true},
 		{target: "shared", rest: "/own/key", owner: 7004, reads: true, writes: true},
+		{target: "shared", rest: "/own/key", owner: 7004, age: time.Hour},
+		{target: "home/group/file", reads: true, writes: true},
+		{target: "home/group/file", age: time.Hour, reads: true},
+		{target: "home", rest: "/group/file", age: time.Hour, reads: true, writes: true},
 		{target: "open", rest: "/key", owner: 999, reads: true, writes: true},
 		{target: "open/key", owner: 65534, reads: true, writes: true},
 	} {
@@ -38,7 +44,7 @@ touch home/group/file open/file open/key shared/own/key; chmod 600 open/key shar
 			t.Fatal(err)
 		}
 		allows := func(flags int) bool {
-			file, err := openAs(account{}, link+c.rest, flags, 0o600)
+			file, err := openAs(account{submittedAt: time.Now().Add(-c.age)}, link+c.rest, flags, 0o600)
 			_ = file.Close()
 			return !errors.Is(err, errOthersLink)
 		}

@@ -78,7 +78,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		dir = next
 	}
 	defer enter(-1)
-	var guard linkGuard
+	guard := linkGuard{submittedAt: a.submittedAt, creates: flags&unix.O_CREAT != 0}
 	for links := 0; ; {
 		name, rest, inner := strings.Cut(path, "/")
 		if name == "" && inner {
@@ -97,7 +97,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if inner {
 			how = unix.O_PATH | unix.O_DIRECTORY
 		}
-		onlyNew := !inner && flags&unix.O_CREAT != 0 && guard.protectsFromWriting()
+		onlyNew := !inner && guard.protectsFromWriting()
 		if onlyNew {
 			how |= unix.O_EXCL
 		}
@@ -115,7 +115,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 			continue
 		case err == unix.EEXIST && onlyNew:
 			return -1, guard.refusal()
-		case err == nil && flags&unix.O_CREAT == 0 && guard.protectsFromReading(fd):
+		case err == nil && guard.protectsFromReading(fd):
 			_ = unix.Close(fd)
 			return -1, guard.refusal()
 		case err != unix.ELOOP && err != unix.ENOTDIR:
@@ -124,15 +124,12 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if links++; links > maxLinks {
 			return -1, unix.ELOOP
 		}
-		target, owner, err := linkTarget(dir, name, inner)
+		target, link, err := linkTarget(dir, name, inner)
 		if err != nil {
 			return -1, err
 		}
-		if !a.trustsLinks && isOtherPerson(owner) {
-			guard.follow(name, rest)
-			if !inner && flags&unix.O_CREAT != 0 { // it would choose the name of a new file too
-				return -1, guard.refusal()
-			}
+		if !a.trustsLinks && !guard.follow(name, &link, rest) {
+			return -1, guard.refusal()
 		}
 		path = target
 		if inner {
@@ -150,31 +147,31 @@ func openAt(dir int, name string, flags int, mode uint32) (fd int, err error) {
 
 // linkTarget returns the path that a name stands for, under the kernel's rules for following links: the mount option
 // nosymfollow, and fs.protected_symlinks for the last component.
-func linkTarget(dir int, name string, inner bool) (_ string, owner uint32, _ error) {
+func linkTarget(dir int, name string, inner bool) (_ string, link unix.Stat_t, _ error) {
 	fd, err := openAt(dir, name, unix.O_PATH|unix.O_NOFOLLOW, 0)
 	if err != nil {
-		return "", 0, err
+		return "", link, err
 	}
 	defer unix.Close(fd)
-	var link, parent unix.Stat_t
+	var parent unix.Stat_t
 	var mount unix.Statfs_t
 	if err := errors.Join(unix.Fstat(fd, &link), unix.Fstatat(dir, ".", &parent, 0), unix.Fstatfs(fd, &mount)); err != nil {
-		return "", 0, fmt.Errorf("symbolic link %s: %w", name, err)
+		return "", link, fmt.Errorf("symbolic link %s: %w", name, err)
 	}
 	const shared = unix.S_ISVTX | unix.S_IWOTH
 	switch isLink := link.Mode&unix.S_IFMT == unix.S_IFLNK; {
 	case !isLink && inner && link.Mode&unix.S_IFMT != unix.S_IFDIR:
-		return "", 0, unix.ENOTDIR
+		return "", link, unix.ENOTDIR
 	case !isLink: // it was replaced meanwhile
-		return name, 0, nil
+		return name, unix.Stat_t{}, nil
 	case mount.Flags&noSymlinks != 0:
-		return "", 0, unix.ELOOP
+		return "", link, unix.ELOOP
 	case !inner && parent.Mode&shared == shared && link.Uid != parent.Uid && int(link.Uid) != os.Geteuid():
-		return "", 0, unix.EACCES
+		return "", link, unix.EACCES
 	}
 	target := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", target)
-	return string(target[:max(n, 0)]), link.Uid, err
+	return string(target[:max(n, 0)]), link, err
 }
 
 func isProc(fd int) bool {

@@ -82,6 +82,7 @@ func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputSt
 	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		stdout = stderr
 	}
+	acc.submittedAt = job.SubmittedAt
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}
 	return Output{Path: stdout.path, file: stdout, acc: acc, spool: s, attempt: attempt, startedAt: job.StartedAt}, nil
 }
