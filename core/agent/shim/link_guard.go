@@ -13,8 +13,8 @@ import (
 var errOthersLink = errors.New("is a symbolic link that another user may have placed; name its target instead")
 
 // linkGuard follows one walk of a path, on a thread with the rights of the job's user. In a shared directory, another user
-// can plant a link and so choose which of the job's user's files it reads or overwrites. Links to shared places are ordinary,
-// so the guard looks only at what a link's own target passes, unless the link is newer than the job.
+// can plant a link and so choose which of the job's user's files it reads or overwrites. A link to a directory that is older
+// than the job is part of the path that its owner chose, as when a group's leader links each member's directory.
 type linkGuard struct {
 	submittedAt time.Time
 	creates     bool // the file is opened for writing
@@ -33,12 +33,13 @@ func isOtherPerson(uid uint32) bool {
 	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
 }
 
-// follow notes a link and the rest of the path behind it, and reports whether the walk may go on.
-func (g *linkGuard) follow(name string, link *unix.Stat_t, rest string) bool {
+// follow notes a link in a directory and the rest of the path behind it, and reports whether the walk may go on.
+func (g *linkGuard) follow(dir int, name string, link *unix.Stat_t, rest string) bool {
 	isNew := time.Unix(link.Ctim.Unix()).After(g.submittedAt.Add(clockTolerance))
 	isOutput := g.creates && rest == ""
-	mayBeMoved := isNew && isOutput && int(link.Uid) == os.Geteuid() // a rename keeps the owner
-	if isOtherPerson(link.Uid) || mayBeMoved {
+	mayBeMoved := isNew && isOutput && int(link.Uid) == os.Geteuid() && othersCanRename(dir) // a rename keeps the owner
+	mayBePlanted := isOtherPerson(link.Uid) && (isNew || rest == "")
+	if mayBePlanted || mayBeMoved {
 		g.link = name
 		g.rests = append(g.rests, rest)
 		g.isNew = g.isNew || isNew
@@ -72,6 +73,15 @@ func (g *linkGuard) protectsFromReading(file int) bool {
 
 func (g *linkGuard) refusal() error {
 	return fmt.Errorf("permission denied: %q %w", g.link, errOthersLink)
+}
+
+// othersCanRename reports whether another user can rename the user's files in a directory.
+func othersCanRename(dir int) bool {
+	var info unix.Stat_t
+	if unix.Fstatat(dir, ".", &info, 0) != nil || isOtherPerson(info.Uid) {
+		return true
+	}
+	return info.Mode&unix.S_ISVTX == 0 && info.Mode&(unix.S_IWGRP|unix.S_IWOTH) != 0
 }
 
 // isOwnWithout reports whether a file belongs to the user, and has none of some permissions.

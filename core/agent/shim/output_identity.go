@@ -15,7 +15,7 @@ import (
 // put another file of that user's under its name. So the shim notes which file it has opened, and only that one is served.
 
 // ErrOtherFile is in the chain of the error for a file that is not known to be an attempt's output.
-var ErrOtherFile = errors.New("it is not known to be the output that the job has written")
+var ErrOtherFile = errors.New("it is not known to be the output that the job has written; if it was edited or moved, read it directly")
 
 // clockTolerance is how far the clock of a file server may be behind the leader's.
 const clockTolerance = 2 * time.Second
