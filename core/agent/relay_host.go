@@ -73,7 +73,6 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	host := *info
 	host.Spec = &spec
 	order := a.shimRequest(&wire.Launch{Job: wire.FromJob(&host), Payload: wire.FromPayload(&core.Payload{Argv: a.cfg.Host})}, j.attempt, demandOf(info, a.cfg.NodeName))
-	order.Launch.Gids = a.relay.groupsOf(j.attempt)
 	order.Host, order.HetLeader = true, uint64(info.HetLeader())
 	if a.cfg.Hooks.aroundJobs() {
 		order.WholeJob = wire.FromJob(info)

@@ -115,16 +115,6 @@ func (r *relay) updateJob(news *wire.StepJob) {
 	r.notifyJobs()
 }
 
-// groupsOf returns the groups of a job's user, as far as the leader has sent them.
-func (r *relay) groupsOf(attempt spool.Attempt) []uint32 {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if j := r.jobs[attempt]; j != nil {
-		return j.news.GetGids()
-	}
-	return nil
-}
-
 // notifyJobs wakes those that wait for a job or a peer. It requires mu.
 func (r *relay) notifyJobs() {
 	close(r.jobsChanged)

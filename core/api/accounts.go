@@ -21,7 +21,6 @@ type names interface {
 	Group(name string) (nameservice.Group, error)
 	GroupByID(gid uint32) (nameservice.Group, error)
 	GroupIDs(uid uint32) ([]uint32, error)
-	PrefetchGroupIDs(uid uint32)
 	VanishedGroup(uid uint32) error
 }
 

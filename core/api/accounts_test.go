@@ -60,8 +60,6 @@ func (n *fakeNames) GroupByID(gid uint32) (nameservice.Group, error) {
 	return n.groupNames.get(gid, n.system.GroupByID)
 }
 
-func (n *fakeNames) PrefetchGroupIDs(uint32) {}
-
 func (n *fakeNames) VanishedGroup(uint32) error { return n.vanished }
 
 func (n *fakeNames) GroupIDs(uid uint32) ([]uint32, error) {

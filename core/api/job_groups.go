@@ -166,7 +166,6 @@ func (s *Server) groupsOf(view *state.View, job *core.JobSpec) string {
 
 // recordGroups sets a submission's groups, in place of any that the client has sent.
 func (d commandBuilder) recordGroups(job *core.JobSpec) {
-	d.server.config.Names.PrefetchGroupIDs(job.UID) // for the launch; see KeepGroupsKnown
 	if groups := d.server.groupsOf(d.view, &core.JobSpec{UID: job.UID, GID: job.GID}); groups != job.On().Groups {
 		job.Terms = new(*job.On())
 		job.Terms.Groups = groups

@@ -37,7 +37,6 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("reservations", c.replaceReservedNodes)
 	tasks.Add("groups", c.api.WatchGroups)
-	tasks.Add("launch groups", c.api.KeepGroupsKnown)
 	tasks.Add("user names", c.api.WatchUserNames)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("forget", forget.run)

@@ -233,7 +233,6 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		ThreadsPerCore: threadsPerCore(view, job),
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
-		Gids:           r.term.config.Names.LastGroupIDs(job.Spec.UID),
 	}}})
 	r.sendTimeLimit(s, view, job)
 	r.term.steps.jobs.launched(job)

@@ -259,7 +259,6 @@ func (j *stepJob) inform(m *member, callerKey []byte) {
 	newLosses := !sameLosses(m.lost, j.lost)
 	if !m.relayed && (!m.informed || newLosses || j.digest != nil && !bytes.Equal(m.digest, j.digest)) {
 		j.describe(news, m)
-		news.Gids = m.session.term.config.Names.LastGroupIDs(j.job.Spec.UID)
 		m.informed, m.digest = true, j.digest
 	} else if callerKey == nil && !newLosses && m.phase == news.GetPhase() {
 		return

@@ -1836,7 +1836,6 @@ type Launch struct {
 	ThreadsPerCore []uint32               `protobuf:"varint,5,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // of the job's nodes, in their order; none: 1 on each
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
 	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a heterogeneous job: all, in order
-	Gids           []uint32               `protobuf:"varint,8,rep,packed,name=gids,proto3" json:"gids,omitempty"`     // the user's groups, as far as the leader knows them
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1916,13 +1915,6 @@ func (x *Launch) GetSlurm() *SlurmSettings {
 func (x *Launch) GetComponents() []*LaunchComponent {
 	if x != nil {
 		return x.Components
-	}
-	return nil
-}
-
-func (x *Launch) GetGids() []uint32 {
-	if x != nil {
-		return x.Gids
 	}
 	return nil
 }
@@ -2977,7 +2969,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xc1\x02\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xad\x02\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -2987,8 +2979,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x129\n" +
 	"\n" +
 	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
-	"components\x12\x12\n" +
-	"\x04gids\x18\b \x03(\rR\x04gids\"z\n" +
+	"components\"z\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +

@@ -532,8 +532,7 @@ type StepJob struct {
 	// With runs, the record has no placements, and peers has only the first node, the agent's likely neighbors and the
 	// nodes that do not forward. The agent asks the first node for any other.
 	Runs          []*PlacementRun `protobuf:"bytes,9,rep,name=runs,proto3" json:"runs,omitempty"`
-	Nodes         string          `protobuf:"bytes,10,opt,name=nodes,proto3" json:"nodes,omitempty"`       // with runs: a host list of all components' nodes
-	Gids          []uint32        `protobuf:"varint,11,rep,packed,name=gids,proto3" json:"gids,omitempty"` // with record: as in Launch
+	Nodes         string          `protobuf:"bytes,10,opt,name=nodes,proto3" json:"nodes,omitempty"` // with runs: a host list of all components' nodes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -638,13 +637,6 @@ func (x *StepJob) GetNodes() string {
 	return ""
 }
 
-func (x *StepJob) GetGids() []uint32 {
-	if x != nil {
-		return x.Gids
-	}
-	return nil
-}
-
 // Consecutive placements that differ only in their nodes.
 type PlacementRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -734,7 +726,7 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"components\x18\x05 \x01(\bR\n" +
 	"components\x12\x1a\n" +
 	"\bforwards\x18\x06 \x01(\bR\bforwards\x12\x18\n" +
-	"\alookups\x18\a \x01(\bR\alookups\"\xeb\x02\n" +
+	"\alookups\x18\a \x01(\bR\alookups\"\xd7\x02\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +
@@ -747,8 +739,7 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x04lost\x18\b \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\x12*\n" +
 	"\x04runs\x18\t \x03(\v2\x16.rowel.v1.PlacementRunR\x04runs\x12\x14\n" +
 	"\x05nodes\x18\n" +
-	" \x01(\tR\x05nodes\x12\x12\n" +
-	"\x04gids\x18\v \x03(\rR\x04gids\"V\n" +
+	" \x01(\tR\x05nodes\"V\n" +
 	"\fPlacementRun\x12'\n" +
 	"\x04each\x18\x01 \x01(\v2\x13.rowel.v1.PlacementR\x04each\x12\x1d\n" +
 	"\n" +

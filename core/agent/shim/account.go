@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/user"
 	"runtime"
-	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -70,16 +69,13 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 // that resets the requeue delay, and one user's jobs would take the same nodes again and again.
 const lookupTimeout = 45 * time.Second
 
-// awaitAccount is resolveAccount for this process, with a timeout, and with the user's groups on the leader.
-func awaitAccount(spec *core.JobSpec, leadersGroups []uint32) (account, error) {
+// awaitAccount is resolveAccount for this process, with a timeout.
+func awaitAccount(spec *core.JobSpec) (account, error) {
 	var acc account
 	done := make(chan error, 1)
 	go func() {
 		var err error
 		acc, err = resolveAccount(spec, os.Geteuid())
-		if acc.credential != nil {
-			acc.credential.Groups = withLostGroups(acc.credential.Groups, leadersGroups)
-		}
 		done <- err
 	}()
 	select {
@@ -89,23 +85,6 @@ func awaitAccount(spec *core.JobSpec, leadersGroups []uint32) (account, error) {
 		return account{}, lookupError{fmt.Errorf("look up user %s: no answer from NSS within %v", spec.User, lookupTimeout)}
 	}
 }
-
-// withLostGroups adds the leader's groups that this node cannot look up. While a directory fails, the list of a user's
-// groups is only shorter, without an error. For a group that the node knows, such as wheel, its own members count.
-func withLostGroups(own, leaders []uint32) []uint32 {
-	for _, gid := range leaders {
-		if gid < firstSiteGID || slices.Contains(own, gid) {
-			continue
-		}
-		if _, err := user.LookupGroupId(number(uint64(gid))); err != nil {
-			own = append(own, gid)
-		}
-	}
-	return own
-}
-
-// firstSiteGID follows the system's groups, whose numbers differ between machines.
-const firstSiteGID = 1000
 
 func groupsOf(u *user.User) ([]uint32, error) {
 	ids, err := usergroups.IDs(u)

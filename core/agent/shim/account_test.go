@@ -2,7 +2,6 @@ package shim
 
 import (
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -83,17 +82,6 @@ func TestFailedLookupIsTheNodesFaultUnlessTheLeaderDecidesOtherwise(t *testing.T
 	report := (&job{node: "n1"}).launchFailure(lookupError{os.ErrDeadlineExceeded})
 	if !report.UnknownUser || report.FaultyNode != "n1" || report.Drain == "" {
 		t.Errorf("the report is %+v", report)
-	}
-}
-
-func TestOnlyGroupsThatTheNodeCannotFindComeFromTheLeader(t *testing.T) {
-	const own, lost, system, nogroup = 3_999_999_001, 3_999_999_002, 987, 65534
-	leaders := []uint32{0, system, own, lost}
-	if _, err := user.LookupGroupId(number(nogroup)); err == nil {
-		leaders = append(leaders, nogroup)
-	}
-	if got := withLostGroups([]uint32{own}, leaders); !slices.Equal(got, []uint32{own, lost}) {
-		t.Errorf("the groups are %v", got)
 	}
 }
 

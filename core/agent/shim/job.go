@@ -120,7 +120,7 @@ func (j *job) stamp(report core.JobReport) core.JobReport {
 
 // runWithHooks runs the job between the node's prolog and epilog.
 func (j *job) runWithHooks() core.JobReport {
-	acc, err := awaitAccount(j.info.Spec, j.order.GetLaunch().GetGids())
+	acc, err := awaitAccount(j.info.Spec)
 	acc.submittedAt = j.info.SubmittedAt
 	if err != nil {
 		return j.launchFailure(err)

@@ -44,7 +44,14 @@ type entry[V any] struct {
 
 // get answers a query from the cache, or from a lookup that concurrent callers share.
 func (c *cache[K, V]) get(b *backlog, q query[K, V]) (value V, _ error) {
-	e, waited := c.start(b, q)
+	c.mu.Lock()
+	e := c.entryOf(q.key)
+	if !time.Now().Before(e.until) {
+		c.refresh(b, q, e)
+	}
+	waited := e.waited
+	c.mu.Unlock()
+
 	if waited != nil {
 		<-waited
 	}
@@ -58,27 +65,6 @@ func (c *cache[K, V]) get(b *backlog, q query[K, V]) (value V, _ error) {
 		return value, failure{error: e.err, since: e.failingSince}
 	}
 	return value, nil
-}
-
-// start begins a lookup if the answer has expired. The channel is nil if there is nothing to wait for.
-func (c *cache[K, V]) start(b *backlog, q query[K, V]) (_ *entry[V], waited <-chan struct{}) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	e := c.entryOf(q.key)
-	if !time.Now().Before(e.until) {
-		c.refresh(b, q, e)
-	}
-	return e, e.waited
-}
-
-// last returns the last known answer, or the zero value.
-func (c *cache[K, V]) last(key K) (value V) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if e := c.entries[key]; e != nil && time.Since(e.foundAt) <= lastKnownLife {
-		return e.value
-	}
-	return value
 }
 
 // entryOf requires mu.

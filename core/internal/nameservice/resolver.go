@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os/user"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,26 +101,8 @@ func (r *Resolver) GroupByID(gid uint32) (Group, error) {
 
 // GroupIDs lists all groups of a user. The caller must not change the result.
 func (r *Resolver) GroupIDs(uid uint32) ([]uint32, error) {
-	return r.memberships.get(&r.backlog, r.membershipQuery(uid))
-}
-
-func (r *Resolver) membershipQuery(uid uint32) query[uint32, []uint32] {
-	return query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: r.findGroupIDs}
-}
-
-// PrefetchGroupIDs starts the lookup of GroupIDs if that is due, and does not wait for it.
-func (r *Resolver) PrefetchGroupIDs(uid uint32) {
-	r.memberships.start(&r.backlog, r.membershipQuery(uid))
-}
-
-// LastGroupIDs returns the last answer of GroupIDs within the past hour, or nil. While there is a VanishedGroup, it adds the
-// list from before that, so a group may repeat. It reads memory only.
-func (r *Resolver) LastGroupIDs(uid uint32) []uint32 {
-	groups := r.memberships.last(uid)
-	if before := r.vanished.get(uid); before.err != nil {
-		return slices.Concat(groups, before.groups)
-	}
-	return groups
+	q := query[uint32, []uint32]{subject: membershipSubject, key: uid, life: membershipLife, lookup: r.findGroupIDs}
+	return r.memberships.get(&r.backlog, q)
 }
 
 func (r *Resolver) findGroupIDs(uid uint32) ([]uint32, error) {

@@ -2,7 +2,6 @@ package nameservice
 
 import (
 	"errors"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,21 +42,4 @@ func TestResolverComparesEachListWithTheLast(t *testing.T) {
 	if _, err := names.GroupIDs(0); err != nil || !IsNotFound(names.VanishedGroup(0)) {
 		t.Errorf("the list's error is %v, and the group's %v", err, names.VanishedGroup(0))
 	}
-}
-
-func TestLastGroupsKeepAVanishedOneForAnHour(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const root, lab = 0, 3_999_999_001
-		r := New(Wait)
-		r.vanished.note(root, []uint32{lab}, findGID)
-		r.PrefetchGroupIDs(root)
-		synctest.Wait()
-		if got := r.LastGroupIDs(root); !slices.Contains(got, lab) || !slices.Contains(got, root) {
-			t.Errorf("during the outage: %v", got)
-		}
-		time.Sleep(lastKnownLife + time.Second)
-		if got := r.LastGroupIDs(root); len(got) > 0 {
-			t.Errorf("after an hour: %v", got)
-		}
-	})
 }
