@@ -10,6 +10,12 @@ import (
 	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
+// UserNameStem returns a user's name in lower case and without its domain. Names with one stem may be of one user.
+func UserNameStem(name string) string {
+	name, _, _ = strings.Cut(name[strings.LastIndexByte(name, '\\')+1:], "@")
+	return strings.ToLower(name)
+}
+
 // IsUserName reports whether a specification can name a user so, from feature level 9. Directories have names such as
 // `DOMAIN\ann` and "Ann Lee". Lists and budgets use commas and colons, so no name has those.
 func IsUserName(name string) bool {

@@ -467,6 +467,15 @@ PartitionName=down Nodes=n2 State=DOWN
 	}
 }
 
+func TestExportsUsersAreThoseOfTheSpecification(t *testing.T) {
+	c := replayCase{jobs: "ann.lee 0 60", spec: "account \"lab\" {}\nuser \"Ann.Lee@ad.test\" {\n account \"lab\" {}\n}\n"}
+	dir := c.write(t)
+	rowel(t, "simulate", "--trace", dir, "--waits", dir+"/waits")
+	if waits := readWaits(t, dir+"/waits"); waits != "1:0" {
+		t.Errorf("the waits are %q", waits)
+	}
+}
+
 func TestSimulationThatRefusesEveryJobFails(t *testing.T) {
 	lacking := (&replayCase{jobs: "ann 0 60 -p old"}).write(t)
 	having := (&replayCase{jobs: "ann 0 60 -p old", spec: `partition "old" {}`}).write(t)

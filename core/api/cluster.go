@@ -40,6 +40,7 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Certificates = s.server.certificateSummary()
 	status.Warnings = append(status.Warnings, s.server.CertificateWarnings()...)
 	status.Warnings = append(status.Warnings, s.server.rootTokenWarnings(id)...)
+	status.Warnings = append(status.Warnings, s.server.duplicateUserWarnings(id)...)
 	status.Warnings = append(status.Warnings, s.server.jobTableWarnings()...)
 	status.Warnings = append(status.Warnings, externalWarnings(view)...)
 	status.Warnings = append(status.Warnings, view.Backups().Warnings(time.Now())...)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -118,7 +117,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 
 // isSpellingOf reports whether a node's name for a UID fits the cluster's name for the same UID, also during an outage.
 func (s *Server) isSpellingOf(claimed, user string) bool {
-	return spelling.Stem(claimed) == spelling.Stem(user) || s.userNames().OfCaller(claimed) == user
+	return core.UserNameStem(claimed) == core.UserNameStem(user) || s.userNames().OfCaller(claimed) == user
 }
 
 // onOwnNode reports whether the caller is root on one of a job's nodes, and so can read the job there anyway.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -189,6 +190,8 @@ type Server struct {
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	owners      ownerIndex
 	spellings   atomic.Pointer[spelling.Names] // see userNames
+
+	duplicateUsers sync.Map // for a user block that has no effect, the name of the block that has; see WatchUserNames
 
 	admissionLoop, updatesLoop *watchdog.Loop
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -173,6 +174,17 @@ func TestSpellingWithDataStaysTheUsersName(t *testing.T) {
 		must(t, f.server.respellUsers(t.Context(), 3))
 		same(t, "aliases without a use", len(f.spec().UserAliases), 0)
 	}
+}
+
+func TestStatusNamesAUserWithTwoBlocks(t *testing.T) {
+	f := withDirectory(t)
+	f.respecify(func(s *core.ClusterSpec) { s.Users = inPhysics("ANN", annsName, "ann") })
+	must(t, f.server.respellUsers(t.Context(), 0))
+	warnings := strings.Join(f.server.duplicateUserWarnings(asAdmin), "\n")
+	same(t, warnings, strings.HasPrefix(warnings, "duplicate users: 1, such as: ann is "+annsName), true)
+	same(t, "for a user", len(f.server.duplicateUserWarnings(f.server.userIdentity("ANN"))), 0)
+	f.respecify(func(s *core.ClusterSpec) { s.Users = inPhysics("ANN", annsName) })
+	same(t, "after the repair", len(f.server.duplicateUserWarnings(asAdmin)), 0)
 }
 
 func TestAliasGivesANamesakeNothing(t *testing.T) {

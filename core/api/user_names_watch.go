@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -49,7 +50,11 @@ func (s *Server) respellUsers(ctx context.Context, pass int) error {
 			return ctx.Err()
 		}
 		watchdog.Advance(ctx)
-		names.Keep(name, inUse)
+		if other := names.Keep(name, inUse); other != "" {
+			s.duplicateUsers.Store(name, other)
+		} else {
+			s.duplicateUsers.Delete(name)
+		}
 	}
 
 	named := current.UserNames()
@@ -84,6 +89,22 @@ func (s *Server) respellUsers(ctx context.Context, pass int) error {
 	}
 	s.log.Info("spellings of user names recorded in the specification", "blocks", editedText(edit.Keys))
 	return nil
+}
+
+// duplicateUserWarnings tells an operator of the users with a block under each of two spellings, as earlier releases allowed.
+func (s *Server) duplicateUserWarnings(id identity) []string {
+	rules := s.config.View().Rules()
+	var pairs []string
+	for name, other := range s.duplicateUsers.Range {
+		if rules.User(name.(string)) != nil && rules.User(other.(string)) != nil {
+			pairs = append(pairs, fmt.Sprintf("%s is %s", name, other))
+		}
+	}
+	if len(pairs) == 0 || id.Role < core.RoleOperator {
+		return nil
+	}
+	return []string{fmt.Sprintf("duplicate users: %d, such as: %s; only the second name's associations and reservations apply, "+
+		"so move the first name's to it, and delete the first", len(pairs), slices.Min(pairs))}
 }
 
 // usersWithData returns the names with associations, usage or jobs. Without allJobs, it finds a user who has only pending

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/submitline"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 )
@@ -37,6 +38,9 @@ type requests struct {
 	nodeCPUs map[uint64]bool // of the kinds of node
 	offered  core.Gres
 
+	stored username.Stored
+	users  username.Names // the specification's name for each of the export's
+
 	recent map[requestKey]request
 	shared map[uint64]*core.Submission // by a hash of most of their values
 	seed   maphash.Seed
@@ -57,6 +61,7 @@ const maxRecent = 20_000
 func newRequests(site Site) requests {
 	r := requests{
 		site: site, nodeCPUs: map[uint64]bool{}, recent: map[requestKey]request{}, shared: map[uint64]*core.Submission{}, seed: maphash.MakeSeed(),
+		stored: username.NewStored(site.Spec), users: username.Names{},
 	}
 	for _, group := range site.Nodes {
 		r.nodeCPUs[uint64(group.Capacity.CPUs)] = true
@@ -168,7 +173,7 @@ func (r *requests) fromLine(row *row, offset uint32, submitted time.Time) (made 
 // addColumns completes a request, and reports whether the result is valid.
 func (r *requests) addColumns(made *request, row *row) bool {
 	spec, terms := &made.Spec, *made.Spec.On()
-	spec.User, spec.Name = cmp.Or(row.user, row.uid, "unknown"), cmp.Or(printable(row.name), spec.Name, "trace")
+	spec.User, spec.Name = r.userName(cmp.Or(row.user, row.uid, "unknown")), cmp.Or(printable(row.name), spec.Name, "trace")
 	spec.Account, spec.QOS, spec.TimeLimit = cmp.Or(row.account, spec.Account), cmp.Or(row.qos, spec.QOS), cmp.Or(row.limit, spec.TimeLimit)
 	if row.partition != "" && !slices.Contains(spec.Partitions(), row.partition) {
 		spec.Partition, terms.Partitions = core.SplitPartitions(strings.Clone(row.partition))
@@ -183,6 +188,15 @@ func (r *requests) addColumns(made *request, row *row) bool {
 		return false
 	}
 	return spec.Validate() == nil
+}
+
+// userName returns the specification's name for a user of the export.
+func (r *requests) userName(spelling string) string {
+	if r.users[spelling] == "" {
+		spelling = strings.Clone(spelling)
+		r.users[spelling] = r.stored.Of(spelling)
+	}
+	return r.users[spelling]
 }
 
 // printable returns a job's name as Rowel accepts it.

@@ -44,17 +44,11 @@ func New(rules *cluster.Rules, accounts Accounts, isShared func(uid uint32) bool
 	byStem := sync.OnceValue(func() map[string][]string {
 		users := map[string][]string{}
 		for _, user := range rules.Spec().Users {
-			users[Stem(user.Name)] = append(users[Stem(user.Name)], user.Name)
+			users[core.UserNameStem(user.Name)] = append(users[core.UserNameStem(user.Name)], user.Name)
 		}
 		return users
 	})
 	return &Names{Rules: rules, Aliases: rules.Spec().UserAliases, accounts: accounts, isShared: isShared, byStem: byStem}
-}
-
-// Stem returns a name in lower case, without its domain.
-func Stem(name string) string {
-	name, _, _ = strings.Cut(name[strings.LastIndexByte(name, '\\')+1:], "@")
-	return strings.ToLower(name)
 }
 
 // OfAccount returns the cluster's name for the account that the name service has for a UID.
@@ -62,7 +56,7 @@ func (n *Names) OfAccount(account nameservice.User) string {
 	if n == nil || n.isShared(account.UID) || n.Rules.User(account.Name) != nil {
 		return account.Name
 	}
-	for _, name := range n.byStem()[Stem(account.Name)] {
+	for _, name := range n.byStem()[core.UserNameStem(account.Name)] {
 		if n.isNameOf(name, account.UID) {
 			return name
 		}
@@ -91,7 +85,7 @@ func (n *Names) lookUp(name string) (string, error) {
 		return name, nil
 	}
 	holder, holderErr := n.accounts.UserByID(account.UID)
-	if err != nil && holderErr == nil && Stem(holder.Name) != Stem(account.Name) {
+	if err != nil && holderErr == nil && core.UserNameStem(holder.Name) != core.UserNameStem(account.Name) {
 		return "", err // the UID is another user's now
 	}
 	account.Name = cmp.Or(holder.Name, account.Name)
@@ -177,7 +171,7 @@ func (n *Names) spellingsOf(name string) []string {
 	}
 	holder, _ := n.accounts.UserByID(account.UID)
 	own := cmp.Or(holder.Name, account.Name)
-	for _, other := range slices.Concat([]string{own, strings.ToLower(own), Stem(own)}, n.byStem()[Stem(own)]) {
+	for _, other := range slices.Concat([]string{own, strings.ToLower(own), core.UserNameStem(own)}, n.byStem()[core.UserNameStem(own)]) {
 		if n.isNameOf(other, account.UID) {
 			all = append(all, other)
 		}

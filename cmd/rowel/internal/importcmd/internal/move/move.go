@@ -49,7 +49,8 @@ type Run struct {
 	Progress   func(text string)   // for standard error
 	Unfinished func(reason string) // asks --follow for another pass
 
-	users username.Names
+	users       username.Names
+	storedUsers *username.Stored // nil: not read yet
 }
 
 // Direction says which system a node should go to.
@@ -75,9 +76,22 @@ func (r *Run) Spec(ctx context.Context) (*core.ClusterSpec, uint64, error) {
 }
 
 // UserNames resolves Slurm's spellings of some users, each once in a pass. Without a cluster, this machine's name service decides.
+// A user whom an earlier pass has imported keeps that name while the name service fails.
 func (r *Run) UserNames(ctx context.Context, spellings ...string) (username.Names, error) {
-	err := r.users.Resolve(ctx, r.Rowel, spellings...)
-	return r.users, err
+	isResolved := func(spelling string) bool { return spelling == "" || r.users[spelling] != "" }
+	missing := slices.DeleteFunc(slices.Clone(spellings), isResolved)
+	if err := r.users.Resolve(ctx, r.Rowel, missing...); err != nil || r.Rowel == nil || len(missing) == 0 {
+		return r.users, err
+	}
+	if r.storedUsers == nil {
+		spec, _, err := r.Rowel.Spec(ctx)
+		if err != nil {
+			return nil, err
+		}
+		r.storedUsers = new(username.NewStored(spec))
+	}
+	r.users.Complete(*r.storedUsers, missing)
+	return r.users, nil
 }
 
 // Item is a change that a part made or would make, or something that it left in Slurm.
