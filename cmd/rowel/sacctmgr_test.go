@@ -69,6 +69,18 @@ func TestSacctmgrShowsTheCluster(t *testing.T) {
 	f.wantJSON(t, "sacctmgr --json show tres", map[string]any{"TRES.1.type": "mem"})
 }
 
+func TestExactNameSelectsNoUserWhoDiffersInCase(t *testing.T) {
+	f := populated(t)
+	f.spec = []byte(`{"accounts": [{"name": "a"}], "users": [
+		{"name": "Solo", "accounts": [{"account": "a"}]},
+		{"name": "Twin", "accounts": [{"account": "a"}]},
+		{"name": "twin", "accounts": [{"account": "a"}]}
+	]}`)
+	for typed, want := range map[string]string{"Twin": "Twin\n", "twin": "twin\n", "solo": "Solo\n"} {
+		f.wantOutput(t, "sacctmgr -nP show user "+typed+" format=user", want)
+	}
+}
+
 // Snakemake refuses an account that is missing from the first list or, if that is empty, from the second.
 func TestAccountListsFollowWhoMaySubmit(t *testing.T) {
 	f := populated(t)

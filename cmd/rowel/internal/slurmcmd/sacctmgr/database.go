@@ -43,6 +43,12 @@ type user struct {
 	coordinates                      []string // accounts
 }
 
+// hasUser reports whether a user has exactly this name.
+func (d *database) hasUser(name string) bool {
+	_, found := slices.BinarySearchFunc(d.users, name, func(u *user, name string) int { return strings.Compare(u.name, name) })
+	return found
+}
+
 // newDatabase converts a specification. One with accounts but no users lets anyone use any account, so guests are
 // listed as members of all. With inherit, associations show the limits and QOS that they get from their parents.
 func newDatabase(spec *core.ClusterSpec, guests []string, inherit bool) *database {

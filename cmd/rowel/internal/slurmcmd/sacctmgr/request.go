@@ -200,6 +200,8 @@ func (r *request) matches(candidate row) bool {
 				return candidate.association.below(value)
 			case name == "QOS" && candidate.qos != nil:
 				return strings.EqualFold(value, candidate.name)
+			case slices.Contains(r.userKeys(), name) && candidate.hasUser(value):
+				return own[0] == value // two users may differ only in case
 			case slices.Contains(r.userKeys(), name):
 				return username.EqualFold(own[0], value)
 			case name == "Admin":

@@ -44,6 +44,8 @@ type query struct {
 
 	clusters, accounts, users, partitions, qos []string
 
+	withUsage map[string]bool // the users who have some in the period
+
 	unit      unit
 	byName    bool
 	resources []string // empty: CPUs, without a column for the name
@@ -185,5 +187,11 @@ func passes(filter []string, names ...string) bool {
 }
 
 func (q *query) selectsUser(name string) bool {
-	return len(q.users) == 0 || slices.ContainsFunc(q.users, func(user string) bool { return username.EqualFold(user, name) })
+	means := func(typed string) bool {
+		if q.withUsage[typed] { // two users may differ only in case
+			return typed == name
+		}
+		return username.EqualFold(typed, name)
+	}
+	return len(q.users) == 0 || slices.ContainsFunc(q.users, means)
 }

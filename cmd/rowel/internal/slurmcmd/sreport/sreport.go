@@ -129,8 +129,10 @@ func resolveUsers(ctx context.Context, from *client.Client, q *query, s *site) e
 	var names username.Names
 	err := names.Resolve(ctx, from, users...)
 	q.users = names.Widen(q.users)
+	q.withUsage = map[string]bool{}
 	for _, u := range s.usages {
 		u.User = names.Of(u.GetUser())
+		q.withUsage[u.GetUser()] = true
 	}
 	return err
 }
