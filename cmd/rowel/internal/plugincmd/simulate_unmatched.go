@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/comparison"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -48,6 +49,9 @@ func asUnmatched(original *core.Submission) *core.Submission {
 	terms.Constraint, terms.Prefer = "", ""
 	terms.NodeList, terms.Exclude = "", ""
 	terms.Reservation, terms.Licenses = "", ""
+	terms.TmpMiB, terms.CPUsPerNode = 0, 0
+	terms.Layout = core.CPULayout{}
+	terms.End = time.Time{}
 	job.Spec.Terms = &terms
 	return &job
 }
