@@ -15,7 +15,7 @@ import (
 // Stat is what /proc/PID/stat says of a process.
 type Stat struct {
 	PID     int
-	State   byte // 'Z' and 'X': dead, waiting for its parent
+	State   byte // of its main thread; 'Z' and 'X': ended
 	Parent  int
 	Group   int
 	Session int
@@ -23,8 +23,33 @@ type Stat struct {
 	Start   uint64 // clock ticks since boot; with pid and boot it names one process
 }
 
-// Alive reports whether the process has not exited.
-func (s Stat) Alive() bool { return s.State != 'Z' && s.State != 'X' }
+// Alive reports whether any thread of the process is left. An ended main thread still counts among Threads.
+func (s Stat) Alive() bool { return (s.State != 'Z' && s.State != 'X') || s.Threads > 1 }
+
+// Relatives returns a process's parent, process group and session. Unlike Read, it does not block while that process hangs
+// in exec.
+func Relatives(pid int) (stat Stat, found bool) {
+	text := readInto(make([]byte, 1024), "/proc/"+strconv.Itoa(pid)+"/status")
+	stat = Stat{PID: pid, Parent: int(keyed(text, "\nPPid:"))} // the name before it has its newlines escaped
+	stat.Group, _ = unix.Getpgid(pid)
+	stat.Session, _ = unix.Getsid(pid)
+	return stat, len(text) > 0
+}
+
+// threadsOf returns the directories of a process's threads, in order of their start.
+func threadsOf(pid int) (dirs []string) {
+	tasks := "/proc/" + strconv.Itoa(pid) + "/task/"
+	list, err := os.Open(tasks)
+	if err != nil {
+		return nil
+	}
+	defer list.Close()
+	names, _ := list.Readdirnames(-1) // what was read before an error is still good
+	for _, name := range names {
+		dirs = append(dirs, tasks+name)
+	}
+	return dirs
+}
 
 // Read returns the status of a process.
 func Read(pid int) (Stat, error) {
@@ -147,6 +172,11 @@ func CloseOnExec() {
 // HasVariable reports whether a process was started with one of the marks, each NAME=value.
 func HasVariable(pid int, marks map[string]bool) bool {
 	environment, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/environ")
+	if len(environment) == 0 { // as after the end of its main thread
+		if threads := threadsOf(pid); len(threads) > 1 {
+			environment, err = os.ReadFile(threads[1] + "/environ")
+		}
+	}
 	if err != nil {
 		return false // gone, or another user's, which is not ours to kill
 	}
