@@ -98,6 +98,8 @@ type JobReport struct {
 	Completing bool
 
 	Failure *Failure // without the fields of NODE_FAIL; nil: none. Feature level 8
+
+	Survivors bool // Drain is for processes that survived SIGKILL, and ends with them. Feature level 9
 }
 
 // KilledAsByShutdown reports whether the job failed by one of the signals that a shutdown sends, or with a shell's
@@ -149,6 +151,8 @@ type RegisterNode struct {
 	Version  string
 	OS       string
 
+	IMEXChannels uint32 // see Node.IMEXChannels
+
 	// Spooled lists the attempts that the agent found in its spool after a reboot, and whose results it will
 	// report. The leader sets it. Feature level 6.
 	Spooled []JobAttempt
@@ -179,6 +183,10 @@ type DrainNode struct {
 	// it. Feature level 8.
 	Future      bool
 	ResumeAfter time.Duration
+
+	// Survivors, with Drain, sets Node.Survivors unless the node is drained already. Without Drain, it ends only such a
+	// drain. Feature level 9.
+	Survivors bool
 }
 
 // MarkNodes marks nodes as down or up, following their heartbeats. The jobs of a node that goes down end as

@@ -19,6 +19,7 @@ type Diagnosis struct {
 	// These are only for those who may read the job's output.
 	Output     string        // the lines around the first failure, or else the last lines
 	OutputNote string        // why the output cannot be read
+	Waits      string        // a line for each file that a running job waits for
 	Silence    time.Duration // since the last output of a running job, or before a time limit; 0: unknown
 
 	Nodes       []NodeActivity // of a job that runs, or has reached its time limit
@@ -51,6 +52,9 @@ func (d *Diagnosis) Findings(job *Job, formatTime func(time.Time) string) (sente
 	add(failure.Node != "", "The fault was that of node %s, not of the job: %s.", failure.Node, cmp.Or(strings.TrimSuffix(job.Message, "."), failure.Cause))
 	add(failure.Waived, "This attempt is not billed.")
 	add(job.EndHeld(), "It has exited, and an automation decides about its end.")
+	for wait := range strings.Lines(d.Waits) {
+		add(true, "%s.", strings.TrimSuffix(wait, "\n"))
+	}
 	add(d.Outlier != "", "Node %s differs from the others: %s.", d.Outlier, d.Difference)
 	silence := d.Silence.Round(time.Second)
 	add(d.Silence > 0 && job.State == JobTimeout, "Its last output was %v before its time limit.", silence)

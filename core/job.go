@@ -94,7 +94,15 @@ type Placer struct {
 
 	Blocked string // see Start.Blocked. From feature level 8
 
+	IMEXChannel uint32 // 0: its nodes have none, or use DefaultIMEXChannel. From feature level 9
+
 	Imported Columns // see Job.Imported
+}
+
+// DefaultIMEXChannel returns the one of count IMEX channels that a job has if none was allocated to it. For a heterogeneous
+// job, id is its leader's. count is at least 2.
+func DefaultIMEXChannel(id JobID, count uint32) uint32 {
+	return 1 + uint32((uint64(id)-1)%uint64(count-1))
 }
 
 // PlacedBy returns the policy and the cycle that placed the job.

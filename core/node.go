@@ -37,6 +37,8 @@ type Node struct {
 	Version string // of the agent
 	OS      string // such as "linux 6.18.0 amd64"
 
+	IMEXChannels uint32 // agent.imex_channels; 0: its jobs get none. Feature level 9
+
 	Down        bool
 	DownReason  string
 	Drain       bool
@@ -47,6 +49,10 @@ type Node struct {
 	// These are set only with Drain, from feature level 8.
 	Future   bool      // the node does not exist yet: Slurm's commands hide it, and its next registration resumes it
 	ResumeAt time.Time // when the drain ends by itself; zero: never
+
+	// Survivors means that the drain is for processes that survived SIGKILL. It ends when the agent finds none, and any
+	// other drain replaces it. Feature level 9.
+	Survivors bool
 
 	// Objections lists the failing health checks, by check name. While it has any, the node accepts no new
 	// jobs, even if an operator resumes it.
@@ -89,6 +95,9 @@ func (n *Node) Schedulable() bool {
 func (n *Node) drained() bool {
 	return n.Drain || len(n.Objections) > 0 || n.Claim.Check != "" || n.Power.Reboot.ASAP
 }
+
+// HasLastingDrain reports whether the node is drained for another reason than Survivors.
+func (n *Node) HasLastingDrain() bool { return n.Drain && !n.Survivors }
 
 // DrainedItself reports whether the node's agent, or root on the node, has drained it.
 func (n *Node) DrainedItself() bool {

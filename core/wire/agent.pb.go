@@ -671,6 +671,7 @@ type Heartbeat struct {
 	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
 	Measured      *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
 	Obstacles     *LaunchObstacles       `protobuf:"bytes,81,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
+	NoSurvivors   bool                   `protobuf:"varint,82,opt,name=no_survivors,json=noSurvivors,proto3" json:"no_survivors,omitempty"` // the agent has found that no finished job has a process left
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -768,12 +769,20 @@ func (x *Heartbeat) GetObstacles() *LaunchObstacles {
 	return nil
 }
 
+func (x *Heartbeat) GetNoSurvivors() bool {
+	if x != nil {
+		return x.NoSurvivors
+	}
+	return false
+}
+
 // What keeps jobs from starting on a node. The agent repeats it until it has passed.
 type LaunchObstacles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	MissingUsers  []*JobUser             `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"` // whom the node's name service does not find
 	SpoolHangs    bool                   `protobuf:"varint,2,opt,name=spool_hangs,json=spoolHangs,proto3" json:"spool_hangs,omitempty"`
 	FoundUsers    []*JobUser             `protobuf:"bytes,3,rep,name=found_users,json=foundUsers,proto3" json:"found_users,omitempty"` // answers to ControllerMessage.look_up; sent once
+	ShutsDown     bool                   `protobuf:"varint,4,opt,name=shuts_down,json=shutsDown,proto3" json:"shuts_down,omitempty"`   // the machine does
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +836,13 @@ func (x *LaunchObstacles) GetFoundUsers() []*JobUser {
 		return x.FoundUsers
 	}
 	return nil
+}
+
+func (x *LaunchObstacles) GetShutsDown() bool {
+	if x != nil {
+		return x.ShutsDown
+	}
+	return false
 }
 
 type JobUser struct {
@@ -2874,7 +2890,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xee\x02\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x91\x03\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
@@ -2885,13 +2901,16 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05facts\x18\v \x01(\fR\x05facts\x12\x19\n" +
 	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
 	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\x127\n" +
-	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\"\x9e\x01\n" +
+	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12!\n" +
+	"\fno_survivors\x18R \x01(\bR\vnoSurvivors\"\xbd\x01\n" +
 	"\x0fLaunchObstacles\x126\n" +
 	"\rmissing_users\x18\x01 \x03(\v2\x11.rowel.v1.JobUserR\fmissingUsers\x12\x1f\n" +
 	"\vspool_hangs\x18\x02 \x01(\bR\n" +
 	"spoolHangs\x122\n" +
 	"\vfound_users\x18\x03 \x03(\v2\x11.rowel.v1.JobUserR\n" +
-	"foundUsers\"/\n" +
+	"foundUsers\x12\x1d\n" +
+	"\n" +
+	"shuts_down\x18\x04 \x01(\bR\tshutsDown\"/\n" +
 	"\aJobUser\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +

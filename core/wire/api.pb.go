@@ -2842,6 +2842,7 @@ type Diagnosis struct {
 	Unreachable        string                 `protobuf:"bytes,7,opt,name=unreachable,proto3" json:"unreachable,omitempty"` // host list of the nodes that did not answer
 	Outlier            string                 `protobuf:"bytes,8,opt,name=outlier,proto3" json:"outlier,omitempty"`         // the node that differs from the others
 	Difference         string                 `protobuf:"bytes,9,opt,name=difference,proto3" json:"difference,omitempty"`   // in what
+	Waits              string                 `protobuf:"bytes,10,opt,name=waits,proto3" json:"waits,omitempty"`            // a line for each file that a running job waits for
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2935,6 +2936,13 @@ func (x *Diagnosis) GetOutlier() string {
 func (x *Diagnosis) GetDifference() string {
 	if x != nil {
 		return x.Difference
+	}
+	return ""
+}
+
+func (x *Diagnosis) GetWaits() string {
+	if x != nil {
+		return x.Waits
 	}
 	return ""
 }
@@ -6004,7 +6012,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x04site\x18\r \x01(\x12R\x04site\x12\x14\n" +
 	"\x05score\x18\x0e \x01(\x01R\x05score\x12#\n" +
 	"\runknown_order\x18\x0f \x01(\tR\funknownOrder\x121\n" +
-	"\tdiagnosis\x18\x10 \x01(\v2\x13.rowel.v1.DiagnosisR\tdiagnosis\"\xc8\x02\n" +
+	"\tdiagnosis\x18\x10 \x01(\v2\x13.rowel.v1.DiagnosisR\tdiagnosis\"\xde\x02\n" +
 	"\tDiagnosis\x12+\n" +
 	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12\x1a\n" +
 	"\bprevious\x18\x02 \x01(\tR\bprevious\x12\x16\n" +
@@ -6017,7 +6025,9 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\aoutlier\x18\b \x01(\tR\aoutlier\x12\x1e\n" +
 	"\n" +
 	"difference\x18\t \x01(\tR\n" +
-	"difference\"\xa7\x01\n" +
+	"difference\x12\x14\n" +
+	"\x05waits\x18\n" +
+	" \x01(\tR\x05waits\"\xa7\x01\n" +
 	"\fNodeActivity\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\rR\x04cpus\x12\x1b\n" +

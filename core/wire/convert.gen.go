@@ -1561,6 +1561,7 @@ func decodeDiagnosis(v *core.Diagnosis, m *Diagnosis) {
 	v.Unreachable = m.Unreachable
 	v.Outlier = m.Outlier
 	v.Difference = m.Difference
+	v.Waits = m.Waits
 }
 
 func decodeDrainNode(v *core.DrainNode, m *DrainNode) {
@@ -1576,6 +1577,7 @@ func decodeDrainNode(v *core.DrainNode, m *DrainNode) {
 	v.Self = m.Self
 	v.Future = m.Future
 	v.ResumeAfter = toNanoseconds(m.ResumeAfterNanoseconds)
+	v.Survivors = m.Survivors
 }
 
 func decodeEditSpec(v *core.EditSpec, m *EditSpec) (err error) {
@@ -2000,6 +2002,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 	vPlaced.JobsPerCPU = m.JobsPerCpu
 	vPlaced.Restarts = m.Restarts
 	vPlaced.Blocked = m.Blocked
+	vPlaced.IMEXChannel = m.ImexChannel
 	if m.Recovery != nil {
 		if err = decodeRecovery(&vPause.Recovery, m.Recovery); err != nil {
 			return err
@@ -2175,6 +2178,7 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 		v.Failure = new(core.Failure)
 		decodeFailure(v.Failure, m.Failure)
 	}
+	v.Survivors = m.Survivors
 	afterDecodeJobReport(v, m)
 	return nil
 }
@@ -2448,6 +2452,8 @@ func decodeNode(v *core.Node, m *Node) (err error) {
 	if v.ResumeAt, err = ToTime(m.ResumeAt); err != nil {
 		return err
 	}
+	v.Survivors = m.Survivors
+	v.IMEXChannels = m.ImexChannels
 	return nil
 }
 
@@ -2910,6 +2916,7 @@ func decodeRegisterNode(v *core.RegisterNode, m *RegisterNode) {
 	for i := range m.Spooled {
 		decodeJobAttempt(&v.Spooled[i], m.Spooled[i])
 	}
+	v.IMEXChannels = m.ImexChannels
 }
 
 func decodeReleaseJobs(v *core.ReleaseJobs, m *ReleaseJobs) (err error) {
@@ -4122,6 +4129,7 @@ func encodeDiagnosis(m *Diagnosis, v *core.Diagnosis) {
 	m.Unreachable = v.Unreachable
 	m.Outlier = v.Outlier
 	m.Difference = v.Difference
+	m.Waits = v.Waits
 }
 
 func encodeDrainNode(m *DrainNode, v *core.DrainNode) {
@@ -4134,6 +4142,7 @@ func encodeDrainNode(m *DrainNode, v *core.DrainNode) {
 	m.Self = v.Self
 	m.Future = v.Future
 	m.ResumeAfterNanoseconds = fromNanoseconds(v.ResumeAfter)
+	m.Survivors = v.Survivors
 }
 
 func encodeEditSpec(m *EditSpec, v *core.EditSpec) (err error) {
@@ -4436,6 +4445,7 @@ func encodeJob(m *Job, v *core.Job) {
 	m.JobsPerCpu = vPlaced.JobsPerCPU
 	m.Restarts = vPlaced.Restarts
 	m.Blocked = vPlaced.Blocked
+	m.ImexChannel = vPlaced.IMEXChannel
 	if vPause.Recovery != (core.Recovery{}) {
 		m.Recovery = new(Recovery)
 		encodeRecovery(m.Recovery, &vPause.Recovery)
@@ -4568,6 +4578,7 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 		m.Failure = new(Failure)
 		encodeFailure(m.Failure, v.Failure)
 	}
+	m.Survivors = v.Survivors
 	afterEncodeJobReport(m, v)
 }
 
@@ -4786,6 +4797,8 @@ func encodeNode(m *Node, v *core.Node) {
 	}
 	m.Future = v.Future
 	m.ResumeAt = FromTime(v.ResumeAt)
+	m.Survivors = v.Survivors
+	m.ImexChannels = v.IMEXChannels
 }
 
 func encodeNodeActivity(m *NodeActivity, v *core.NodeActivity) {
@@ -5119,6 +5132,7 @@ func encodeRegisterNode(m *RegisterNode, v *core.RegisterNode) {
 		m.Spooled[i] = new(JobAttempt)
 		encodeJobAttempt(m.Spooled[i], &v.Spooled[i])
 	}
+	m.ImexChannels = v.IMEXChannels
 }
 
 func encodeReleaseJobs(m *ReleaseJobs, v *core.ReleaseJobs) (err error) {

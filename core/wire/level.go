@@ -107,6 +107,11 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.StepUsage.disk_written": true,
 	"rowel.v1.StepUsage.energy":       true,
 
+	"rowel.v1.RegisterNode.imex_channels": true, // a job's channel follows from its ID
+
+	"rowel.v1.JobReport.survivors": true, // without these two, the drain lasts until an operator ends it
+	"rowel.v1.DrainNode.survivors": true,
+
 	"rowel.v1.StepUsage.min_cpu_microseconds": true, // without these three, MinCPU is not recorded
 	"rowel.v1.StepUsage.min_cpu_task":         true,
 	"rowel.v1.StepUsage.min_cpu_node":         true,

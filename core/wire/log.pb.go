@@ -3842,6 +3842,7 @@ type JobReport struct {
 	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
 	Counters       *Counters              `protobuf:"bytes,15,opt,name=counters,proto3" json:"counters,omitempty"`
 	Failure        *Failure               `protobuf:"bytes,16,opt,name=failure,proto3" json:"failure,omitempty"`
+	Survivors      bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"` // the drain is for processes that survived SIGKILL, and ends with them
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3993,6 +3994,13 @@ func (x *JobReport) GetFailure() *Failure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *JobReport) GetSurvivors() bool {
+	if x != nil {
+		return x.Survivors
+	}
+	return false
 }
 
 type RecordSteps struct {
@@ -4186,7 +4194,8 @@ type RegisterNode struct {
 	Version       string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`
 	Os            string                 `protobuf:"bytes,7,opt,name=os,proto3" json:"os,omitempty"`
 	BootId        string                 `protobuf:"bytes,8,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
-	Spooled       []*JobAttempt          `protobuf:"bytes,9,rep,name=spooled,proto3" json:"spooled,omitempty"` // attempts whose result the agent will report, so a new boot ID does not end them
+	Spooled       []*JobAttempt          `protobuf:"bytes,9,rep,name=spooled,proto3" json:"spooled,omitempty"`                                 // attempts whose result the agent will report, so a new boot ID does not end them
+	ImexChannels  uint32                 `protobuf:"varint,10,opt,name=imex_channels,json=imexChannels,proto3" json:"imex_channels,omitempty"` // 0: its jobs get none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4284,6 +4293,13 @@ func (x *RegisterNode) GetSpooled() []*JobAttempt {
 	return nil
 }
 
+func (x *RegisterNode) GetImexChannels() uint32 {
+	if x != nil {
+		return x.ImexChannels
+	}
+	return 0
+}
+
 type JobAttempt struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -4347,6 +4363,7 @@ type DrainNode struct {
 	Self                   bool                   `protobuf:"varint,7,opt,name=self,proto3" json:"self,omitempty"`
 	Future                 bool                   `protobuf:"varint,8,opt,name=future,proto3" json:"future,omitempty"`
 	ResumeAfterNanoseconds int64                  `protobuf:"varint,9,opt,name=resume_after_nanoseconds,json=resumeAfterNanoseconds,proto3" json:"resume_after_nanoseconds,omitempty"`
+	Survivors              bool                   `protobuf:"varint,10,opt,name=survivors,proto3" json:"survivors,omitempty"` // the drain is for processes that survived SIGKILL; without drain: only such a drain ends
 	unknownFields          protoimpl.UnknownFields
 	sizeCache              protoimpl.SizeCache
 }
@@ -4442,6 +4459,13 @@ func (x *DrainNode) GetResumeAfterNanoseconds() int64 {
 		return x.ResumeAfterNanoseconds
 	}
 	return 0
+}
+
+func (x *DrainNode) GetSurvivors() bool {
+	if x != nil {
+		return x.Survivors
+	}
+	return false
 }
 
 // Each list is empty to change nothing, or has one value for all nodes, or one for each. See NodeNotes.
@@ -7365,7 +7389,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xc4\x04\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xe2\x04\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -7387,7 +7411,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"completing\x12%\n" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
 	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12+\n" +
-	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\"^\n" +
+	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1c\n" +
+	"\tsurvivors\x18\x11 \x01(\bR\tsurvivors\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +
@@ -7399,7 +7424,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12%\n" +
 	"\x05usage\x18\x04 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
-	"\bcounters\x18\x05 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xed\x02\n" +
+	"\bcounters\x18\x05 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x92\x03\n" +
 	"\fRegisterNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12:\n" +
@@ -7409,14 +7434,16 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12\x0e\n" +
 	"\x02os\x18\a \x01(\tR\x02os\x12\x17\n" +
 	"\aboot_id\x18\b \x01(\tR\x06bootId\x12.\n" +
-	"\aspooled\x18\t \x03(\v2\x14.rowel.v1.JobAttemptR\aspooled\x1a9\n" +
+	"\aspooled\x18\t \x03(\v2\x14.rowel.v1.JobAttemptR\aspooled\x12#\n" +
+	"\rimex_channels\x18\n" +
+	" \x01(\rR\fimexChannels\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"8\n" +
 	"\n" +
 	"JobAttempt\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xff\x01\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x9d\x02\n" +
 	"\tDrainNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05drain\x18\x02 \x01(\bR\x05drain\x12\x16\n" +
@@ -7426,7 +7453,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0fsince_unix_nano\x18\x06 \x01(\x03R\rsinceUnixNano\x12\x12\n" +
 	"\x04self\x18\a \x01(\bR\x04self\x12\x16\n" +
 	"\x06future\x18\b \x01(\bR\x06future\x128\n" +
-	"\x18resume_after_nanoseconds\x18\t \x01(\x03R\x16resumeAfterNanoseconds\"\xc1\x01\n" +
+	"\x18resume_after_nanoseconds\x18\t \x01(\x03R\x16resumeAfterNanoseconds\x12\x1c\n" +
+	"\tsurvivors\x18\n" +
+	" \x01(\bR\tsurvivors\"\xc1\x01\n" +
 	"\vUpdateNodes\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\x12\x1a\n" +
 	"\bcomments\x18\x02 \x03(\tR\bcomments\x12\x16\n" +

@@ -1039,7 +1039,8 @@ type ShimNews struct {
 	//	*ShimNews_Exited
 	//	*ShimNews_SpoolFailure
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
-	Status        *JobExit        `protobuf:"bytes,21,opt,name=status,proto3" json:"status,omitempty"` // with exited
+	Status        *JobExit        `protobuf:"bytes,21,opt,name=status,proto3" json:"status,omitempty"`    // with exited
+	Retires       bool            `protobuf:"varint,22,opt,name=retires,proto3" json:"retires,omitempty"` // with ended: the shim must get no other job, and may be unable to exit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1140,6 +1141,13 @@ func (x *ShimNews) GetStatus() *JobExit {
 		return x.Status
 	}
 	return nil
+}
+
+func (x *ShimNews) GetRetires() bool {
+	if x != nil {
+		return x.Retires
+	}
+	return false
 }
 
 type isShimNews_Kind interface {
@@ -1416,7 +1424,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
 	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12%\n" +
-	"\x04exit\x18\x03 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"\xeb\x02\n" +
+	"\x04exit\x18\x03 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"\x85\x03\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
@@ -1425,7 +1433,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"stepAnswer\x12-\n" +
 	"\x06exited\x18\x05 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x06exited\x12=\n" +
 	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailure\x12)\n" +
-	"\x06status\x18\x15 \x01(\v2\x11.rowel.v1.JobExitR\x06statusB\x06\n" +
+	"\x06status\x18\x15 \x01(\v2\x11.rowel.v1.JobExitR\x06status\x12\x18\n" +
+	"\aretires\x18\x16 \x01(\bR\aretiresB\x06\n" +
 	"\x04kind\"P\n" +
 	"\fSpoolFailure\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12*\n" +

@@ -548,6 +548,7 @@ type StepQuery struct {
 	Assignment    bool                   `protobuf:"varint,202,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // instead of the above, to any node of the job: its CPUs and devices there
 	UsageSeries   bool                   `protobuf:"varint,203,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // instead of the above, to any node of the job, also after its end
 	Waits         bool                   `protobuf:"varint,204,opt,name=waits,proto3" json:"waits,omitempty"`                                // with usage_series: also what the job's processes wait for
+	Paths         bool                   `protobuf:"varint,205,opt,name=paths,proto3" json:"paths,omitempty"`                                // with usage_series, or alone to a shim: also the paths that they wait for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -666,6 +667,13 @@ func (x *StepQuery) GetWaits() bool {
 	return false
 }
 
+func (x *StepQuery) GetPaths() bool {
+	if x != nil {
+		return x.Paths
+	}
+	return false
+}
+
 type StepTimeLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Step          uint32                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
@@ -779,17 +787,18 @@ func (x *StepSignal) GetUser() string {
 }
 
 type StepAnswer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Request       uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
-	Steps         []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
-	Error         string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
-	Applied       bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`                           // the query's notice or time limit; an older agent or shim ignores them
-	Assignment    *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // not set: the agent is older, or has not assigned the job anything yet
-	UsageSeries   *UsageSeries           `protobuf:"bytes,202,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // not set: the agent is older, or has no samples
-	Waits         []*ProcessWait         `protobuf:"bytes,203,rep,name=waits,proto3" json:"waits,omitempty"`
-	Failure       *Failure               `protobuf:"bytes,204,opt,name=failure,proto3" json:"failure,omitempty"` // of the job so far
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Request           uint64                 `protobuf:"varint,1,opt,name=request,proto3" json:"request,omitempty"`
+	Steps             []*StepRecord          `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	Error             string                 `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	Applied           bool                   `protobuf:"varint,200,opt,name=applied,proto3" json:"applied,omitempty"`                           // the query's notice or time limit; an older agent or shim ignores them
+	Assignment        *NodeAssignment        `protobuf:"bytes,201,opt,name=assignment,proto3" json:"assignment,omitempty"`                      // not set: the agent is older, or has not assigned the job anything yet
+	UsageSeries       *UsageSeries           `protobuf:"bytes,202,opt,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"` // not set: the agent is older, or has no samples
+	Waits             []*ProcessWait         `protobuf:"bytes,203,rep,name=waits,proto3" json:"waits,omitempty"`
+	Failure           *Failure               `protobuf:"bytes,204,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // of the job so far
+	ScriptMemoryBytes uint64                 `protobuf:"varint,205,opt,name=script_memory_bytes,json=scriptMemoryBytes,proto3" json:"script_memory_bytes,omitempty"` // from a shim: the peak outside the job's steps; 0: no cgroup counts it
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *StepAnswer) Reset() {
@@ -878,11 +887,19 @@ func (x *StepAnswer) GetFailure() *Failure {
 	return nil
 }
 
+func (x *StepAnswer) GetScriptMemoryBytes() uint64 {
+	if x != nil {
+		return x.ScriptMemoryBytes
+	}
+	return 0
+}
+
 // Processes of one name that stay in the same state.
 type ProcessWait struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	State         string                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // "running", "stopped", or the kernel function in which they sleep
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`   // instead of state: the file that they wait for; without a name, the job's launch or end does
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -927,6 +944,13 @@ func (x *ProcessWait) GetName() string {
 func (x *ProcessWait) GetState() string {
 	if x != nil {
 		return x.State
+	}
+	return ""
+}
+
+func (x *ProcessWait) GetPath() string {
+	if x != nil {
+		return x.Path
 	}
 	return ""
 }
@@ -1460,7 +1484,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"\x03max\x18\x01 \x01(\rR\x03max\x12\x19\n" +
 	"\bmax_task\x18\x02 \x01(\rR\amaxTask\x12\x19\n" +
 	"\bmax_node\x18\x03 \x01(\tR\amaxNode\x12\x14\n" +
-	"\x05total\x18\x04 \x01(\x04R\x05total\"\xfd\x02\n" +
+	"\x05total\x18\x04 \x01(\x04R\x05total\"\x94\x03\n" +
 	"\tStepQuery\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x18\n" +
@@ -1476,7 +1500,8 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"assignment\x18\xca\x01 \x01(\bR\n" +
 	"assignment\x12\"\n" +
 	"\fusage_series\x18\xcb\x01 \x01(\bR\vusageSeries\x12\x15\n" +
-	"\x05waits\x18\xcc\x01 \x01(\bR\x05waits\"=\n" +
+	"\x05waits\x18\xcc\x01 \x01(\bR\x05waits\x12\x15\n" +
+	"\x05paths\x18\xcd\x01 \x01(\bR\x05paths\"=\n" +
 	"\rStepTimeLimit\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x18\n" +
 	"\aseconds\x18\x02 \x01(\rR\aseconds\"L\n" +
@@ -1484,7 +1509,7 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"StepSignal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12\x12\n" +
-	"\x04user\x18\x03 \x01(\tR\x04user\"\xd5\x02\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"\x86\x03\n" +
 	"\n" +
 	"StepAnswer\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12*\n" +
@@ -1496,10 +1521,12 @@ const file_core_wire_step_record_proto_rawDesc = "" +
 	"assignment\x129\n" +
 	"\fusage_series\x18\xca\x01 \x01(\v2\x15.rowel.v1.UsageSeriesR\vusageSeries\x12,\n" +
 	"\x05waits\x18\xcb\x01 \x03(\v2\x15.rowel.v1.ProcessWaitR\x05waits\x12,\n" +
-	"\afailure\x18\xcc\x01 \x01(\v2\x11.rowel.v1.FailureR\afailure\"7\n" +
+	"\afailure\x18\xcc\x01 \x01(\v2\x11.rowel.v1.FailureR\afailure\x12/\n" +
+	"\x13script_memory_bytes\x18\xcd\x01 \x01(\x04R\x11scriptMemoryBytes\"K\n" +
 	"\vProcessWait\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05state\x18\x02 \x01(\tR\x05state\"\xf4\x01\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\"\xf4\x01\n" +
 	"\vUsageSeries\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x126\n" +
 	"\x17start_unix_milliseconds\x18\x02 \x01(\x03R\x15startUnixMilliseconds\x12,\n" +

@@ -1565,6 +1565,7 @@ type Job struct {
 	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
 	Restarts             uint32                 `protobuf:"varint,111,opt,name=restarts,proto3" json:"restarts,omitempty"`                                                    // earlier starts since the last restore, if they are 1000 or more
 	Blocked              string                 `protobuf:"bytes,130,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                       // host list of all nodes in the blocks that it has to itself
+	ImexChannel          uint32                 `protobuf:"varint,131,opt,name=imex_channel,json=imexChannel,proto3" json:"imex_channel,omitempty"`                           // 0: none was allocated
 	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
 	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
 	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
@@ -1879,6 +1880,13 @@ func (x *Job) GetBlocked() string {
 		return x.Blocked
 	}
 	return ""
+}
+
+func (x *Job) GetImexChannel() uint32 {
+	if x != nil {
+		return x.ImexChannel
+	}
+	return 0
 }
 
 func (x *Job) GetRecovery() *Recovery {
@@ -2468,13 +2476,15 @@ type Node struct {
 	ModifyIndex   uint64                 `protobuf:"varint,17,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
 	BootId        string                 `protobuf:"bytes,18,opt,name=boot_id,json=bootId,proto3" json:"boot_id,omitempty"`
 	Objections    []*Objection           `protobuf:"bytes,30,rep,name=objections,proto3" json:"objections,omitempty"`
-	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"`                               // not set: no health check has exclusive use of the node
-	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                               // not set: it is on, and has never been powered down or rebooted
-	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"`           // with drain: an operator has also failed its jobs
-	LastBusyAt    *timestamppb.Timestamp `protobuf:"bytes,34,opt,name=last_busy_at,json=lastBusyAt,proto3" json:"last_busy_at,omitempty"` // when its last job ended
-	Notes         *NodeNotes             `protobuf:"bytes,35,opt,name=notes,proto3" json:"notes,omitempty"`                               // not set: it has none
-	Future        bool                   `protobuf:"varint,36,opt,name=future,proto3" json:"future,omitempty"`                            // with drain: it does not exist yet, and its next registration resumes it
-	ResumeAt      *timestamppb.Timestamp `protobuf:"bytes,37,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`         // when its drain ends by itself; not set: never
+	Claim         *Claim                 `protobuf:"bytes,31,opt,name=claim,proto3" json:"claim,omitempty"`                                    // not set: no health check has exclusive use of the node
+	Power         *Power                 `protobuf:"bytes,32,opt,name=power,proto3" json:"power,omitempty"`                                    // not set: it is on, and has never been powered down or rebooted
+	SetDown       bool                   `protobuf:"varint,33,opt,name=set_down,json=setDown,proto3" json:"set_down,omitempty"`                // with drain: an operator has also failed its jobs
+	LastBusyAt    *timestamppb.Timestamp `protobuf:"bytes,34,opt,name=last_busy_at,json=lastBusyAt,proto3" json:"last_busy_at,omitempty"`      // when its last job ended
+	Notes         *NodeNotes             `protobuf:"bytes,35,opt,name=notes,proto3" json:"notes,omitempty"`                                    // not set: it has none
+	Future        bool                   `protobuf:"varint,36,opt,name=future,proto3" json:"future,omitempty"`                                 // with drain: it does not exist yet, and its next registration resumes it
+	ResumeAt      *timestamppb.Timestamp `protobuf:"bytes,37,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`              // when its drain ends by itself; not set: never
+	Survivors     bool                   `protobuf:"varint,38,opt,name=survivors,proto3" json:"survivors,omitempty"`                           // with drain: it ends when the processes that survived SIGKILL are gone
+	ImexChannels  uint32                 `protobuf:"varint,39,opt,name=imex_channels,json=imexChannels,proto3" json:"imex_channels,omitempty"` // 0: its jobs get none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2689,6 +2699,20 @@ func (x *Node) GetResumeAt() *timestamppb.Timestamp {
 		return x.ResumeAt
 	}
 	return nil
+}
+
+func (x *Node) GetSurvivors() bool {
+	if x != nil {
+		return x.Survivors
+	}
+	return false
+}
+
+func (x *Node) GetImexChannels() uint32 {
+	if x != nil {
+		return x.ImexChannels
+	}
+	return 0
 }
 
 // What operators, a cloud's programs and root on a node record about it.
@@ -4416,7 +4440,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xe4\x10\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x88\x11\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4463,7 +4487,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\fjobs_per_cpu\x18C \x01(\rR\n" +
 	"jobsPerCpu\x12\x1a\n" +
 	"\brestarts\x18o \x01(\rR\brestarts\x12\x19\n" +
-	"\ablocked\x18\x82\x01 \x01(\tR\ablocked\x12.\n" +
+	"\ablocked\x18\x82\x01 \x01(\tR\ablocked\x12\"\n" +
+	"\fimex_channel\x18\x83\x01 \x01(\rR\vimexChannel\x12.\n" +
 	"\brecovery\x18D \x01(\v2\x12.rowel.v1.RecoveryR\brecovery\x12%\n" +
 	"\x0equick_requeues\x18E \x01(\rR\rquickRequeues\x12?\n" +
 	"\rdelayed_until\x18F \x01(\v2\x1a.google.protobuf.TimestampR\fdelayedUntil\x125\n" +
@@ -4522,7 +4547,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vhas_percent\x18\x04 \x01(\bR\n" +
 	"hasPercent\x12\x1d\n" +
 	"\n" +
-	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xf8\a\n" +
+	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xbb\b\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -4556,7 +4581,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"lastBusyAt\x12)\n" +
 	"\x05notes\x18# \x01(\v2\x13.rowel.v1.NodeNotesR\x05notes\x12\x16\n" +
 	"\x06future\x18$ \x01(\bR\x06future\x127\n" +
-	"\tresume_at\x18% \x01(\v2\x1a.google.protobuf.TimestampR\bresumeAt\x1a9\n" +
+	"\tresume_at\x18% \x01(\v2\x1a.google.protobuf.TimestampR\bresumeAt\x12\x1c\n" +
+	"\tsurvivors\x18& \x01(\bR\tsurvivors\x12#\n" +
+	"\rimex_channels\x18' \x01(\rR\fimexChannels\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\x01\n" +
