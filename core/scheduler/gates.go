@@ -81,7 +81,7 @@ func (s *Scheduler) newCycle(view *state.View) gate.Cycle {
 // acquireRules returns the active rules with their input, and what to call after using them.
 func (s *Scheduler) acquireRules(view *state.View) (c gate.Cycle, done func()) {
 	c = s.newCycle(view)
-	c.Gates = s.avoidanceRule(view)
+	c.Gates = append(s.avoidanceRule(view), imexRule(view)...)
 	if s.config.Gates == nil {
 		return c, func() {}
 	}

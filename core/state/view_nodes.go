@@ -17,6 +17,9 @@ func (v *View) Nodes() iter.Seq[*core.Node] { return db.Records(v.state.Tables.N
 // NodeCount returns the number of nodes.
 func (v *View) NodeCount() int { return v.state.Tables.Nodes.ByName.Items.Len() }
 
+// IMEXNodes yields the nodes that give jobs an IMEX channel, by name.
+func (v *View) IMEXNodes() iter.Seq[*core.Node] { return db.Records(v.state.Tables.Nodes.IMEX) }
+
 // ClaimedNodes yields the nodes that a check has to itself, by name.
 func (v *View) ClaimedNodes() iter.Seq[*core.Node] { return db.Records(v.state.Tables.Nodes.Claimed) }
 

@@ -31,7 +31,6 @@ func (im *importer) convertIMEX() {
 			im.note(Unsupported, parameters, "%s: Rowel has no equivalent", name)
 		}
 	}
-	im.note(Restriction, plugin, "each job gets an IMEX channel by its ID, so two jobs whose IDs differ by a multiple of %d "+
-		"share one. Keep the service or prolog that starts nvidia-imex (docs/gpus.md). Adopted ssh sessions require "+
-		"pam_namespace (docs/ssh.md)", im.daemons.imexChannels-1)
+	im.note(Restriction, plugin, "keep the service or prolog that starts nvidia-imex (docs/gpus.md). Adopted ssh sessions "+
+		"require pam_namespace (docs/ssh.md)")
 }

@@ -7,18 +7,19 @@ type nodeTable struct {
 	ByName  Tree[string, core.Node]
 	Claimed Tree[string, core.Node] // nodes that a check has to itself
 	Down    Tree[string, core.Node] // nodes that are down and still have jobs
+	IMEX    Tree[string, core.Node] // nodes with IMEX channels
 }
 
 func newNodeTable() nodeTable {
 	less := func(a, b string) bool { return a < b }
 	return nodeTable{
 		ByName: newTree[string, core.Node](less), Claimed: newTree[string, core.Node](less),
-		Down: newTree[string, core.Node](less),
+		Down: newTree[string, core.Node](less), IMEX: newTree[string, core.Node](less),
 	}
 }
 
 func (t nodeTable) copied() nodeTable {
-	return nodeTable{ByName: t.ByName.copied(), Claimed: t.Claimed.copied(), Down: t.Down.copied()}
+	return nodeTable{ByName: t.ByName.copied(), Claimed: t.Claimed.copied(), Down: t.Down.copied(), IMEX: t.IMEX.copied()}
 }
 
 // Put writes a record and returns the one that it replaces, or nil.
@@ -34,6 +35,11 @@ func (t nodeTable) Put(node *core.Node) *core.Node {
 	} else if before != nil && before.Down {
 		t.Down.Remove(node.Name)
 	}
+	if node.IMEXChannels > 0 {
+		t.IMEX.Set(node.Name, node)
+	} else if before != nil && before.IMEXChannels > 0 {
+		t.IMEX.Remove(node.Name)
+	}
 	return before
 }
 
@@ -41,4 +47,5 @@ func (t nodeTable) Remove(name string) {
 	t.ByName.Remove(name)
 	t.Claimed.Remove(name)
 	t.Down.Remove(name)
+	t.IMEX.Remove(name)
 }

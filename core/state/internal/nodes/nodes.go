@@ -55,6 +55,7 @@ func (m *Manager) Register(c core.RegisterNode) error {
 	node.BootID = c.BootID
 	node.Version = c.Version
 	node.OS = c.OS
+	node.IMEXChannels = c.IMEXChannels
 	node.RegisteredAt = m.At
 	if node.Down {
 		m.setDown(node, false, "")
@@ -73,6 +74,9 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 	}
 	if c.Capacity.CPUs < 1 || c.Capacity.CPUs > MaxNodeCPUs || c.Capacity.MemoryMiB > maxNodeMemoryMiB {
 		return core.Refuse(core.Invalid, "node_capacity_invalid", c.Name, c.Capacity, MaxNodeCPUs, uint64(maxNodeMemoryMiB))
+	}
+	if c.IMEXChannels == 1 { // channel 0 is no job's
+		return core.Refuse(core.Invalid, "node_imex_channels_invalid", c.Name)
 	}
 	if c.Capacity.Shards != "" && (c.Capacity != c.Capacity.Divided() || c.Capacity.Gres.Count(core.GresGPU) > maxDividedGPUs) {
 		return core.Refuse(core.Invalid, "node_shards_uneven", c.Name, maxDividedGPUs)
@@ -113,6 +117,7 @@ func (m *Manager) Drain(c core.DrainNode) error {
 		node.DrainedBy = db.Shorten(c.By, core.MaxNameBytes)
 	}
 	node.Future = c.Drain && c.Future
+	node.Survivors = c.Drain && c.Survivors
 	if !c.Drain || c.ResumeAfter < 0 {
 		node.ResumeAt = time.Time{}
 	} else if c.ResumeAfter > 0 {

@@ -52,8 +52,24 @@ func (ap *Applier) startAll(parts []core.Preempt, plan *core.Plan, planned *core
 	if err := ap.checkTogether(parts, func(p core.Preempt) error { return ap.checkStart(p.Start) }); err != nil {
 		return err
 	}
+	channels := ap.commonIMEXChannels(parts)
+	if channels > 0 && ap.usedIMEXChannels().LowestFree() >= channels {
+		return core.Refuse(core.Conflict, "plan_imex_channels_full", ap.Job(parts[0].Job).DisplayID())
+	}
+	var channel uint32
 	for _, part := range parts {
-		planned.Started = append(planned.Started, ap.start(part.Start, plan))
+		id := ap.start(part.Start, plan)
+		planned.Started = append(planned.Started, id)
+		if channels == 0 {
+			continue
+		}
+		if channel == 0 {
+			channel = ap.usedIMEXChannels().Take(id, channels)
+		}
+		job := ap.EditJob(id)
+		placed := job.PlacedBy()
+		placed.IMEXChannel = channel
+		job.Placed = &placed
 	}
 	return nil
 }

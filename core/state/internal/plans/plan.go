@@ -24,6 +24,8 @@ type Applier struct {
 	nodesInUse cluster.NodesInUse
 	runSeconds cluster.RunSeconds
 	holdings   cluster.Holdings
+
+	imexChannels cluster.IMEXChannels
 }
 
 // Apply applies a plan together with its policy's state changes, or neither.
@@ -39,7 +41,7 @@ func (ap *Applier) Apply(plan core.Plan) (core.Planned, error) {
 // why the rest waits. The plan was made from an older state, by a plugin nobody need trust.
 func (ap *Applier) applyPlan(plan core.Plan) core.Planned {
 	var planned core.Planned
-	defer func() { ap.nodesInUse, ap.runSeconds, ap.holdings = nil, nil, nil }()
+	defer func() { ap.nodesInUse, ap.runSeconds, ap.holdings, ap.imexChannels = nil, nil, nil, nil }()
 	refuse := func(err error) {
 		if err != nil {
 			planned.Refused = append(planned.Refused, err.Error())
@@ -57,10 +59,7 @@ func (ap *Applier) applyPlan(plan core.Plan) core.Planned {
 		}
 		undo, err := ap.adapt(starts[0])
 		if err == nil {
-			err = ap.checkStart(starts[0])
-		}
-		if err == nil {
-			planned.Started = append(planned.Started, ap.start(starts[0], &plan))
+			err = ap.startAll([]core.Preempt{{Start: starts[0]}}, &plan, &planned)
 		}
 		refuse(err)
 		undo()
