@@ -43,7 +43,8 @@ func (d *Dispatch) Activity(ctx context.Context, job *core.Job) []diagnose.NodeR
 	asking.SetLimit(4 * maxNodesQueried)
 	for i, p := range job.Placements {
 		asking.Go(func() error {
-			query := &wire.StepQuery{UsageSeries: true, Waits: job.State == core.JobRunning && len(job.Placements) > 2}
+			runs := job.State == core.JobRunning
+			query := &wire.StepQuery{UsageSeries: true, Waits: runs && len(job.Placements) > 2, Paths: job.State.Allocated()}
 			answer, err := t.queryNode(ctx, p.Node, job, query)
 			reports[i] = diagnose.NodeReport{Node: p.Node, Answered: core.KindOf(err) != core.Unavailable, Series: answer.usage, Waits: answer.waits}
 			return nil

@@ -41,7 +41,29 @@ func (s *session) takeObstacles(obstacles *wire.LaunchObstacles) {
 		Missing:    s.knownUsers(missing[:min(len(missing), avoid.MaxUsers)]),
 		Found:      s.knownUsers(obstacles.GetFoundUsers()),
 		SpoolHangs: obstacles.GetSpoolHangs(),
+		ShutsDown:  obstacles.GetShutsDown(),
 	})
+}
+
+// endSurvivorsDrain resumes a node whose unkillable processes are gone. It takes the queue of reports, so that it cannot
+// overtake one that drains the node again. The next heartbeat repeats it if that is full.
+func (s *session) endSurvivorsDrain() {
+	if node := s.term.view().Node(s.node); node != nil && node.Survivors {
+		s.term.reports.add(queuedReport{report: core.JobReport{Survivors: true}, from: s, kind: nodeDrain, more: true})
+	}
+}
+
+// blameShutdown makes a node failure of a job that has failed while one of its nodes shuts down. Its script may have seen only
+// that the tasks there were terminated.
+func (s *session) blameShutdown(job *core.Job, report core.JobReport) core.JobReport {
+	if report.State != core.JobFailed || job.BatchHost() != s.node || job.Spec.On().NoKill {
+		return report
+	}
+	if node := s.term.avoided.ShuttingDown(job.NodeNames()); node != "" {
+		report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+		report.Message = node + " was shut down while the job ran"
+	}
+	return report
 }
 
 func (s *session) knownUsers(messages []*wire.JobUser) (known []avoid.User) {

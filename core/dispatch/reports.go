@@ -61,7 +61,7 @@ type reportKind uint8
 const (
 	jobEnd         reportKind = iota // a job has finished
 	taskUsage                        // the usage of a job's tasks on a node that did not run its script
-	nodeDrain                        // the session's node must be drained
+	nodeDrain                        // the session's node must be drained or, without a reason, has no survivors left
 	otherNodeFault                   // the session's node has failed a job whose script runs elsewhere; queued as jobEnd
 	lateResult                       // a job that was presumed lost has a result
 	nodeCleared                      // nothing is left of a job on one of its nodes
@@ -181,7 +181,8 @@ func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 func commandOf(batch []queuedReport) core.Command {
 	switch first := batch[0]; first.kind {
 	case nodeDrain:
-		return core.DrainNode{Name: first.from.node, Drain: true, Reason: first.report.Drain, By: "agent"}
+		reason := first.report.Drain
+		return core.DrainNode{Name: first.from.node, Drain: reason != "", Reason: reason, By: "agent", Survivors: first.report.Survivors}
 	case taskUsage, nodeCleared:
 		var command core.ReportUsage
 		byJob := func(a, b queuedReport) int { return cmp.Compare(a.report.Job, b.report.Job) } // each series copies its job's placements
@@ -295,7 +296,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 		report.FaultyNode = s.node // an agent speaks for no other node
 	}
 	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
-		return s.interpretLaunch(job, report)
+		return s.blameShutdown(job, s.interpretLaunch(job, report))
 	}
 	return report
 }
@@ -350,7 +351,7 @@ func (s *session) kindsOf(view *state.View, report core.JobReport) (kinds []repo
 	if aboutTasks && report.Usage != (core.Usage{}) {
 		kinds = append(kinds, taskUsage)
 	}
-	if report.Drain != "" && node != nil && !node.Drain { // a reason that is there stays
+	if report.Drain != "" && node != nil && !node.HasLastingDrain() { // a reason that is there stays
 		kinds = append(kinds, nodeDrain)
 	}
 	if aboutTasks && s.failsJob(job, report) {

@@ -231,6 +231,9 @@ func (s *session) handle(message *wire.AgentMessage) error {
 	case *wire.AgentMessage_Heartbeat:
 		s.term.heartbeats.Heard(s.node, s.agent, vitals(kind.Heartbeat))
 		s.takeObstacles(kind.Heartbeat.GetObstacles())
+		if kind.Heartbeat.GetNoSurvivors() {
+			s.endSurvivorsDrain()
+		}
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
 		}

@@ -17,7 +17,7 @@ func (t *leaderTerm) drainIfShrunk(ctx context.Context, registration core.Regist
 	}
 	t.logger.Warn("node registers with fewer resources than before", "node", node.Name,
 		"before", node.Capacity.String(), "now", registration.Capacity.String())
-	if node.Drain || rule.Drain != nil && !*rule.Drain { // a drained node keeps its reason
+	if node.HasLastingDrain() || (rule.Drain != nil && !*rule.Drain) { // a drained node keeps its reason
 		return nil
 	}
 	reason := fmt.Sprintf("resources shrank from %v to %v: resume the node if that is intended",

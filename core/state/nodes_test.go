@@ -52,6 +52,21 @@ func TestRegisterNodeAfterABootFailsTheJobsOfBefore(t *testing.T) {
 	want(t, "free", r.View().Node("n1").Free().CPUs, 4)
 }
 
+func TestOnlyADrainForSurvivorsEndsWithThem(t *testing.T) {
+	r := newReplica(t)
+	r.addNode("n1", 4, 0)
+	survivors := core.DrainNode{Name: "n1", Drain: true, Reason: "1 process", By: "rowel", Survivors: true}
+	gone := core.DrainNode{Name: "n1", By: "rowel", Survivors: true}
+	r.accepted(survivors)
+	r.accepted(gone)
+	want(t, "state", r.View().Node("n1").State(), core.NodeIdle)
+
+	r.accepted(survivors)
+	r.accepted(core.DrainNode{Name: "n1", Drain: true, Reason: "fan", By: "ann"})
+	r.accepted(gone)
+	want(t, "an operator's reason", r.View().Node("n1").DrainReason, "fan")
+}
+
 func TestRegisterNodeClearsDown(t *testing.T) {
 	r := newReplica(t)
 	r.addNode("n1", 4, 0)

@@ -1,5 +1,5 @@
 // Package avoid is the leader's record of the nodes on which jobs would not start: those that cannot find a user, and
-// those whose spool hangs. Dispatch writes it from the agents' messages, and the scheduler keeps jobs off these nodes.
+// those whose spool hangs or that shut down. Dispatch writes it from the agents' messages, and the scheduler keeps jobs off these nodes.
 //
 // One missing user does not tell a deleted account from a broken name service. So such a node is asked about each other
 // user before it gets their jobs, and nothing is inferred.
@@ -59,6 +59,7 @@ type Table struct {
 // faults is what is known about a node that has any.
 type faults struct {
 	spool   time.Time          // the end of its lease; zero: the spool works
+	leaving time.Time          // likewise; zero: it does not shut down
 	missing map[User]time.Time // the end of each lease
 	asked   map[User]time.Time // when; these have no answer yet
 	found   map[User]bool      // since the last failed launch
@@ -68,6 +69,7 @@ type faults struct {
 type Report struct {
 	Missing, Found []User
 	SpoolHangs     bool
+	ShutsDown      bool
 	LaunchFailed   bool // for a missing user, so the node's earlier answers are outdated
 }
 
@@ -81,6 +83,10 @@ func (t *Table) Note(node string, r Report) {
 	if r.SpoolHangs {
 		changed = changed || f.spool.IsZero()
 		f.spool = end
+	}
+	if r.ShutsDown {
+		changed = changed || f.leaving.IsZero()
+		f.leaving = end
 	}
 	if r.LaunchFailed || len(f.found) > maxFound {
 		f.found = nil
@@ -122,17 +128,32 @@ func (t *Table) expire() {
 	for node, f := range t.nodes {
 		before := len(f.missing)
 		maps.DeleteFunc(f.missing, func(_ User, end time.Time) bool { return !now.Before(end) })
-		spoolRecovered := !f.spool.IsZero() && !now.Before(f.spool)
-		if spoolRecovered {
-			f.spool = time.Time{}
+		changed := len(f.missing) < before
+		for _, end := range []*time.Time{&f.spool, &f.leaving} {
+			if !end.IsZero() && !now.Before(*end) {
+				*end = time.Time{}
+				changed = true
+			}
 		}
-		if spoolRecovered || len(f.missing) < before {
+		if changed {
 			t.edition++
 		}
-		if len(f.missing) == 0 && f.spool.IsZero() {
+		if len(f.missing) == 0 && f.spool.IsZero() && f.leaving.IsZero() {
 			delete(t.nodes, node)
 		}
 	}
+}
+
+// ShuttingDown returns the first of some nodes that shuts down, or "".
+func (t *Table) ShuttingDown(nodes []string) string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, node := range nodes {
+		if f := t.nodes[node]; f != nil && time.Now().Before(f.leaving) {
+			return node
+		}
+	}
+	return ""
 }
 
 // Nodes is some nodes that jobs avoid for one reason.
@@ -147,9 +168,11 @@ const spoolHangs = "the agent's spool directory hangs"
 func (t *Table) For(user User) []Nodes {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var hung, missing, unanswered []string
+	var leaving, hung, missing, unanswered []string
 	for node, f := range t.nodes {
 		switch {
+		case !f.leaving.IsZero():
+			leaving = append(leaving, node)
 		case !f.spool.IsZero():
 			hung = append(hung, node)
 		case !f.missing[user].IsZero():
@@ -159,6 +182,7 @@ func (t *Table) For(user User) []Nodes {
 		}
 	}
 	return slices.Concat(
+		describe(leaving, "a shutdown is in progress"),
 		describe(hung, spoolHangs),
 		describe(missing, "the name service cannot find user "+user.Name),
 		describe(unanswered, "user "+user.Name+" is being looked up"),

@@ -31,6 +31,7 @@ func addActivity(d *core.Diagnosis, job *core.Job, reports []NodeReport, private
 	if !private {
 		return
 	}
+	d.Waits = pathWaits(reports)
 	switch node, difference := waitOutlier(reports); {
 	case node == "":
 	case d.Outlier == "":
@@ -118,8 +119,9 @@ func waitOutlier(reports []NodeReport) (node, difference string) {
 	type wait struct{ name, state string }
 	programs, waits, count := map[string]map[string]bool{}, map[wait][]string{}, 0
 	for _, report := range reports {
-		count += min(len(report.Waits), 1)
-		for _, w := range report.Waits {
+		states := slices.DeleteFunc(slices.Clone(report.Waits), func(w *wire.ProcessWait) bool { return w.GetPath() != "" })
+		count += min(len(states), 1)
+		for _, w := range states {
 			if programs[w.GetName()] == nil {
 				programs[w.GetName()] = map[string]bool{}
 			}
@@ -141,6 +143,34 @@ func waitOutlier(reports []NodeReport) (node, difference string) {
 		node, difference = waits[w][0], fmt.Sprintf("only there, %s %s", printable(w.name), inWords(w.state))
 	}
 	return node, difference
+}
+
+const maxPathWaits = 5
+
+// pathWaits returns a line for each of the first files that a job waits for.
+func pathWaits(reports []NodeReport) (lines string) {
+	var waits []string
+	nodes := map[string][]string{}
+	for _, report := range reports {
+		for _, w := range report.Waits {
+			if w.GetPath() == "" {
+				continue
+			}
+			subject := printable(w.GetName())
+			if subject == "" || isOwnProgram(subject) {
+				subject = "the job"
+			}
+			wait := subject + " waits for " + printable(w.GetPath())
+			if nodes[wait] == nil {
+				waits = append(waits, wait)
+			}
+			nodes[wait] = append(nodes[wait], report.Node)
+		}
+	}
+	for _, wait := range waits[:min(len(waits), maxPathWaits)] {
+		lines += fmt.Sprintf("On %s, %s\n", core.FoldHosts(slices.Compact(nodes[wait])), wait)
+	}
+	return lines
 }
 
 // isOwnProgram reports whether a process is one of Rowel's, whose threads wait in turns.

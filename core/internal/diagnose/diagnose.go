@@ -59,7 +59,7 @@ func Attempt(ctx context.Context, nodes Nodes, job *core.Job, private bool) (*co
 		return d, job
 	}
 	var asking sync.WaitGroup
-	if runs || job.State == core.JobTimeout {
+	if runs || job.State == core.JobCompleting || job.State == core.JobTimeout {
 		asking.Go(func() { addActivity(d, job, nodes.Activity(ctx, job), private) })
 	}
 	hasOutput := !job.Interactive && job.Spec.On().HetOffset == 0

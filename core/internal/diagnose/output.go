@@ -40,7 +40,9 @@ func addOutput(ctx context.Context, d *core.Diagnosis, nodes Nodes, job *core.Jo
 	if job.State == core.JobRunning {
 		d.Silence = min(age, max(time.Since(job.StartedAt), time.Millisecond)) // it may append to an older file
 	}
-	if err != nil && !wire.IsNotStored(err) {
+	if err != nil && ctx.Err() != nil {
+		d.OutputNote = "timed out: the node or the file system of its output does not answer"
+	} else if err != nil && !wire.IsNotStored(err) {
 		d.OutputNote = err.Error()
 	}
 }

@@ -210,7 +210,7 @@ func (e *Executor) actOnNode(by *actor, a *core.Action, node *core.Node) error {
 		return core.Refuse(core.Conflict, "drain_not_owned", node.Name)
 	case a.Kind == core.ActionResume:
 		return e.Nodes.Drain(core.DrainNode{Name: node.Name})
-	case a.Kind == core.ActionDrain && node.Drain && node.DrainedBy != by.user:
+	case a.Kind == core.ActionDrain && node.HasLastingDrain() && node.DrainedBy != by.user:
 		return core.Refuse(core.Conflict, "node_already_drained", node.Name, node.DrainedBy)
 	case !e.mayDrain(by, node):
 		return core.Refuse(core.Exhausted, "drain_limit_reached", node.Name)

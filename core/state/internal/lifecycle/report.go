@@ -39,7 +39,7 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 			continue
 		}
 		if report.Drain != "" {
-			j.drainAsReported(job.Placements[0].Node, report.Drain)
+			j.drainAsReported(job.Placements[0].Node, report)
 		}
 		if report.FaultyNode != "" && report.FaultyNode != job.Placements[0].Node && j.requeueAfterScript(job, report) {
 			continue
@@ -95,12 +95,14 @@ func (j *Jobs) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 }
 
 // drainAsReported takes a node out of service at its agent's word, unless it is already:
-// the reason that is there stays.
-func (j *Jobs) drainAsReported(name, reason string) {
-	if node := j.Node(name); node == nil || node.Drain {
+// a lasting reason that is there stays.
+func (j *Jobs) drainAsReported(name string, report core.JobReport) {
+	reason := report.Drain
+	if node := j.Node(name); node == nil || node.HasLastingDrain() || (node.Drain && report.Survivors) {
 		return
 	}
 	node := j.EditNode(name)
+	node.Survivors = report.Survivors
 	node.Drain, node.DrainReason, node.DrainedBy, node.ChangedAt = true, db.Shorten(reason, db.MaxMessageBytes), "agent", j.At
 }
 

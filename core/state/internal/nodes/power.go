@@ -175,7 +175,7 @@ func (m *Manager) FailReboot(call *core.CommandCall, why string) {
 	if node := m.Node(call.Nodes); node != nil && node.Power.State == core.Rebooting && node.Agent == call.Agent {
 		by := node.Power.Reboot.By
 		m.endReboot(m.EditNode(node.Name))
-		if !node.Drain || node.DrainedBy == by {
+		if !node.HasLastingDrain() || node.DrainedBy == by {
 			db.Must(m.Drain(core.DrainNode{Name: node.Name, Drain: true, Reason: "reboot failed: " + why, By: by}))
 		}
 	}

@@ -77,7 +77,7 @@ func (m *Manager) requestDown(name string, c *core.PowerNodes) {
 	if node.Power.State != core.Rebooting {
 		node.Power.Reboot = core.Reboot{}
 	}
-	if c.Request != core.PowerDown && !node.Drain {
+	if c.Request != core.PowerDown && !node.HasLastingDrain() {
 		db.Must(m.Drain(core.DrainNode{Name: name, Drain: true, Reason: c.Reason, By: c.By}))
 	}
 	if c.Request == core.PowerDownForce {
@@ -95,6 +95,9 @@ func (m *Manager) RequestDownWhenIdle(node *core.Node) {
 // DrainOnRequest is Drain for an operator. To resume a node also withdraws an order to power it down, and ends the
 // wait for a step whose command has ended.
 func (m *Manager) DrainOnRequest(c core.DrainNode) error {
+	if c.Survivors {
+		return m.drainForSurvivors(c)
+	}
 	if c.Self {
 		return m.drainSelf(c)
 	}

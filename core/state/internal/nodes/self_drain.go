@@ -6,6 +6,15 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
+// drainForSurvivors is Drain for the processes that have survived SIGKILL on a node. It changes no other drain.
+func (m *Manager) drainForSurvivors(c core.DrainNode) error {
+	node := m.Node(c.Name)
+	if node == nil || node.HasLastingDrain() || node.Drain == c.Drain {
+		return nil
+	}
+	return m.Drain(c)
+}
+
 // drainSelf is Drain for root on the node. The drain of an operator or an automation keeps its reason, so that the node
 // cannot take it over and then end it.
 func (m *Manager) drainSelf(c core.DrainNode) error {
