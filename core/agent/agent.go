@@ -65,7 +65,9 @@ type Agent struct {
 	series   *usageSeries
 	commands commandRuns
 
+	outputs   *shim.Readers
 	obstacles *obstacles
+	survivors *survivors
 
 	// unreadable holds the attempts whose record could not be read. Filled by Run before
 	// anything else runs; constant afterwards.
@@ -121,7 +123,9 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		outbox:      newOutbox(),
 		records:     newStepOutbox(dir, logger),
 		series:      newUsageSeries(dir, logger),
+		outputs:     &shim.Readers{Command: cfg.shimCommand, Spool: dir, Node: cfg.NodeName},
 		obstacles:   newObstacles(logger),
+		survivors:   newSurvivors(dir, logger),
 		unreadable:  map[spool.Attempt]bool{},
 	}
 	a.gpuMeter.jobs, a.gpuMeter.rapl = map[spool.Attempt]spool.GPUUsage{}, findRAPL(machine.Root)
@@ -196,6 +200,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		return err
 	}
 	defer a.shims.close()
+	defer a.outputs.Close()
 	if err := a.shims.warm(); err != nil {
 		return err
 	}
@@ -209,6 +214,11 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	if stop, err := adopt.Serve(a.spool, adopt.AgentSocket, a.relay.answerSSH); err != nil {
 		a.logger.Warn("ssh sessions can join only jobs with processes on this node", "error", err)
+	} else {
+		defer stop()
+	}
+	if stop, err := a.listenForShutdown(); err != nil {
+		a.logger.Warn("the node may be given jobs while it shuts down", "error", err)
 	} else {
 		defer stop()
 	}
@@ -226,7 +236,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	tasks.Go(func() { a.sweepOutput(ctx) })
 	tasks.Go(func() { a.obstacles.retryUsers(ctx) })
 	tasks.Go(func() { a.measureVitalsLoop(ctx) })
-	tasks.Go(func() { a.measureUsageLoop(ctx) })
+	go a.measureUsageLoop(ctx) // these two read /proc, which blocks on a process that hangs in exec
+	go a.survivors.watch(ctx)
 	tasks.Go(func() { a.measureGPUsLoop(ctx) })
 	tasks.Go(func() { a.vitals.checkup.Run(ctx) })
 	<-ctx.Done()
@@ -307,7 +318,7 @@ func (a *Agent) acknowledge(key spool.Attempt) {
 	if a.unreadable[key] {
 		drop = a.spool.SetAside
 	}
-	if err := a.obstacles.useSpool(func() error { return drop(key) }); err != nil {
+	if err := drop(key); err != nil {
 		a.logger.Warn("spool record not removed", "job", key.Job, "attempt", key.Number, "error", err)
 	}
 }

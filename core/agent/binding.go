@@ -28,12 +28,19 @@ func (a *Agent) bind(welcome *wire.Welcome) error {
 	if before.GetId() != after.GetId() {
 		a.logger.Info("node joined cluster", "cluster_id", after.GetId(), "previous_cluster_id", before.GetId())
 	}
-	if stored, err := a.spool.Cluster(); err == nil && proto.Equal(stored, after) {
-		return nil
-	}
-	// A full disk must not cut running jobs off from their cluster. The next welcome tries again.
-	if err := a.spool.SetCluster(after); err != nil {
-		a.logger.Warn("cluster ID not stored", "error", err)
+	if !a.obstacles.spoolIsLate() {
+		a.obstacles.awaitSpool(func() { a.storeBinding(after) })
 	}
 	return nil
+}
+
+// storeBinding returns no error, because a full disk must not cut running jobs off from their cluster. The next welcome
+// tries again.
+func (a *Agent) storeBinding(binding *wire.ClusterBinding) {
+	if stored, err := a.spool.Cluster(); err == nil && proto.Equal(stored, binding) {
+		return
+	}
+	if err := a.spool.SetCluster(binding); err != nil {
+		a.logger.Warn("cluster ID not stored", "error", err)
+	}
 }

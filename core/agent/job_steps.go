@@ -74,7 +74,7 @@ func (j *job) startHost() {
 	}
 }
 
-// querySteps asks the job's step manager. A job without one has no steps.
+// querySteps asks the job's step manager or, for paths, its shim. A job without a manager has no steps.
 func (j *job) querySteps(ctx context.Context, query *wire.StepQuery) (*wire.StepAnswer, error) {
 	answered, own := make(chan *wire.StepAnswer, 1), proto.CloneOf(query)
 	j.mu.Lock()
@@ -88,7 +88,7 @@ func (j *job) querySteps(ctx context.Context, query *wire.StepQuery) (*wire.Step
 		defer j.mu.Unlock()
 		delete(j.steps.queries, own.GetRequest())
 	}()
-	if c != nil && managed {
+	if c != nil && (managed || query.GetPaths()) {
 		if err := c.QuerySteps(own); err != nil {
 			return nil, err
 		}

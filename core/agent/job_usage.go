@@ -4,18 +4,21 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// usageMeter follows the processes of one attempt. It reads /proc, so it needs neither cgroups nor the shim's help.
+// usageMeter follows the processes of one attempt, without the shim's help.
 type usageMeter struct {
 	shim     int           // the parent of all its processes; 0: it has none yet
+	group    cgroupfs.Job  // its Path is empty without cgroups
 	began    time.Time     // when its first process started
 	last     time.Duration // the CPU time of the processes in the last sample
 	measured core.JobMeasurement
@@ -50,7 +53,6 @@ func (a *Agent) measureUsageLoop(ctx context.Context) {
 func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter, publish bool) map[spool.Attempt]*usageMeter {
 	measured, meters := &core.Measurements{At: time.Now()}, map[spool.Attempt]*usageMeter{}
 	var started []*usageMeter
-	var shims []int
 	for _, j := range a.registry.jobs() {
 		m := before[j.attempt]
 		if m == nil {
@@ -58,19 +60,15 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter, publish bool)
 		}
 		meters[j.attempt] = m
 		if m.shim == 0 && (publish || before[j.attempt] != nil) {
-			m.shim, m.began = a.shimAndStartOf(j.attempt)
+			m.shim, m.group, m.began = a.firstProcessOf(j.attempt)
 		}
 		if m.shim != 0 {
-			started, shims = append(started, m), append(shims, m.shim)
+			started = append(started, m)
 		}
 	}
-	for i, tree := range procfs.Trees(shims) {
-		m := started[i]
+	for _, m := range started {
 		attempt := spool.Attempt{Job: m.measured.Job, Number: m.measured.Attempt}
-		for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
-			tree = append(tree, process.PID)
-		}
-		sample := procfs.Measure(tree[1:]) // the shim's own figures include its earlier jobs
+		sample := a.sample(attempt, m)
 		m.add(sample)
 		m.measured.GPU = a.gpuMeter.of(attempt).Latest
 		measured.Jobs = append(measured.Jobs, m.measured)
@@ -85,22 +83,44 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter, publish bool)
 	return meters
 }
 
+// sample measures the processes of an attempt that has started.
+func (a *Agent) sample(attempt spool.Attempt, m *usageMeter) procfs.Usage {
+	if m.group.Path == "" {
+		pids := procfs.Trees([]int{m.shim})[0][1:] // the shim's own figures include its earlier jobs
+		for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
+			pids = append(pids, process.PID)
+		}
+		return procfs.Measure(pids)
+	}
+	pids := slices.DeleteFunc(m.group.Processes(), func(pid int) bool { return pid == m.shim }) // one of 0.6.0 has a thread there
+	sample := procfs.Measure(pids)
+	if sample.RSS > 0 && m.group.HasMemory() {
+		sample.RSS = max(m.group.Memory().Held, 1)
+	}
+	return sample
+}
+
 // shimOf returns the process ID of an attempt's shim, or 0 unless the attempt's first process exists.
 func (a *Agent) shimOf(attempt spool.Attempt) int {
-	shim, _ := a.shimAndStartOf(attempt)
+	shim, _, _ := a.firstProcessOf(attempt)
 	return shim
 }
 
-// shimAndStartOf is shimOf with the start of that first process.
-func (a *Agent) shimAndStartOf(attempt spool.Attempt) (int, time.Time) {
+// firstProcessOf returns the parent, the cgroup and the start of that first process.
+func (a *Agent) firstProcessOf(attempt spool.Attempt) (shim int, group cgroupfs.Job, began time.Time) {
 	record, err := a.spool.Read(attempt)
 	if err != nil || record.Process == nil {
-		return 0, time.Time{}
+		return 0, group, began
 	}
-	if stat, err := procfs.Read(record.Process.PID); err == nil && stat.Start == record.Process.Start && stat.Parent > 1 {
-		return stat.Parent, time.Now().Add(-procfs.Age(stat.Start))
+	stat, err := procfs.Read(record.Process.PID)
+	if err != nil || stat.Start != record.Process.Start || stat.Parent <= 1 {
+		return 0, group, began
 	}
-	return 0, time.Time{}
+	group = cgroupfs.JobOf(strconv.Itoa(stat.PID))
+	if group.Path == cgroupfs.JobOf("self").Path { // this agent runs within a job
+		group = cgroupfs.Job{}
+	}
+	return stat.Parent, group, time.Now().Add(-procfs.Age(stat.Start))
 }
 
 // runningJobs lists the node's jobs for health checks.

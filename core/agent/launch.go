@@ -126,6 +126,13 @@ func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here dem
 // runInShim runs a job in a shim, and tries another if that one had already died. It returns false if there is nothing
 // to report: the job was detached, or recoverResult has reported it.
 func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, mustReport bool) {
+	uid := order.GetLaunch().GetJob().GetSpec().GetUid()
+	if a.shims.hangingFor(uid) >= maxHangingShims {
+		return core.JobReport{
+			State: core.JobBootFail, Reason: core.ReasonJobLaunchFailure, Unstarted: true,
+			Message: fmt.Sprintf("%d earlier jobs of this user still wait for a file system on %s", maxHangingShims, a.cfg.NodeName),
+		}, true
+	}
 	for range spareShims + 2 { // every spare one may be dead
 		c, err := a.shims.take()
 		if err != nil {
@@ -145,8 +152,8 @@ func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, mu
 			a.obstacles.noteMissing(spec.GetUid(), spec.GetUser(), report.Message)
 		}
 		switch {
-		case err == nil && report.Drain != "":
-			c.Dismiss() // unkillable children or a broken cgroup must not pass to another job
+		case err == nil && !c.Reusable():
+			a.shims.retire(c, uid)
 			return report, true
 		case err == nil:
 			a.shims.put(c)
@@ -154,7 +161,7 @@ func (a *Agent) runInShim(j *job, order *wire.RunJob) (report core.JobReport, mu
 		case j.isDetached():
 			return report, false
 		}
-		c.Dismiss()
+		c.Abandon()
 		if _, err := a.spool.Read(j.attempt); !errors.Is(err, fs.ErrNotExist) {
 			a.recoverResult(j)
 			return report, false
@@ -169,10 +176,10 @@ func (a *Agent) adopt(j *job) {
 	report, err := j.shim.Follow(a.stepUpdates(j))
 	switch {
 	case err == nil:
-		j.shim.Dismiss() // it may be of another version
+		j.shim.Abandon() // it may be of another version
 		a.finish(j.attempt, report)
 	case !j.isDetached():
-		j.shim.Dismiss()
+		j.shim.Abandon()
 		a.recoverResult(j)
 	}
 }
@@ -184,14 +191,14 @@ func (a *Agent) recoverResult(j *job) {
 		a.finish(j.attempt, *r.End)
 		return
 	}
-	a.clearLost(map[spool.Attempt]spool.Record{j.attempt: r})
+	survived := a.clearLost(map[spool.Attempt]spool.Record{j.attempt: r})
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.stopped != nil && r.Exit == nil {
-		a.finishLost(j.attempt, *j.stopped)
+		a.finishLost(j.attempt, withSurvivors(*j.stopped, survived))
 		return
 	}
-	a.finishLost(j.attempt, a.lostWith(r))
+	a.finishLost(j.attempt, withSurvivors(a.lostWith(r), survived))
 }
 
 // handTo gives the job to a shim, unless it was terminated or detached meanwhile.
@@ -282,6 +289,9 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	}
 	if report.Drain != "" && !report.UnknownUser {
 		a.logger.Error("node fault, the node will be drained", "job", attempt.Job, "error", report.Drain)
+	}
+	if report.Drain != "" { // before the report, so that no heartbeat after it denies them
+		a.survivors.suspect()
 	}
 	a.epilogs.end(attempt)
 	a.shares.release(attempt) // before the leader can give it to another

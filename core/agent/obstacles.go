@@ -19,6 +19,8 @@ const (
 	userRetry       = 10 * time.Second // between two lookups of a missing user
 	missingUserLife = 24 * time.Hour   // after which the next job tries the node again
 	spoolHangsAfter = 10 * time.Second
+	spoolPatience   = 2 * time.Second // of the session with the leader
+	shutdownLife    = 2 * time.Minute // after which a machine that is still up takes jobs again
 )
 
 // obstacles is what keeps jobs from starting on this node. Each heartbeat repeats it until it has passed, and the leader
@@ -28,11 +30,14 @@ type obstacles struct {
 	findUser func(uid uint32) error
 
 	hungCalls atomic.Int32  // on the spool
+	lateCalls atomic.Int32  // that awaitSpool has left behind
 	answered  chan struct{} // holds a token while an answer waits for a heartbeat
 
 	mu      sync.Mutex
 	missing map[uint32]missingUser // guarded by mu; by UID
 	found   []*wire.JobUser        // guarded by mu; for the next heartbeat
+
+	shutdownAt time.Time // guarded by mu; when it was last announced
 }
 
 type missingUser struct {
@@ -125,16 +130,55 @@ func (o *obstacles) useSpool(call func() error) error {
 	return err
 }
 
+// awaitSpool makes a call on the spool for the session, which must outlive a spool that hangs. A late call goes on in
+// the background.
+func (o *obstacles) awaitSpool(call func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_ = o.useSpool(func() error {
+			call()
+			return nil
+		})
+	}()
+	select {
+	case <-done:
+	case <-time.After(spoolPatience):
+		o.lateCalls.Add(1)
+		go func() {
+			<-done
+			o.lateCalls.Add(-1)
+		}()
+	}
+}
+
+// spoolIsLate reports whether such a call is still under way.
+func (o *obstacles) spoolIsLate() bool { return o.lateCalls.Load() > 0 }
+
+// noteShutdown has a heartbeat say at once that the machine shuts down.
+func (o *obstacles) noteShutdown() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.shutsDown() {
+		o.logger.Info("the machine shuts down, its jobs are ending")
+		raise(o.answered)
+	}
+	o.shutdownAt = time.Now()
+}
+
+// shutsDown requires mu.
+func (o *obstacles) shutsDown() bool { return time.Since(o.shutdownAt) < shutdownLife }
+
 // message returns nil if there is nothing to say. It has each found user only once.
 func (o *obstacles) message() *wire.LaunchObstacles {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0, FoundUsers: o.found}
+	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0, FoundUsers: o.found, ShutsDown: o.shutsDown()}
 	o.found = nil
 	for uid, user := range o.missing {
 		m.MissingUsers = append(m.MissingUsers, &wire.JobUser{Uid: uid, Name: user.name})
 	}
-	if !m.SpoolHangs && len(m.MissingUsers)+len(m.FoundUsers) == 0 {
+	if !m.SpoolHangs && !m.ShutsDown && len(m.MissingUsers)+len(m.FoundUsers) == 0 {
 		return nil
 	}
 	return m

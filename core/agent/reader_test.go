@@ -12,6 +12,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+const maxChunk = 1 << 16
+
 func (s *fakeStream) read(request *wire.ReadOutput, job *core.Job) {
 	s.t.Helper()
 	request.Job = wire.FromJob(job)

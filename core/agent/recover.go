@@ -1,8 +1,11 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/shim"
@@ -47,9 +50,9 @@ func (a *Agent) recover() error {
 			lost[attempt] = r
 		}
 	}
-	a.clearLost(lost)
+	survived := a.clearLost(lost)
 	for attempt, r := range lost {
-		a.finishLost(attempt, a.lostWith(r))
+		a.finishLost(attempt, withSurvivors(a.lostWith(r), survived))
 	}
 	return nil
 }
@@ -71,7 +74,7 @@ func (a *Agent) callShims() error {
 		}
 		attempt, share, busy := c.Running()
 		if !busy {
-			c.Dismiss()
+			c.Abandon()
 			continue
 		}
 		j := newJob(attempt)
@@ -88,11 +91,26 @@ func (a *Agent) callShims() error {
 	return nil
 }
 
-// clearLost ends what is left of jobs whose shim is dead.
-func (a *Agent) clearLost(lost map[spool.Attempt]spool.Record) {
-	if err := shim.ClearLost(a.spool, a.tmpDir, lost); err != nil {
+// clearLost ends what is left of jobs whose shim is dead, and reports whether any of their processes has survived.
+func (a *Agent) clearLost(lost map[spool.Attempt]spool.Record) (survived bool) {
+	defer a.survivors.suspect() // also for the cgroup of a shim that has left no record
+	if len(lost) == 0 {
+		return false
+	}
+	err := shim.ClearLostInHelper(a.cfg.shimCommand(), a.spool, a.tmpDir, slices.Collect(maps.Keys(lost)))
+	if err != nil {
 		a.logger.Error("cleanup of lost jobs failed", "jobs", len(lost), "error", err)
 	}
+	return errors.Is(err, shim.ErrSurvivors)
+}
+
+// withSurvivors makes the report of a lost job drain the node, if processes have survived.
+func withSurvivors(report core.JobReport, survived bool) core.JobReport {
+	if survived && report.Drain == "" {
+		report.Survivors = true
+		report.Drain = "processes of a job whose shim was lost survived SIGKILL"
+	}
+	return report
 }
 
 // lostWith returns the end of a job whose shim has not recorded one.
@@ -110,7 +128,12 @@ func (a *Agent) lostWith(r spool.Record) core.JobReport {
 // blameShutdown makes a node failure of a job that a signal killed before a reboot. The leader does the same for older
 // agents, but only in the session that registers the reboot.
 func (a *Agent) blameShutdown(r spool.Record, end core.JobReport) core.JobReport {
-	if end.KilledAsByShutdown() && r.Process != nil && r.Process.Boot != a.boot {
+	rebooted := r.Process != nil && r.Process.Boot != a.boot
+	if rebooted && end.Survivors { // none has survived that
+		end.Survivors = false
+		end.Drain = ""
+	}
+	if end.KilledAsByShutdown() && rebooted {
 		end.State, end.Reason, end.Message = core.JobNodeFail, core.ReasonNodeDown, a.cfg.NodeName+" rebooted while the job ran"
 	}
 	return end

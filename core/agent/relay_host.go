@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"os"
 	"slices"
 	"time"
 
@@ -65,6 +66,8 @@ func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
 // it over.
 func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	defer a.registry.remove(j)
+	// Only the shim will write to the spool, and it cannot report that this hangs. Another error recurs there.
+	_ = a.obstacles.useSpool(func() error { return os.Chtimes(a.spool.Dir(), time.Time{}, time.Now()) })
 	spec := *info.Spec // its files and signals are for the script
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
 	if hints := info.Spec.On().Hints; len(hints) > 0 { // for the node's hooks

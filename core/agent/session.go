@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,7 +22,7 @@ const defaultHeartbeat = 5 * time.Second
 //
 // The goroutine of runSession is the only one that calls Send. The receive goroutine handles the leader's messages, and
 // passes it the welcome. Output readers and step queries run on further goroutines, and hand their messages to the
-// sender through chunks, answers and outcomes. close waits for all of them. Jobs' goroutines outlive the session: they
+// sender through chunks, answers and outcomes. close waits for no query, which may hang. Jobs' goroutines outlive the session: they
 // put their reports in the agent's outbox, which each new session sends again.
 type session struct {
 	agent    *Agent
@@ -32,7 +31,6 @@ type session struct {
 	chunks   chan *wire.OutputChunk
 	answers  chan *wire.StepAnswer
 	outcomes chan *wire.CommandOutcome
-	queries  sync.WaitGroup // the goroutines that answer step queries
 	readers  *readers
 	recall   chan struct{}      // the leader has asked for the kept results
 	welcome  chan time.Duration // the heartbeat interval, once
@@ -105,7 +103,6 @@ func (c *session) close(ctx context.Context, sent error, received <-chan error) 
 		why = cause
 	}
 	c.readers.running.Wait()
-	c.queries.Wait()
 	if sent != nil && cause == nil { // otherwise Send failed because the session had ended
 		return sent
 	}
@@ -136,6 +133,8 @@ func (a *Agent) hello() *wire.AgentHello {
 			BootID:   a.boot + "/" + a.spoolID, // a new spool loses the jobs as a reboot does
 			Version:  a.cfg.Version,
 			OS:       osName(),
+
+			IMEXChannels: a.mounts.GetImexChannels(),
 		}),
 		Running: running,
 		Recalls: true,
@@ -328,15 +327,19 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 			j.signal(kind.Signal)
 		}
 	case *wire.ControllerMessage_StepQuery:
-		c.queries.Go(func() { c.answer(ctx, kind.StepQuery) })
+		go c.answer(ctx, kind.StepQuery)
 	case *wire.ControllerMessage_Call:
-		c.queries.Go(func() { c.answerCall(ctx, wire.ToCommandCall(kind.Call)) })
+		go c.answerCall(ctx, wire.ToCommandCall(kind.Call))
 	case *wire.ControllerMessage_LookUp:
-		c.queries.Go(func() { a.obstacles.answer(kind.LookUp) })
+		go a.obstacles.answer(kind.LookUp)
 	case *wire.ControllerMessage_Ack:
 		a.records.acknowledge(kind.Ack.GetSteps())
-		for _, key := range kind.Ack.GetJobs() {
-			a.acknowledge(spool.ToAttempt(key))
+		if len(kind.Ack.GetJobs()) > 0 && !a.obstacles.spoolIsLate() { // otherwise the reports are sent again
+			a.obstacles.awaitSpool(func() {
+				for _, key := range kind.Ack.GetJobs() {
+					a.acknowledge(spool.ToAttempt(key))
+				}
+			})
 		}
 	case *wire.ControllerMessage_ReadOutput:
 		c.readers.start(ctx, kind.ReadOutput)
@@ -351,7 +354,7 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		a.useChecks(kind.Checks)
 	case *wire.ControllerMessage_Controllers:
 		if a.cfg.Discovery != nil {
-			a.cfg.Discovery.Learn(kind.Controllers.GetAddresses())
+			a.obstacles.awaitSpool(func() { a.cfg.Discovery.Learn(kind.Controllers.GetAddresses()) })
 		}
 	case *wire.ControllerMessage_LeaderTime:
 		a.readClock(kind.LeaderTime, time.Now())

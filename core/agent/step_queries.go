@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -34,15 +35,22 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 		if query.GetWaits() {
 			answer.Waits = waitsOf(a.shimOf(attempt))
 		}
+		if j := a.registry.find(attempt); j != nil && query.GetPaths() {
+			ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
+			defer cancel()
+			paths, _ := j.querySteps(ctx, &wire.StepQuery{Job: query.GetJob(), Attempt: query.GetAttempt(), Paths: true})
+			answer.Waits = append(answer.Waits, paths.GetWaits()...)
+		}
 		return answer
 	}
 	var running []*wire.StepRecord
+	var scriptMemory uint64
 	if j := a.registry.find(attempt); j != nil {
 		ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
 		defer cancel()
 		got, err := j.querySteps(ctx, query)
 		running, answer.Error, answer.Applied = got.GetSteps(), got.GetError(), got.GetApplied()
-		answer.Failure = got.GetFailure()
+		answer.Failure, scriptMemory = got.GetFailure(), got.GetScriptMemoryBytes()
 		if err != nil && (query.GetSignal() != nil || ctx.Err() != nil) { // otherwise the job is starting or ending
 			answer.Error = err.Error()
 		}
@@ -58,7 +66,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	answer.Steps = append(answer.Steps, running...)
 	if query.GetBatch() {
 		if r, err := a.spool.Read(attempt); err == nil && r.Process != nil && r.End == nil {
-			usage := scriptUsage(r.Process.PID, a.cfg.NodeName, a.gpuMeter.of(attempt))
+			usage := scriptUsage(r.Process.PID, a.cfg.NodeName, a.gpuMeter.of(attempt), scriptMemory)
 			answer.Steps = append(answer.Steps, &wire.StepRecord{
 				Step: uint32(core.BatchStep), State: wire.FromState(core.JobRunning),
 				Usage: usage,
@@ -79,8 +87,9 @@ func assignmentOf(share *wire.Share) *wire.NodeAssignment {
 	return assignment
 }
 
-// scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs.
-func scriptUsage(pid int, node string, gpus spool.GPUUsage) *wire.StepUsage {
+// scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs. peakMemory is
+// that of its cgroup, or 0.
+func scriptUsage(pid int, node string, gpus spool.GPUUsage, peakMemory uint64) *wire.StepUsage {
 	all, _ := procfs.AllProcs() // without /proc nothing is measured
 	var tree []procfs.ProcStat
 	children := map[int][]procfs.ProcStat{}
@@ -114,7 +123,7 @@ func scriptUsage(pid int, node string, gpus spool.GPUUsage) *wire.StepUsage {
 			counters.WrittenBytes += io.WChar
 		}
 	}
-	usage.MaxRSS = max(usage.MaxRSS, resident)
+	usage.MaxRSS = cmp.Or(peakMemory, max(usage.MaxRSS, resident))
 	usage.TotalRSS = usage.MaxRSS
 	usage.GPUMemory, usage.GPUUtilization = gpus.Peak.OfTask(gpus.Latest, 0, node)
 	usage.SetCounters(counters, 0, node)

@@ -47,7 +47,7 @@ func TestAlertsSpeakWhenTheyShould(t *testing.T) {
 
 func TestSystemdTakesTheUnits(t *testing.T) {
 	analyze := testenv.Program(t, "systemd-analyze", "systemd")
-	for _, name := range []string{"rowel-controller.service", "rowel-agent.service", "rowel-jobs.service", "rowel-web.service"} {
+	for _, name := range []string{"rowel-controller.service", "rowel-agent.service", "rowel-jobs.service", "rowel-shutdown.service", "rowel-web.service"} {
 		// It looks for the program, which may not be installed here.
 		unit := strings.ReplaceAll(readFile(t, "../../deploy/systemd/"+name), "/usr/bin/rowel", "/bin/true")
 		file := filepath.Join(t.TempDir(), name)

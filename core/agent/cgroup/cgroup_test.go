@@ -111,14 +111,8 @@ func TestSweepRemovesWhatIsNotHeld(t *testing.T) {
 	for name, h := range hosts(t) {
 		t.Run(name, func(t *testing.T) {
 			for _, name := range []string{"a", "b"} {
-				g, err := h.Create(name, Limits{})
-				if err != nil {
+				if _, err := h.Create(name, Limits{}); err != nil {
 					t.Fatal(err)
-				}
-				if legacy, ok := g.group.(*legacyGroup); ok { // its process is dead
-					if err := legacy.launcher.close(); err != nil {
-						t.Fatal(err)
-					}
 				}
 			}
 			left := func() (held []string) {

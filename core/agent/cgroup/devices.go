@@ -31,13 +31,13 @@ func parseDevices(list string) (devices []device, err error) {
 	return devices, nil
 }
 
-// deny blocks the listed devices.
-func (g *unifiedGroup) deny(list string) error {
+// denyUnified blocks the listed devices.
+func denyUnified(dir, list string) error {
 	denied, err := parseDevices(list)
 	if err != nil || len(denied) == 0 {
 		return err
 	}
-	return attachFilter(g.dir, deviceFilter(denied))
+	return attachFilter(dir, deviceFilter(denied))
 }
 
 // useDevices adds the devices controller to those in which groups are made. Nodes that do not isolate GPUs never
@@ -54,33 +54,19 @@ func (l *legacy) useDevices() error {
 	if err := unix.Access(l.own["devices"], unix.W_OK); err != nil {
 		return fmt.Errorf("devices cgroup: %w", err)
 	}
-	if err := patiently(l.close); err != nil { // the spare group is not in it
-		return err
-	}
 	l.controllers = append(l.controllers, "devices")
 	return nil
 }
 
-// deny blocks the listed devices, and allows again those that were blocked for the group's last job.
-func (g *legacyGroup) deny(list string) error {
+// denyLegacy blocks the listed devices.
+func denyLegacy(dir, list string) error {
 	denied, err := parseDevices(list)
-	if err != nil || slices.Equal(denied, g.denied) {
+	if err != nil {
 		return err
 	}
-	dir := g.dirs["devices"]
-	if dir == "" {
-		return errors.New("the cgroup was created without the devices controller")
-	}
 	var settings []setting
-	for _, d := range g.denied {
-		settings = append(settings, setting{dir, "devices.allow", d.rule()})
-	}
 	for _, d := range denied {
 		settings = append(settings, setting{dir, "devices.deny", d.rule()})
 	}
-	if err := apply(settings...); err != nil {
-		return err
-	}
-	g.denied = denied
-	return nil
+	return apply(settings...)
 }

@@ -1,76 +1,24 @@
 package cgroup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 )
 
 // legacy is version 1: a tree for each controller. Groups are made beneath this process's
 // own, so that what limits the agent limits its jobs.
-//
-// A new group is cheap, but to move a thread into it the kernel holds up every fork of the
-// machine for some milliseconds. So the last group is used for the next job, unless
-// something of the last job's is still counted in it.
 type legacy struct {
-	controllers []string   // in use
-	own         legacyDirs // of this process
-	swap        bool       // swap can be limited as well
-	cpus        string     // all that its groups may have
-
-	spare *legacyGroup // nil: none
+	controllers []string          // in use
+	own         map[string]string // the directories of this process, by controller
 }
-
-// cleanBytes is how much of a job may be left in a group that is used again: what the
-// kernel keeps for each CPU, not files.
-const cleanBytes = 16 << 20
 
 // maxPIDs is more processes than the kernel can have.
 const maxPIDs = 1 << 22
-
-// legacyDirs holds the directories of one cgroup, by controller.
-type legacyDirs map[string]string
-
-// join writes the ID of a process or thread to a file in each directory.
-func (dirs legacyDirs) join(file string, id int) error {
-	if id <= 0 { // 0 would move the caller
-		return fmt.Errorf("invalid process ID %d", id)
-	}
-	for _, dir := range dirs {
-		if err := writeNumber(dir, file, uint64(id)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (dirs legacyDirs) create() error {
-	for _, dir := range dirs {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return err
-		}
-	}
-	cpuset := dirs["cpuset"]
-	if cpuset == "" {
-		return nil
-	}
-	nodes, err := os.ReadFile(filepath.Join(filepath.Dir(cpuset), "cpuset.mems"))
-	if err != nil {
-		return err
-	}
-	return apply(setting{cpuset, "cpuset.mems", string(nodes)}) // a new cpuset has no memory nodes
-}
-
-func (dirs legacyDirs) remove() (err error) {
-	for _, dir := range dirs {
-		err = cmp.Or(removeTree(dir), err)
-	}
-	return err
-}
 
 func openLegacy() (*legacy, error) {
 	own, err := ownLegacyDirs("pids", "cpuset", "memory", "devices")
@@ -82,23 +30,12 @@ func openLegacy() (*legacy, error) {
 	if len(l.controllers) == 0 {
 		return nil, fmt.Errorf("cgroups are not available: none of the controllers %v is mounted", controllers)
 	}
-	if dir := own["memory"]; dir != "" {
-		_, err := os.Stat(filepath.Join(dir, "memory.memsw.limit_in_bytes"))
-		l.swap = err == nil
-	}
-	if dir := own["cpuset"]; dir != "" {
-		cpus, err := os.ReadFile(filepath.Join(dir, "cpuset.effective_cpus"))
-		if err != nil {
-			return nil, fmt.Errorf("find own cgroup: %w", err)
-		}
-		l.cpus = strings.TrimSpace(string(cpus))
-	}
 	return l, nil
 }
 
 // dirs returns the directories of the group with a name or, without one, of this process's own.
-func (l *legacy) dirs(name string) legacyDirs {
-	dirs := legacyDirs{}
+func (l *legacy) dirs(name string) map[string]string {
+	dirs := map[string]string{}
 	for _, controller := range l.controllers {
 		dirs[controller] = filepath.Join(l.own[controller], name)
 	}
@@ -107,41 +44,95 @@ func (l *legacy) dirs(name string) legacyDirs {
 
 func (l *legacy) active() []string { return l.controllers }
 
-func (l *legacy) create(name string, limits Limits) (group, error) {
+func (l *legacy) create(name string, limits Limits) (*group, error) {
 	if limits.DeniedDevices != "" {
 		if err := l.useDevices(); err != nil {
 			return nil, err
 		}
 	}
-	if g := l.spare; g != nil {
-		l.spare = nil
-		if err := g.limit(limits); err == nil {
-			return g, nil
-		}
-		if err := patiently(g.discard); err != nil {
-			return nil, err
-		}
-	}
-	g := &legacyGroup{parent: l, dirs: l.dirs(name)}
-	err := g.dirs.create()
+	g := &group{dirs: l.dirs(name)}
+	var made []string
+	err := makeEach(g.dirs, &made)
 	if err == nil {
-		err = g.limit(limits)
+		err = l.limit(g, limits)
 	}
 	if err == nil {
-		g.launcher, err = newLauncher(g.dirs, l.dirs(""))
+		return g, nil
 	}
-	if err != nil {
-		return nil, errors.Join(err, g.dirs.remove())
+	for _, dir := range made {
+		err = errors.Join(err, cgroupfs.RemoveTree(dir))
 	}
-	return g, nil
+	return nil, err
 }
 
-func (l *legacy) drop(name string) error { return l.dirs(name).remove() }
+// makeEach creates the directories, of which controllers may share one, and notes those that it has created.
+func makeEach(dirs map[string]string, made *[]string) error {
+	for _, dir := range dirs {
+		if slices.Contains(*made, dir) {
+			continue
+		}
+		if err := os.Mkdir(dir, 0o755); err != nil {
+			return err
+		}
+		*made = append(*made, dir)
+	}
+	return nil
+}
+
+func (l *legacy) limit(g *group, limits Limits) error {
+	if err := l.limitCPUs(g.dirs["cpuset"], limits.CPUs); err != nil {
+		return err
+	}
+	if limits.Processes > 0 {
+		if err := apply(setting{g.dirs["pids"], "pids.max", decimal(min(limits.Processes, maxPIDs))}); err != nil {
+			return err
+		}
+	}
+	if limits.MemoryMiB > 0 && g.dirs["memory"] != "" {
+		if err := g.job().LimitMemory(limits.MemoryMiB); err != nil {
+			return err
+		}
+	}
+	return denyLegacy(g.dirs["devices"], limits.DeniedDevices)
+}
+
+// limitCPUs fills a new cpuset, which has neither CPUs nor memory nodes.
+func (l *legacy) limitCPUs(dir, cpus string) error {
+	if dir == "" {
+		return nil
+	}
+	parent := l.own["cpuset"]
+	nodes, err := os.ReadFile(filepath.Join(parent, "cpuset.mems"))
+	if err != nil {
+		return err
+	}
+	if cpus == "" {
+		all, err := os.ReadFile(filepath.Join(parent, "cpuset.effective_cpus"))
+		if err != nil {
+			return err
+		}
+		cpus = string(all)
+	}
+	// The parent's balancing covers its children. Their own would have the kernel rebuild its domains twice for each job.
+	balances := ""
+	if cgroupfs.Figure(parent, "cpuset.sched_load_balance", "") == 1 {
+		balances = "0"
+	}
+	return apply(
+		setting{dir, "cpuset.sched_load_balance", balances},
+		setting{dir, "cpuset.mems", string(nodes)},
+		setting{dir, "cpuset.cpus", cpus},
+	)
+}
+
+func (l *legacy) find(name string) []cgroupfs.Job {
+	return []cgroupfs.Job{cgroupfs.JobAt(l.dirs(name))}
+}
 
 func (l *legacy) names() (names []string, err error) {
 	_ = l.useDevices() // where it is unusable, no group was made in it
 	for _, dir := range l.dirs("") {
-		found, err := children(dir)
+		found, err := cgroupfs.Children(dir)
 		if err != nil {
 			return nil, err
 		}
@@ -151,91 +142,4 @@ func (l *legacy) names() (names []string, err error) {
 	return slices.Compact(names), nil
 }
 
-func (l *legacy) close() error {
-	if l.spare == nil {
-		return nil
-	}
-	if err := l.spare.discard(); err != nil {
-		return err
-	}
-	l.spare = nil
-	return nil
-}
-
-type legacyGroup struct {
-	*launcher
-	parent *legacy
-	dirs   legacyDirs
-	limits *Limits
-	denied []device
-	killed uint64 // by earlier jobs' lack of memory
-}
-
-// limit sets the limits for the next job.
-func (g *legacyGroup) limit(limits Limits) error {
-	if g.limits != nil && *g.limits == limits {
-		return nil
-	}
-	const unlimited = "-1"
-	memory, swapDir := unlimited, ""
-	if limits.MemoryMiB > 0 {
-		memory = decimal(limits.MemoryMiB << 20)
-	}
-	if g.parent.swap {
-		swapDir = g.dirs["memory"]
-	}
-	if err := apply(
-		setting{g.dirs["pids"], "pids.max", decimal(min(cmp.Or(limits.Processes, maxPIDs), maxPIDs))},
-		setting{g.dirs["cpuset"], "cpuset.cpus", cmp.Or(limits.CPUs, g.parent.cpus)},
-		setting{swapDir, "memory.memsw.limit_in_bytes", unlimited}, // memory and swap together: never below memory alone
-		setting{g.dirs["memory"], "memory.limit_in_bytes", memory},
-		setting{swapDir, "memory.memsw.limit_in_bytes", memory},
-	); err != nil {
-		return err
-	}
-	if err := g.deny(limits.DeniedDevices); err != nil {
-		return err
-	}
-	g.limits = &limits
-	return nil
-}
-
-func (g *legacyGroup) add(pid int) error { return g.dirs.join("cgroup.procs", pid) }
-
-func (g *legacyGroup) procsFile() string {
-	return filepath.Join(cmp.Or(g.dirs["pids"], g.dirs["cpuset"], g.dirs["memory"]), "cgroup.procs")
-}
-
-func (g *legacyGroup) setCPUs(list string) error {
-	g.limits = nil
-	return apply(setting{g.dirs["cpuset"], "cpuset.cpus", list})
-}
-
-// outOfMemory is asked once a job, when that is over.
-func (g *legacyGroup) outOfMemory() bool {
-	before := g.killed
-	g.killed = figure(g.dirs["memory"], "memory.oom_control", "oom_kill ")
-	return g.killed > before
-}
-
-func (g *legacyGroup) memory() uint64 { return figure(g.dirs["memory"], "memory.stat", "total_rss ") }
-
-func (g *legacyGroup) remove() error {
-	if g.parent.spare == nil && figure(g.dirs["memory"], "memory.usage_in_bytes", "") < cleanBytes {
-		g.parent.spare = g
-		return nil
-	}
-	return g.discard()
-}
-
-// discard may be called again until it succeeds.
-func (g *legacyGroup) discard() error {
-	if g.launcher != nil {
-		err := g.launcher.close()
-		g.launcher = nil
-		if err != nil {
-			return err
-		}
-	}
-	return g.dirs.remove()
-}
+func (l *legacy) close() {}

@@ -3,8 +3,9 @@ package cgroup
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
+
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 )
 
 // Own is the cgroup of the job that this process belongs to. Its methods need no privileges. Outside such a cgroup it has
@@ -15,82 +16,65 @@ type Own struct {
 }
 
 // FindOwn returns this process's cgroup.
-func FindOwn() Own {
-	text, _ := os.ReadFile("/proc/self/cgroup")
-	return parseOwn(string(text), unifiedMount)
-}
+func FindOwn() Own { return parseOwn(cgroupfs.Membership("self"), unifiedMount) }
 
-func parseOwn(text, mount string) (own Own) {
-	for line := range strings.Lines(text) {
-		fields := strings.SplitN(strings.TrimSpace(line), ":", 3)
-		switch {
-		case len(fields) < 3 || !strings.HasPrefix(filepath.Base(fields[2]), "rowel-"):
-		case fields[1] == "memory":
-			own.memory = filepath.Join(mount, "memory", fields[2])
-		case fields[1] == "pids":
-			own.pids = filepath.Join(mount, "pids", fields[2])
-		case fields[1] == "":
-			dir := filepath.Join(mount, fields[2])
-			return Own{memory: dir, pids: dir, unified: true}
-		}
+func parseOwn(text, mount string) Own {
+	dirs := cgroupfs.JobDirs(text, mount)
+	if dir := dirs[""]; dir != "" {
+		return Own{memory: dir, pids: dir, unified: true}
 	}
-	return own
+	return Own{memory: dirs["memory"], pids: dirs["pids"]}
 }
 
 // OwnOOMKills returns the OOMKills of this process's cgroup.
 func OwnOOMKills() uint64 { return FindOwn().OOMKills() }
 
-// OOMKills returns how many of the job's processes the kernel has killed for lack of memory.
+// OOMKills returns how many of the job's processes the kernel has killed for lack of memory. In version 1, those of a step
+// count only while it runs.
 func (o Own) OOMKills() uint64 {
-	if o.unified {
-		return figureOf(o.memory, "memory.events", "oom_kill ")
+	if o.unified || o.memory == "" {
+		return cgroupfs.Figure(o.memory, "memory.events", "oom_kill ")
 	}
-	return figureOf(o.memory, "memory.oom_control", "oom_kill ")
+	return cgroupfs.Dir{Path: o.memory}.OOMKills()
 }
 
 // RefusedForks returns how often the job has reached its limit on processes.
-func (o Own) RefusedForks() uint64 { return figureOf(o.pids, "pids.events", "max ") }
+func (o Own) RefusedForks() uint64 { return cgroupfs.Figure(o.pids, "pids.events", "max ") }
 
 // MemoryLimit returns the job's bytes of memory, or 0 without a limit.
 func (o Own) MemoryLimit() uint64 {
 	if o.unified {
-		return figureOf(o.memory, "memory.max", "")
+		return cgroupfs.Figure(o.memory, "memory.max", "")
 	}
 	const unlimited = 1 << 62 // version 1 shows the highest number of pages
-	if limit := figureOf(o.memory, "memory.limit_in_bytes", ""); limit < unlimited {
+	if limit := cgroupfs.Figure(o.memory, "memory.limit_in_bytes", ""); limit < unlimited {
 		return limit
 	}
 	return 0
 }
 
 // ProcessLimit returns how many processes and threads the job may have, or 0 without a limit.
-func (o Own) ProcessLimit() uint64 { return figureOf(o.pids, "pids.max", "") }
-
-func figureOf(dir, file, key string) uint64 {
-	if dir == "" {
-		return 0
-	}
-	return figure(dir, file, key)
-}
-
-// pollInterval is how often Watch looks at the memory of version 1, whose notifications need privileges.
-const pollInterval = time.Second
+func (o Own) ProcessLimit() uint64 { return cgroupfs.Figure(o.pids, "pids.max", "") }
 
 // Watch blocks until done is closed. It calls check whenever the job may have reached its limit on memory or on processes,
 // possibly from several goroutines at once.
 func (o Own) Watch(done <-chan struct{}, check func()) {
-	var poll <-chan time.Time
+	polls := false // the notifications of version 1 need privileges
 	if file, err := os.Open(filepath.Join(o.memory, "memory.events")); o.memory != "" && err == nil {
 		defer file.Close()
 		go follow(file, check)
-	} else if o.MemoryLimit() > 0 {
-		poll = time.Tick(pollInterval)
+	} else {
+		polls = o.MemoryLimit() > 0
 	}
 	if file, err := os.Open(filepath.Join(o.pids, "pids.events")); o.pids != "" && err == nil {
 		defer file.Close()
 		go follow(file, check)
 	}
 	for {
+		var poll <-chan time.Time
+		if polls {
+			poll = cgroupfs.NextSample()
+		}
 		select {
 		case <-poll:
 			check()

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 )
 
 func TestOwnCgroupIsReadInBothVersions(t *testing.T) {
@@ -30,6 +32,7 @@ func TestOwnCgroupIsReadInBothVersions(t *testing.T) {
 		"0::/a/rowel-7.1\n": {1000, 2, 30, 4},
 		"5:pids:/rowel-7.1\n4:memory:/rowel-7.1\n0::/\n": {2000, 3, 0, 5},
 		"4:memory:/rowel-8.1\n":                          {},
+		"0::/a/rowel-7.1/step-0/task-1\n":                {1000, 2, 30, 4},
 		"0::/a/other\n":                                  {},
 	} {
 		own := parseOwn(text, mount)
@@ -47,7 +50,7 @@ func TestMemoryLimitWithoutNotificationsIsPolled(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			done, checks := make(chan struct{}), 0
-			time.AfterFunc(3*pollInterval+pollInterval/2, func() { close(done) })
+			time.AfterFunc(3*cgroupfs.SampleInterval+time.Millisecond, func() { close(done) })
 			Own{memory: dir}.Watch(done, func() { checks++ })
 			if checks != want {
 				t.Errorf("with the limit %q: %d checks, want %d", limit, checks, want)

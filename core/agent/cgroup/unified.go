@@ -1,7 +1,6 @@
 package cgroup
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,13 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 )
 
 const (
-	unifiedMount  = "/sys/fs/cgroup"
+	unifiedMount  = cgroupfs.Mount
 	unifiedParent = "rowel"
 
 	// delegatedCgroup is the cgroup of deploy/systemd/rowel-jobs.service, relative to the mount.
@@ -55,26 +55,37 @@ func (u *unified) active() []string { return u.controllers }
 
 func (u *unified) dir(name string) string { return filepath.Join(u.root, unifiedParent, name) }
 
-func (u *unified) create(name string, limits Limits) (group, error) {
+func (u *unified) create(name string, limits Limits) (*group, error) {
 	if err := u.findRoot(); err != nil {
 		return nil, err
 	}
-	g := &unifiedGroup{u.mount, u.dir(name)}
-	if err := os.MkdirAll(g.dir, 0o755); err != nil {
+	if err := os.MkdirAll(u.dir(""), 0o755); err != nil {
 		return nil, err
 	}
-	err := u.limit(g.dir, limits)
+	g := &group{dirs: map[string]string{"": u.dir(name)}, mount: u.mount}
+	job := g.job()
+	if err := job.Create(); err != nil {
+		return nil, err
+	}
+	err := u.limit(job.Dir, limits)
 	if err == nil {
-		err = g.deny(limits.DeniedDevices)
+		err = denyUnified(job.Path, limits.DeniedDevices)
+	}
+	if err == nil {
+		err = job.CountChildren()
+	}
+	if err == nil {
+		err = job.Main().Create()
 	}
 	if err != nil {
-		return nil, errors.Join(err, g.remove())
+		return nil, errors.Join(err, cgroupfs.RemoveTree(job.Path))
 	}
 	return g, nil
 }
 
 // limit enables controllers even where they limit nothing, so that the first group shows whether they can be used.
-func (u *unified) limit(dir string, limits Limits) error {
+func (u *unified) limit(job cgroupfs.Dir, limits Limits) error {
+	dir := job.Path
 	var enable []string
 	var settings []setting
 	if slices.Contains(u.controllers, "cpuset") && slices.Contains(u.controllers, "cpu") {
@@ -82,13 +93,9 @@ func (u *unified) limit(dir string, limits Limits) error {
 			enable, settings = append(enable, "+cpuset"), append(settings, setting{dir, "cpuset.cpus", limits.CPUs})
 		}
 	}
-	if slices.Contains(u.controllers, "memory") {
-		if enable = append(enable, "+memory"); limits.MemoryMiB > 0 {
-			if _, err := os.Stat("/proc/swaps"); err == nil {
-				settings = append(settings, setting{dir, "memory.swap.max", "0"})
-			}
-			settings = append(settings, setting{dir, "memory.max", decimal(limits.MemoryMiB << 20)})
-		}
+	hasMemory := slices.Contains(u.controllers, "memory")
+	if hasMemory {
+		enable = append(enable, "+memory")
 	}
 	if slices.Contains(u.controllers, "pids") {
 		if enable = append(enable, "+pids"); limits.Processes > 0 {
@@ -100,20 +107,23 @@ func (u *unified) limit(dir string, limits Limits) error {
 	if err := apply(setting{u.dir(""), "cgroup.subtree_control", list}); err != nil {
 		return fmt.Errorf("enable the controllers %s: %w", list, err)
 	}
-	return apply(settings...)
+	if err := apply(settings...); err != nil || !hasMemory || limits.MemoryMiB == 0 {
+		return err
+	}
+	return job.LimitMemory(limits.MemoryMiB)
 }
 
-// drop and names cover all roots, because jobs outlive the change from one to the other.
-func (u *unified) drop(name string) (err error) {
+// find and names cover all roots, because jobs outlive the change from one to the other.
+func (u *unified) find(name string) (jobs []cgroupfs.Job) {
 	for _, root := range u.roots() {
-		err = cmp.Or(removeTree(filepath.Join(root, unifiedParent, name)), err)
+		jobs = append(jobs, cgroupfs.JobAt(map[string]string{"": filepath.Join(root, unifiedParent, name)}))
 	}
-	return err
+	return jobs
 }
 
 func (u *unified) names() (names []string, _ error) {
 	for _, root := range u.roots() {
-		found, err := children(filepath.Join(root, unifiedParent))
+		found, err := cgroupfs.Children(filepath.Join(root, unifiedParent))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -123,43 +133,8 @@ func (u *unified) names() (names []string, _ error) {
 }
 
 // close removes the group of all jobs from the mount, once a delegated one has replaced it.
-func (u *unified) close() error {
+func (u *unified) close() {
 	if u.root != u.mount {
 		_ = unix.Rmdir(filepath.Join(u.mount, unifiedParent)) // fails while it has jobs
 	}
-	return nil
 }
-
-type unifiedGroup struct{ mount, dir string }
-
-// start has the kernel put the process into the group as it makes it (clone3).
-func (g *unifiedGroup) start(attr *syscall.SysProcAttr, fork func() error) error {
-	if !canCloneInto() {
-		return g.forkInside(fork)
-	}
-	fd, err := unix.Open(g.dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return fmt.Errorf("cgroup: %w", &os.PathError{Op: "open", Path: g.dir, Err: err})
-	}
-	defer unix.Close(fd)
-	attr.UseCgroupFD, attr.CgroupFD = true, fd
-	return fork()
-}
-
-func (g *unifiedGroup) add(pid int) error { return writeNumber(g.dir, "cgroup.procs", uint64(pid)) }
-
-func (g *unifiedGroup) procsFile() string { return filepath.Join(g.dir, "cgroup.procs") }
-
-func (g *unifiedGroup) setCPUs(list string) error {
-	path := filepath.Join(g.dir, "cpuset.cpus")
-	if _, err := os.Stat(path); err != nil {
-		return nil // no cpuset controller
-	}
-	return os.WriteFile(path, []byte(list), 0)
-}
-
-func (g *unifiedGroup) outOfMemory() bool { return figure(g.dir, "memory.events", "oom_kill ") > 0 }
-
-func (g *unifiedGroup) memory() uint64 { return figure(g.dir, "memory.stat", "anon ") }
-
-func (g *unifiedGroup) remove() error { return removeTree(g.dir) }

@@ -23,7 +23,7 @@ func TestUnifiedWritesTheLimitsOfItsControllers(t *testing.T) {
 		{all, Limits{}, "+cpu +memory +pids", nil},
 		{[]string{"pids"}, limits, "+pids", map[string]string{"pids.max": "9"}},
 		{all, limits, "+cpu +cpuset +memory +pids", map[string]string{
-			"cpuset.cpus": "0-3,8", "memory.max": "5242880000", "memory.swap.max": "0", "pids.max": "9",
+			"cpuset.cpus": "0-3,8", "memory.max": "5242880000", "pids.max": "9", "cgroup.subtree_control": "+memory",
 		}},
 	} {
 		mount := t.TempDir()
@@ -35,9 +35,6 @@ func TestUnifiedWritesTheLimitsOfItsControllers(t *testing.T) {
 		writeFile(t, filepath.Join(mount, "cgroup.controllers"), want["cgroup.controllers"])
 		for name, value := range c.files {
 			want["rowel/job/"+name] = value
-		}
-		if _, err := os.Stat("/proc/swaps"); err != nil {
-			delete(want, "rowel/job/memory.swap.max")
 		}
 		if _, err := (&unified{mount: mount}).create("job", c.limits); err != nil {
 			t.Fatal(err)
@@ -64,7 +61,7 @@ func TestUnifiedReportsOnlyKillsAsOutOfMemory(t *testing.T) {
 	}
 	for kills, want := range map[string]bool{"0": false, "2": true} {
 		writeFile(t, filepath.Join(u.mount, "rowel/job/memory.events"), "max 7\noom 3\noom_kill "+kills+"\noom_group_kill 0\n")
-		if g.outOfMemory() != want {
+		if (&Group{g}).OutOfMemory() != want {
 			t.Errorf("%s kills: out of memory is not %v", kills, want)
 		}
 	}
@@ -85,7 +82,7 @@ func TestUnifiedPrefersTheDelegatedCgroupAndSweepsBoth(t *testing.T) {
 	writeFile(t, filepath.Join(mount, "cgroup.controllers"), "memory pids")
 	writeFile(t, filepath.Join(delegated, "cgroup.controllers"), "pids")
 	g, err := h.Create("new", Limits{})
-	if err != nil || g.ProcsFile() != filepath.Join(delegated, "rowel/new/cgroup.procs") {
+	if err != nil || g.ProcsFile() != filepath.Join(delegated, "rowel/new/main/cgroup.procs") {
 		t.Fatalf("got %+v, %v", g, err)
 	}
 	if enabled, err := os.ReadFile(filepath.Join(delegated, "cgroup.subtree_control")); string(enabled) != "+pids" {

@@ -21,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/container/internal/imagestore"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/stepgroup"
 	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
@@ -102,6 +103,7 @@ func keep(dir string) error {
 
 func newKeeper(dir string) (*keeper, *net.UnixListener, error) {
 	procfs.CloseOnExec()
+	stepgroup.LeaveStep() // a container can outlast the step that has started it
 	unix.Umask(0o022)
 	_, err := unix.Setsid()
 	if err = errors.Join(err, os.WriteFile("/proc/self/comm", []byte(containerlink.KeeperName), 0)); err != nil {

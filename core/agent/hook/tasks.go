@@ -1,20 +1,22 @@
 package hook
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
-	"syscall"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/agent/internal/ulimit"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 )
 
@@ -114,22 +116,57 @@ func (t Tasks) run(moment, path string, environment []string, directory string) 
 	}
 	output := os.NewFile(uintptr(fd), "output")
 	defer output.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), t.Timeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, path)
-	cmd.Dir, cmd.Env = directory, append(t.Environment(environment), Moment(moment)...)
-	cmd.Stdout, cmd.Stderr = output, output
-	err = cmd.Run()
-	if ctx.Err() != nil {
-		return "", fmt.Errorf("timed out after %v", t.Timeout)
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		return "", err
 	}
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
+	defer null.Close()
+	status, err := runWithin(t.Timeout, &spawn.Command{
+		Args: []string{path}, Env: withoutRepeats(append(t.Environment(environment), Moment(moment)...)), Dir: directory,
+		Files: []*os.File{null, output, output}, OnlyFiles: true, Attached: true,
+	})
+	if err != nil {
 		return "", err
 	}
 	text, err := io.ReadAll(io.NewSectionReader(output, 0, MaxOutput))
 	if err != nil {
 		return "", fmt.Errorf("read output: %w", err)
 	}
-	return string(text), Verdict(unix.WaitStatus(cmd.ProcessState.Sys().(syscall.WaitStatus)), string(text))
+	return string(text), Verdict(status, string(text))
+}
+
+// withoutRepeats keeps the last value of each variable.
+func withoutRepeats(environment []string) []string {
+	slices.Reverse(environment)
+	return jobenv.Merge(environment)
+}
+
+// runWithin runs a program, which it finds in this process's PATH. It gives up on one whose start hangs too.
+func runWithin(limit time.Duration, c *spawn.Command) (unix.WaitStatus, error) {
+	var calls userfs.Calls
+	c.PID = new(int32)
+	status, err := userfs.Get(calls.Within(max(limit, 1)), c.Args[0], func() (status unix.WaitStatus, err error) {
+		runtime.LockOSThread() // the child dies with this thread
+		defer runtime.UnlockOSThread()
+		c.Path = c.Args[0]
+		if !strings.Contains(c.Path, "/") {
+			if c.Path, err = exec.LookPath(c.Path); err != nil {
+				return 0, err
+			}
+		}
+		pid, err := spawn.Start(c)
+		if err != nil {
+			return 0, err
+		}
+		for err = unix.EINTR; err == unix.EINTR; {
+			_, err = unix.Wait4(pid, &status, 0, nil)
+		}
+		atomic.StoreInt32(c.PID, 0)
+		return status, err
+	})
+	if errors.As(err, new(*userfs.HangError)) {
+		c.Kill()
+		return 0, fmt.Errorf("timed out after %v", limit)
+	}
+	return status, err
 }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protodelim"
 	"google.golang.org/protobuf/proto"
@@ -35,6 +36,7 @@ type Client struct {
 	hello   *wire.ShimHello
 
 	setsTimeLimit bool
+	retires       bool // see Reusable
 
 	sending sync.Mutex // one message at a time goes out
 }
@@ -72,7 +74,7 @@ func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("connect to shim %s: %w", name, err), os.Remove(filepath.Join(s.ShimDir(), name)))
 	}
-	if err := withSlack(shimSlack, cmd.Start); err != nil {
+	if err := withShimSlack(cmd.Start); err != nil {
 		return nil, errors.Join(fmt.Errorf("start a shim: %w", err), conn.Close(), os.Remove(filepath.Join(s.ShimDir(), name)))
 	}
 	c, err := handshake(s, name, conn)
@@ -223,19 +225,37 @@ func (c *Client) Follow(each func(*wire.ShimNews)) (core.JobReport, error) {
 			return core.JobReport{}, fmt.Errorf("connection to the shim lost: %w", err)
 		}
 		if ended := news.GetEnded(); ended != nil {
+			c.retires = news.GetRetires() || ended.GetDrain() != ""
 			return wire.ToReport(ended)
 		}
 		each(news)
 	}
 }
 
-// Dismiss ends a shim that owns no job, or takes note that it is dead.
+// Reusable reports whether the shim may get another job after the one that has ended. It may not with processes that it
+// could not kill, or with a call that hangs.
+func (c *Client) Reusable() bool { return !c.retires }
+
+// Dismiss ends a shim that owns no job, or takes note that it is dead. It waits only briefly for the exit.
 func (c *Client) Dismiss() {
-	_ = c.conn.Close()
-	if c.process != nil {
-		_, _ = c.process.Wait()
+	select {
+	case <-c.Abandon():
+	case <-time.After(killTimeout):
 	}
-	_ = c.spool.DropShim(c.name) // it has done so, if it could
+}
+
+// Abandon is Dismiss without the wait. The channel is closed when the shim has exited, or at once for another agent's.
+func (c *Client) Abandon() <-chan struct{} {
+	_ = c.conn.Close()
+	_ = c.spool.DropShim(c.name) // the shim may have done so
+	exited := make(chan struct{})
+	go func() {
+		defer close(exited)
+		if c.process != nil {
+			_, _ = c.process.Wait()
+		}
+	}()
+	return exited
 }
 
 // Leave goes away from a shim whose job runs on. It may be called from any goroutine and

@@ -6,6 +6,9 @@
 // for the next job, because starting a binary of this size takes longer than many jobs run. A shim whose
 // agent is gone exits with its job.
 //
-// The shim tracks every process of the job: it adopts orphans, even after setsid or a double fork, and kills
-// any that outlive the job.
+// The job is its cgroup: the shim signals and measures the processes in that, and kills any that outlive the job. Without
+// cgroups it walks its descendants, and adopts orphans for that, even after setsid or a double fork.
+//
+// Each call on a user's path goes through package userfs, and holds no lock. A shim that has abandoned one reports its job,
+// and gets no other.
 package shim

@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 )
-
-// statTimeout bounds how long a hanging file system can delay the end of a job.
-const statTimeout = time.Second
 
 // failureNotes collects the facts of an attempt's core.Failure.
 type failureNotes struct {
@@ -20,17 +18,23 @@ type failureNotes struct {
 	measuring chan struct{} // closed when failure has its output offset; nil: it needs none
 }
 
-// outputStat describes one of the job's output files.
+// outputStat describes one of the job's output files, or gives up soon.
 type outputStat func() (fs.FileInfo, error)
 
 // watchOutput gives the notes the output files of a job that is about to start.
 func (j *job) watchOutput(c command) {
 	stdout, stderr := outputFiles(j.spool, j.info, j.node)
 	statOf := func(file outputFile, open *os.File) outputStat {
+		stat := open.Stat
 		if file.spool { // the job has a pipe
-			return func() (fs.FileInfo, error) { return os.Stat(file.path) }
+			stat = func() (fs.FileInfo, error) { return os.Stat(file.path) }
 		}
-		return open.Stat
+		return func() (fs.FileInfo, error) {
+			if hanging := j.calls.Abandoned(); len(hanging) > 0 { // each failed step would add another
+				return nil, &userfs.HangError{Path: hanging[0]}
+			}
+			return userfs.Get(j.briefly(), file.path, stat)
+		}
 	}
 	j.failure.mu.Lock()
 	defer j.failure.mu.Unlock()
@@ -63,24 +67,16 @@ func (n *failureNotes) noteSilence() {
 	n.mu.Lock()
 	streams := n.streams
 	n.mu.Unlock()
-	written := make(chan time.Time, 1)
-	go func() {
-		var last time.Time
-		for _, stat := range streams {
-			if info, err := stat(); err == nil && info.Mode().IsRegular() && info.ModTime().After(last) {
-				last = info.ModTime()
-			}
+	var last time.Time
+	for _, stat := range streams {
+		if info, err := stat(); err == nil && info.Mode().IsRegular() && info.ModTime().After(last) {
+			last = info.ModTime()
 		}
-		written <- last
-	}()
-	select {
-	case last := <-written:
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		if !last.IsZero() {
-			n.failure.Silence = max(time.Since(last).Truncate(time.Millisecond), time.Millisecond)
-		}
-	case <-time.After(statTimeout):
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !last.IsZero() {
+		n.failure.Silence = max(time.Since(last).Truncate(time.Millisecond), time.Millisecond)
 	}
 }
 
@@ -103,10 +99,7 @@ func (n *failureNotes) final(state core.JobState) *core.Failure {
 	measuring := n.measuring
 	n.mu.Unlock()
 	if measuring != nil {
-		select {
-		case <-measuring:
-		case <-time.After(statTimeout):
-		}
+		<-measuring
 	}
 	return n.current()
 }

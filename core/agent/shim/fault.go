@@ -6,10 +6,13 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
 // nodeError marks a launch error that no request can cause and that other jobs would meet too.
@@ -33,6 +36,11 @@ func NodeFault(node string, err error) core.JobReport {
 // launchFailure returns the report of an attempt that did not start. An error that is not marked as the
 // node's is the job's, so that a user's mistake cannot drain nodes.
 func (j *job) launchFailure(err error) core.JobReport {
+	if hang, hangs := errors.AsType[*userfs.HangError](err); hangs && chans.Closed(j.stopping) {
+		report := *j.stopped // nothing changes it any more
+		report.Message = strings.TrimPrefix(report.Message+"; ", "; ") + "its launch was still waiting for " + hang.Path
+		return report
+	}
 	if errors.As(err, new(nodeError)) {
 		report := NodeFault(j.node, err)
 		report.UnknownUser = errors.As(err, new(lookupError))
@@ -47,13 +55,18 @@ func (j *job) launchFailure(err error) core.JobReport {
 // blameStart finds out whether the node is why a command did not start. The error alone does not tell:
 // the job's own limits or interpreter cause the same ones. The job's limits must be undone by now.
 func (j *job) blameStart(c command, err error) error {
+	if errors.As(err, new(*userfs.HangError)) {
+		return err
+	}
 	var mount unix.Statfs_t
 	if len(j.payload.Script) > 0 && unix.Statfs(filepath.Dir(c.path), &mount) == nil && mount.Flags&unix.ST_NOEXEC != 0 {
 		return nodeError{fmt.Errorf("%w: the spool is mounted noexec", err)}
 	}
 	// This start gets as far as exec, and fails there, if the node can fork into the cgroup.
 	c.path, c.argv, c.environment, c.directory, c.credential = os.DevNull+"/probe", []string{"probe"}, nil, "/", nil
-	if _, _, probed := j.processes.start(c); probed != nil && !errors.Is(probed, unix.ENOTDIR) {
+	probe := c.toSpawn()
+	probe.Files = nil
+	if _, probed := j.members.tree.start(probe); probed != nil && !errors.Is(probed, unix.ENOTDIR) {
 		return nodeError{fmt.Errorf("cannot start processes: %w", bareError(probed))}
 	}
 	return err

@@ -1,19 +1,21 @@
 package shim
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 	"github.com/rowelhq/rowel/core/internal/localsock"
@@ -32,13 +34,26 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 	}()
 	c.path, c.argv = path, []string{path}
 	c.environment = append(slices.Clip(c.environment), hook.Moment(moment)...)
-	return j.capture(c, j.order.GetHooks().GetTimeout().AsDuration(), hook.MaxOutput)
+	limit := j.order.GetHooks().GetTimeout().AsDuration()
+	start, run := j.calls.Within(limit), j.calls.Within(limit)
+	if c.directory != "/" || moment == hook.TaskProlog { // it starts in the job's directory
+		start = j.untilStopped().Within(limit)
+	}
+	if moment == hook.TaskProlog {
+		run = start
+	}
+	output, err = j.capture(c, start, run, hook.MaxOutput)
+	if errors.As(err, new(*userfs.HangError)) && !(moment == hook.TaskProlog && chans.Closed(j.stopping)) {
+		return "", fmt.Errorf("timed out after %v", limit)
+	}
+	return output, err
 }
 
 func hookName(moment string) string { return strings.Split(moment, "_")[0] }
 
-// capture runs a command before or after the job's own processes, and returns up to most bytes of its output.
-func (j *job) capture(c command, limit time.Duration, most int64) (output string, err error) {
+// capture runs a command before or after the job's own processes, and returns up to most bytes of its output. If its start or
+// its run is abandoned, it is killed.
+func (j *job) capture(c command, start, run userfs.Scope, most int64) (output string, err error) {
 	if c.stdin, err = os.Open(os.DevNull); err != nil {
 		return "", err
 	}
@@ -51,16 +66,17 @@ func (j *job) capture(c command, limit time.Duration, most int64) (output string
 	c.stdout = os.NewFile(uintptr(fd), "output")
 	defer c.stdout.Close()
 	c.stderr = c.stdout
-	_, ended, err := j.processes.start(c)
+	tree := j.members.tree
+	started, err := userfs.Get(start, c.pathAtStart(), func() (child, error) { return tree.start(c.toSpawn()) })
+	var status unix.WaitStatus
+	if err == nil {
+		status, err = userfs.Get(run, c.path, func() (unix.WaitStatus, error) { return <-started.ended, nil })
+	}
+	if errors.As(err, new(*userfs.HangError)) {
+		j.members.kill(killTimeout)
+	}
 	if err != nil {
 		return "", bareError(err)
-	}
-	var status unix.WaitStatus
-	select {
-	case status = <-ended:
-	case <-time.After(limit):
-		j.processes.kill(killTimeout)
-		return "", fmt.Errorf("timed out after %v", limit)
 	}
 	text, err := io.ReadAll(io.NewSectionReader(c.stdout, 0, most))
 	if err != nil {
@@ -157,8 +173,9 @@ func (j *job) runEpilog(report *core.JobReport) {
 	}
 	// As in Slurm, the status is 0 for a job that is ended before its script has exited.
 	err := j.runNodeHooks(hook.Epilog, list, jobenv.Exit(exit.GetStatus(), exit.GetDerivedStatus()))
-	if err != nil && report.Drain == "" {
+	if err != nil && (report.Drain == "" || report.Survivors) { // this drain does not end by itself
 		report.Drain = err.Error()
+		report.Survivors = false
 	}
 }
 
@@ -199,7 +216,7 @@ func (j *job) runTaskProlog(c *command) error {
 	}
 	var printed string
 	c.environment, printed = hook.Amend(c.environment, said)
-	if _, err := c.stdout.WriteString(printed); err != nil {
+	if err := writeText(j.untilStopped(), c.stdout, printed); err != nil {
 		return fmt.Errorf("task prolog output: %w", err)
 	}
 	return nil

@@ -25,7 +25,7 @@ func TestJobEndsForWhatBecomesOfItsSpool(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			j := &job{order: &wire.RunJob{MaxOutput: 1 << 20}, attempt: spool.Attempt{Job: 1, Number: 1}, spool: s}
+			j := &job{order: &wire.RunJob{MaxOutput: 1 << 20}, attempt: spool.Attempt{Job: 1, Number: 1}, spool: s, stopping: make(chan struct{})}
 			record, err := s.Begin(j.attempt)
 			if err != nil {
 				t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
@@ -37,18 +37,21 @@ func loginTimeout(submitted []string, strict bool) (time.Duration, bool) {
 
 // submittedEnvironment returns the job's variables on top of its user's login environment, if it asks for that. After an
 // error the result is still usable: it lacks only the login's variables.
-func (j *job) submittedEnvironment(acc account, group *cgroup.Group) ([]string, error) {
+func (j *job) submittedEnvironment(acc account) ([]string, error) {
 	timeout, wanted := loginTimeout(j.payload.Environment, j.order.GetLaunch().GetSlurm().GetStrict())
 	if !wanted {
 		return j.payload.Environment, nil
 	}
 	submitted := environ.Without(j.payload.Environment, loginVariable)
-	marker := rand.Text()
+	marker, scope := rand.Text(), j.untilStopped().Within(timeout)
 	output, err := j.capture(command{
 		path: "/bin/sh", argv: []string{"sh", "-c", loginScript, "sh", number(uint64(j.info.Spec.UID)), marker},
 		environment: []string{"HOME=" + acc.home, "USER=" + acc.name, "LOGNAME=" + acc.name, "PATH=" + defaultPath},
-		directory:   "/", credential: acc.credential, group: group,
-	}, timeout, core.MaxPayloadBytes)
+		directory:   "/", credential: acc.credential, cgroups: j.members.cgroups(),
+	}, scope, scope, core.MaxPayloadBytes)
+	if errors.As(err, new(*userfs.HangError)) {
+		err = fmt.Errorf("timed out after %v", timeout)
+	}
 	if parts := strings.Split(output, marker); len(parts) >= 3 {
 		return underlay(submitted, strings.Split(parts[len(parts)-2], "\x00")), nil
 	}

@@ -3,45 +3,47 @@ package shim
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
+// ErrSurvivors is in the chain of ClearLost's error if it has left processes.
+var ErrSurvivors = errors.New("processes survived SIGKILL")
+
 // ClearLost kills every process of attempts whose shim is dead, and removes their files and cgroups, and those of dead
-// shims without a job. Its error names what is left.
+// shims without a job. Its error names what is left. It can hang on a user's file system: see ClearLostInHelper.
 func ClearLost(s *spool.Spool, tmpDir string, lost map[spool.Attempt]spool.Record) error {
-	stuck := 0
 	for attempt := range lost {
-		stuck += adopt.Load(s, attempt, BootID()).Kill(killTimeout)
+		adopt.Load(s, attempt, BootID()).Kill(killTimeout) // their cgroup or their mark finds those that are left
 	}
-	if stuck = max(stuck, killLost(s, lost)); stuck > 0 { // what they had is in use
-		return fmt.Errorf("%d processes survived SIGKILL", stuck)
+	if err := sweepCgroups(s); err != nil { // what they had is in use
+		return fmt.Errorf("%w: %w", ErrSurvivors, err)
+	}
+	if survivors := killLost(s, lost); len(survivors) > 0 { // those of hooks, and of jobs without a cgroup
+		first := slices.Collect(maps.Keys(lost))[0]
+		return errors.Join(ErrSurvivors, writeSurvivors(s, first, survivors))
 	}
 	var problems []error
 	for attempt := range lost {
 		problems = append(problems, removeLostTmpDirs(s, tmpDir, attempt), removePrivateDirs(s, attempt), adopt.Drop(s, attempt))
 	}
-	if host, err := cgroup.Open(s.Dir()); err == nil {
-		living, err := s.Shims()
-		problems = append(problems, err, host.Sweep(func(shim string) bool { return slices.Contains(living, shim) }))
-	}
 	return errors.Join(problems...)
 }
 
 // killLost kills the sessions whose leader is still the one on record, and whatever
-// carries a record's mark in its environment. It returns how many survived SIGKILL.
-func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
+// carries a record's mark in its environment. It returns those that survived SIGKILL.
+func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (survivors []procfs.Stat) {
 	if len(lost) == 0 {
-		return 0
+		return nil
 	}
 	marks := map[string]bool{}
 	leaders := map[int]spool.Process{}
@@ -56,7 +58,7 @@ func killLost(s *spool.Spool, lost map[spool.Attempt]spool.Record) (stuck int) {
 	for {
 		left := leftOf(leaders, marks)
 		if len(left) == 0 || time.Now().After(late) {
-			return len(left)
+			return left
 		}
 		for _, process := range left {
 			procfs.Signal(process, unix.SIGKILL)

@@ -47,8 +47,8 @@ func TestKillLostFindsSessionsAndMarks(t *testing.T) {
 		first:  {Process: &spool.Process{PID: onRecord.PID, Start: onRecord.Start, Boot: BootID()}},
 		second: {}, // killed before it could note its process
 	}
-	if stuck := killLost(s, lost); stuck != 0 {
-		t.Errorf("%d processes are left", stuck)
+	if survivors := killLost(s, lost); len(survivors) != 0 {
+		t.Errorf("these processes are left: %v", survivors)
 	}
 	if alive(onRecord.PID) || alive(marked.PID) {
 		t.Error("a process outlived its job")

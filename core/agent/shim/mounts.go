@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/wire"
@@ -34,19 +35,15 @@ func planMounts(mounts *wire.Mounts, id core.JobID) mountns.Plan {
 		Store: filepath.Join(mounts.GetBaseDir(), fmt.Sprintf("rowel-private-%d-%s", id, rand.Text()[:tmpNameBytes])),
 	}
 	if mounts.GetImexChannels() > 1 {
-		plan.IMEXMajor, plan.IMEXChannel = mounts.GetImexMajor(), imexChannel(id, mounts.GetImexChannels())
+		plan.IMEXMajor, plan.IMEXChannel = mounts.GetImexMajor(), core.DefaultIMEXChannel(id, mounts.GetImexChannels())
 	}
 	return plan
-}
-
-// imexChannel returns a job's channel, which every node derives alike. Channel 0 is left to programs outside jobs.
-func imexChannel(id core.JobID, channels uint32) uint32 {
-	return 1 + uint32((uint64(id)-1)%uint64(channels-1))
 }
 
 // makeMounts gives the job its mount namespace. After an error too, the caller must call removeMounts.
 func (j *job) makeMounts(tmp string, acc account) error {
 	plan := planMounts(j.order.GetMounts(), j.leaderID())
+	plan.IMEXChannel = cmp.Or(j.info.PlacedBy().IMEXChannel, plan.IMEXChannel)
 	if parent, err := filepath.EvalSymlinks(filepath.Dir(tmp)); err == nil { // as where /var/tmp leads to /tmp
 		plan.Keep = append([]string{tmp, filepath.Join(parent, filepath.Base(tmp))}, plan.Keep...)
 	}
@@ -84,19 +81,22 @@ func (j *job) serveOutput(acc account) error {
 		return err
 	}
 	go tmpdir.ServeOutput(j.outputs, j.info.Spec.UID, func(path string, flags int, mode uint32) (*os.File, error) {
-		return openOutputAs(acc, path, flags, mode)
+		return userfs.Get(j.untilStopped(), path, func() (*os.File, error) { return openOutputAs(acc, path, flags, mode) })
 	})
 	return nil
 }
 
-func (j *job) removeMounts() error {
+func (j *job) removeMounts() {
 	if j.outputs != nil {
 		_ = j.outputs.Close()
 	}
-	if j.mounts != nil {
-		_ = j.mounts.Close() // nothing was written
-	}
-	return removePrivateDirs(j.spool, j.attempt)
+	mounts := j.mounts
+	j.cleanUp(j.order.GetMounts().GetBaseDir(), func() error {
+		if mounts != nil {
+			_ = mounts.Close() // this unmounts what the job has mounted
+		}
+		return removePrivateDirs(j.spool, j.attempt)
+	})
 }
 
 // removePrivateDirs removes the files of an attempt's private directories. Outside the job's namespace, the paths that
@@ -120,8 +120,11 @@ func (j *job) leaderID() core.JobID {
 // the private one, as in Slurm, and gets a warning.
 func (j *job) checkWorkDir(c *command, acc account) (warning string, _ error) {
 	acc.mounts = j.mounts
-	err := acc.do(func() error { return acc.checkDirectory(c.directory) })
-	if err == nil || j.mounts == nil {
+	directory := c.directory
+	err := j.untilStopped().Do(directory, func() error {
+		return acc.do(func() error { return acc.checkDirectory(directory) })
+	})
+	if err == nil || j.mounts == nil || errors.As(err, new(*userfs.HangError)) {
 		return "", err
 	}
 	private, hidden := j.mounts.Hides(c.directory)

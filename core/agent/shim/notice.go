@@ -6,11 +6,9 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/notice"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// noticeTimeout bounds how long a hanging file system or a full pipe can delay the end of a job.
-const noticeTimeout = time.Second
 
 // causeOf returns the cause of an end that the node decided by itself.
 func causeOf(report core.JobReport) wire.KillCause {
@@ -39,6 +37,7 @@ func (j *job) query(q *wire.StepQuery) *wire.StepAnswer {
 		if failure := j.failure.current(); failure != nil {
 			answer.Failure = wire.FromFailure(failure)
 		}
+		answer.ScriptMemoryBytes = j.memory.scriptPeak()
 		return answer
 	}
 	j.mu.Lock()
@@ -47,36 +46,35 @@ func (j *job) query(q *wire.StepQuery) *wire.StepAnswer {
 	if !answer.GetApplied() {
 		answer.Error = "job " + j.info.DisplayID() + " has no open output file: it is starting or ending, or has no --output"
 	}
-	writeNotice(j.notices, "rowel: error: "+q.GetNotice()+"\n")
+	j.writeNotice("rowel: error: " + q.GetNotice() + "\n")
 	return answer
 }
 
 // noteKill tells the job's user that the job is being terminated; the caller holds mu.
 func (j *job) noteKill() {
-	writeNotice(j.notices, notice.Killed("JOB "+j.attempt.Job.String(), j.node, time.Now(), j.cause))
+	j.writeNotice(notice.Killed("JOB "+j.attempt.Job.String(), j.node, time.Now(), j.cause))
 }
 
 // noteEnd is called when the job's processes are gone. It writes the last notice.
-func (j *job) noteEnd(outOfMemory bool) {
+func (j *job) noteEnd(outOfMemory string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if outOfMemory {
-		writeNotice(j.notices, notice.OutOfMemory(j.info.ID.String()+".batch", j.outOfMemory()))
+	if outOfMemory != "" {
+		j.writeNotice(notice.OutOfMemory(j.info.ID.String()+".batch", outOfMemory))
 	}
 	j.notices = nil
 }
 
-func writeNotice(to *os.File, line string) {
-	if to == nil {
-		return
+// writeNotice requires mu. After a call that hangs it writes nothing, so that notices cannot add more.
+func (j *job) writeNotice(line string) {
+	if j.notices != nil && len(j.calls.Abandoned()) == 0 {
+		_ = writeText(j.briefly(), j.notices, line) // the job's record has the reason too
 	}
-	written := make(chan struct{})
-	go func() {
-		defer close(written)
-		_, _ = to.WriteString(line) // the job's record has the reason too
-	}()
-	select {
-	case <-written:
-	case <-time.After(noticeTimeout):
-	}
+}
+
+func writeText(scope userfs.Scope, to *os.File, text string) error {
+	return scope.Do(to.Name(), func() error {
+		_, err := to.WriteString(text)
+		return err
+	})
 }

@@ -1,14 +1,17 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/wire"
@@ -46,12 +49,13 @@ func outputFiles(s *spool.Spool, job *core.Job, node string) (stdout, stderr out
 }
 
 // openInput opens what a job reads, with the rights of its account: nothing unless it names a file.
-func openInput(job *core.Job, node string, acc account) (*os.File, error) {
-	name := job.Spec.On().Input
+func (j *job) openInput(acc account) (*os.File, error) {
+	name := j.info.Spec.On().Input
 	if _, own := core.OwnDescriptor(name); own || name == "" {
 		return os.Open(os.DevNull)
 	}
-	file, err := openAs(acc, pattern.JobFile(name, job, node), unix.O_RDONLY, 0)
+	path := pattern.JobFile(name, j.info, j.node)
+	file, err := userfs.Get(j.untilStopped(), path, func() (*os.File, error) { return openAs(acc, path, unix.O_RDONLY, 0) })
 	if errors.Is(err, errOwnDescriptor) {
 		return os.Open(os.DevNull)
 	}
@@ -142,22 +146,52 @@ func (j *job) createOutput(f outputFile, acc account) (*os.File, error) {
 		defer unix.Umask(unix.Umask(mask))
 		mode = 0o666
 	}
-	file, err := openOutputAs(acc, f.path, flags, mode)
+	file, err := userfs.Get(j.untilStopped(), f.path, func() (*os.File, error) { return openOutputAs(acc, f.path, flags, mode) })
 	if errors.Is(err, errOwnDescriptor) { // by a symbolic link, so no reader could find the stream
 		return os.OpenFile(os.DevNull, os.O_WRONLY, 0)
 	}
 	return file, err
 }
 
-// fullDisk returns a sentence about the first file whose disk has no room for its user,
+// fullDisk returns a sentence about the first output file whose disk has no room for its user,
 // empty if there is none: the likely reason of a job that failed.
-func fullDisk(files ...*os.File) string {
-	for _, file := range files {
-		var disk unix.Statfs_t
-		err := unix.Fstatfs(int(file.Fd()), &disk)
+func (j *job) fullDisk(c command) string {
+	for _, file := range []*os.File{c.stdout, c.stderr} {
+		disk, err := userfs.Get(j.briefly(), file.Name(), func() (disk unix.Statfs_t, err error) {
+			err = unix.Fstatfs(int(file.Fd()), &disk)
+			return disk, err
+		})
 		if err == nil && disk.Blocks > 0 && disk.Bavail == 0 {
 			return fmt.Sprintf("no space left for the output file %s", file.Name())
 		}
 	}
 	return ""
+}
+
+// closeFiles closes those of a command's streams that are open. It returns an error in writing that a network file system
+// has kept until now. Afterwards no hook inherits them, whose exec would hang in closing them.
+func (j *job) closeFiles(c command) (lost error) {
+	for _, file := range slices.Compact([]*os.File{c.stdin, c.stdout, c.stderr}) {
+		if file == nil {
+			continue
+		}
+		release := file.Close
+		if slices.Contains(j.calls.Abandoned(), file.Name()) { // Close would leave it open until that call returns
+			release = func() error { return replaceWithNull(file) }
+		}
+		err := j.briefly().Do(file.Name(), release)
+		if file != c.stdin && !errors.As(err, new(*userfs.HangError)) {
+			lost = cmp.Or(lost, err)
+		}
+	}
+	return lost
+}
+
+func replaceWithNull(file *os.File) error {
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		return err
+	}
+	defer null.Close()
+	return unix.Dup3(int(null.Fd()), int(file.Fd()), unix.O_CLOEXEC)
 }

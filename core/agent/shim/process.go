@@ -1,7 +1,6 @@
 package shim
 
 import (
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,12 +17,11 @@ const defaultUnkillableTimeout = time.Minute
 // killTimeout is how long a cleanup waits for killed processes where that drains no node.
 const killTimeout = 2 * time.Second
 
-// process is the first process of a job with all that descends from it.
+// process is the first process of a job, with the job's others.
 type process struct {
-	processes *processTree
-	pid       int
-	start     uint64 // see procfs.Stat
-	ended     <-chan unix.WaitStatus
+	child
+	start   uint64 // see procfs.Stat
+	members members
 
 	reaped atomic.Bool // await has taken its status
 
@@ -32,16 +30,12 @@ type process struct {
 	graceOver chan struct{} // closed when it has had its time for that
 }
 
-func startProcess(f *processTree, c command) (*process, error) {
-	pid, ended, err := f.start(c)
-	if err != nil {
-		return nil, err
-	}
-	p := &process{processes: f, pid: pid, ended: ended, told: make(chan struct{}), graceOver: make(chan struct{})}
-	if stat, err := procfs.Read(pid); err == nil {
+func newProcess(first child, all members) *process {
+	p := &process{child: first, members: all, told: make(chan struct{}), graceOver: make(chan struct{})}
+	if stat, err := procfs.Read(first.pid); err == nil {
 		p.start = stat.Start
 	}
-	return p, nil
+	return p
 }
 
 // hasExited reports whether the first process is gone. Its descendants may be left.
@@ -53,36 +47,34 @@ func (p *process) terminate(grace time.Duration, spare spared) {
 	p.telling.Do(func() {
 		close(p.told)
 		time.AfterFunc(grace, func() { close(p.graceOver) })
-		if len(spare) == 0 {
-			p.processes.signal(p.pid, unix.SIGTERM)
-			p.processes.signal(p.pid, unix.SIGCONT) // a stopped process would not hear it
+		if len(spare.roots) == 0 {
+			p.members.signalAll(p.pid, unix.SIGTERM)
+			p.members.signalAll(p.pid, unix.SIGCONT) // a stopped process would not hear it
 			return
 		}
-		// One list serves both signals: while a host exits, the next would take a scan of all of /proc.
-		members := procfs.Descendants(os.Getpid())
-		spare.signalAmong(members, unix.SIGTERM)
-		spared{}.signalAmong(members, unix.SIGCONT)
+		// One list serves both signals: without a cgroup, the next would take a scan of all of /proc while a host exits.
+		all := p.members.list()
+		p.members.signal(spare.others(all), unix.SIGTERM)
+		p.members.signal(all, unix.SIGCONT)
 	})
 }
 
 // await blocks until all of the job's processes have exited, and returns the first one's status. If that exits by
 // itself, the others are killed. After terminate, they keep the rest of the kill wait: a shell dies of SIGTERM at once,
-// while its program may be writing a checkpoint. stuck counts processes that survived SIGKILL.
-func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, stuck int) {
+// while its program may be writing a checkpoint. It also returns the processes that survived SIGKILL.
+func (p *process) await(unkillable time.Duration) (status unix.WaitStatus, survivors []procfs.Stat) {
 	select {
 	case status = <-p.ended:
 		p.reaped.Store(true)
 		if chans.Closed(p.told) {
-			select {
-			case <-p.processes.gone():
-			case <-p.graceOver:
-			}
+			p.members.await(p.graceOver)
 		}
-		return status, p.processes.kill(unkillable)
+		return status, p.members.kill(unkillable)
 	case <-p.graceOver:
-		if stuck = p.processes.kill(unkillable); stuck > 0 && len(p.ended) == 0 {
-			return unix.WaitStatus(unix.SIGKILL), stuck // the first process is among them
+		survivors = p.members.kill(unkillable)
+		if len(p.ended) == 0 {
+			return unix.WaitStatus(unix.SIGKILL), survivors // the first process is among them
 		}
-		return <-p.ended, stuck
+		return <-p.ended, survivors
 	}
 }

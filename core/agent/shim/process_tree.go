@@ -1,44 +1,27 @@
 package shim
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/signal"
 	"sync"
-	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/agent/cgroup"
-	"github.com/rowelhq/rowel/core/agent/internal/mountns"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/internal/spawn"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// processTree is every process that descends from this one. The shim is a subreaper, so it adopts orphans and finds a
+// processTree starts and reaps the children of this process. The shim is a subreaper, so it adopts orphans and reaps a
 // daemon like any child.
 type processTree struct {
-	mu      sync.Mutex                   // guards all below
-	awaited map[int]chan unix.WaitStatus // the children that a goroutine waits for, by pid
-	empty   chan struct{}                // closed while there are no children
-	usage   procfs.Usage                 // of those that were reaped, since takeUsage
-}
-
-// command is a process about to be.
-type command struct {
-	path           string
-	argv           []string
-	environment    []string
-	directory      string
-	stdin          *os.File
-	stdout, stderr *os.File
-	credential     *syscall.Credential
-	group          *cgroup.Group      // nil: the one of this process
-	mounts         *mountns.Namespace // nil: those of this process
-	slack          uintptr            // of its timers, in nanoseconds; 0: the usual one
+	mu        sync.Mutex                   // guards all below
+	awaited   map[int]chan unix.WaitStatus // the children that a goroutine waits for, by pid
+	starting  int                          // calls of start in progress
+	unclaimed map[int]unix.WaitStatus      // of the children that were reaped during those calls
+	empty     chan struct{}                // closed while there are no children
+	usage     procfs.Usage                 // of those that were reaped, since takeUsage
 }
 
 // newProcessTree makes this process a subreaper. It reaps every child, so no other code may wait for one, and a process
@@ -47,8 +30,7 @@ func newProcessTree() (*processTree, error) {
 	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
 		return nil, fmt.Errorf("become child subreaper: %w", err)
 	}
-	f := &processTree{awaited: map[int]chan unix.WaitStatus{}, empty: make(chan struct{})}
-	close(f.empty)
+	f := &processTree{awaited: map[int]chan unix.WaitStatus{}, unclaimed: map[int]unix.WaitStatus{}, empty: make(chan struct{})}
 	deaths := make(chan os.Signal, 1)
 	signal.Notify(deaths, unix.SIGCHLD)
 	go func() {
@@ -59,43 +41,37 @@ func newProcessTree() (*processTree, error) {
 	return f, nil
 }
 
-// start runs a command as leader of a new session and process group. ended gives how it
-// died, once.
-func (f *processTree) start(c command) (pid int, ended <-chan unix.WaitStatus, err error) {
-	f.mu.Lock() // it must not be reaped before it is in awaited
+// child is a process that the shim has started.
+type child struct {
+	pid   int
+	ended <-chan unix.WaitStatus // gives how it died, once
+}
+
+// start runs a command as the leader of a new session. It can hang on a user's file system, and then holds no lock.
+func (f *processTree) start(c *spawn.Command) (child, error) {
+	f.mu.Lock()
+	f.starting++
+	f.mu.Unlock()
+
+	pid, err := spawn.Start(c)
+
+	f.mu.Lock()
 	defer f.mu.Unlock()
-	attributes := &os.ProcAttr{
-		Dir:   c.directory,
-		Env:   c.environment,
-		Files: []*os.File{c.stdin, c.stdout, c.stderr},
-		Sys:   &syscall.SysProcAttr{Setsid: true, Credential: c.credential},
+	status, hasEnded := f.unclaimed[pid]
+	f.starting--
+	if f.starting == 0 {
+		clear(f.unclaimed)
 	}
-	var handle *os.Process
-	fork := func() error {
-		return withSlack(cmp.Or(c.slack, usualSlack), func() (err error) {
-			handle, err = os.StartProcess(c.path, c.argv, attributes)
-			return err
-		})
-	}
-	switch {
-	case c.group == nil:
-		err = c.mounts.Do(fork)
-	case c.mounts == nil:
-		err = c.group.Start(attributes.Sys, fork)
-	default:
-		err = c.mounts.Do(func() error { return c.group.StartOnThread(attributes.Sys, fork) })
-	}
-	if handle == nil {
-		return 0, nil, err
+	if err != nil {
+		return child{}, err
 	}
 	death := make(chan unix.WaitStatus, 1)
-	f.awaited[handle.Pid] = death
-	if chans.Closed(f.empty) {
-		f.empty = make(chan struct{})
+	if hasEnded {
+		death <- status
+	} else {
+		f.awaited[pid] = death
 	}
-	pid = handle.Pid
-	_ = handle.Release()
-	return pid, death, nil
+	return child{pid: pid, ended: death}, nil
 }
 
 // reap takes all dead children from the kernel.
@@ -104,13 +80,8 @@ func (f *processTree) reap() {
 	defer f.mu.Unlock()
 	for {
 		pid, status, used, err := procfs.Reap(-1)
-		switch {
-		case err != nil: // it has no children
-			if !chans.Closed(f.empty) {
-				close(f.empty)
-			}
-			return
-		case pid == 0:
+		if pid <= 0 {
+			f.setEmpty(err != nil) // ECHILD
 			return
 		}
 		f.usage = procfs.Usage{
@@ -120,7 +91,20 @@ func (f *processTree) reap() {
 		if death := f.awaited[pid]; death != nil {
 			death <- status
 			delete(f.awaited, pid)
+		} else if f.starting > 0 {
+			f.unclaimed[pid] = status
 		}
+	}
+}
+
+// setEmpty requires mu.
+func (f *processTree) setEmpty(isEmpty bool) {
+	switch {
+	case isEmpty == chans.Closed(f.empty):
+	case isEmpty:
+		close(f.empty)
+	default:
+		f.empty = make(chan struct{})
 	}
 }
 
@@ -133,7 +117,7 @@ func (f *processTree) takeUsage() (used procfs.Usage) {
 	return used
 }
 
-// gone returns a channel that is closed once the family has no members, if it has any now.
+// gone returns a channel that is closed once this process has no children.
 func (f *processTree) gone() <-chan struct{} {
 	f.reap()
 	f.mu.Lock()
@@ -141,40 +125,9 @@ func (f *processTree) gone() <-chan struct{} {
 	return f.empty
 }
 
-// signal reaches the group of a child at one stroke, then every other descendant.
-func (f *processTree) signal(leader int, sig unix.Signal) {
+// signalGroup signals the process group of a child at one stroke, and reports whether it could.
+func (f *processTree) signalGroup(leader int, sig unix.Signal) bool {
 	f.mu.Lock()
-	if f.awaited[leader] != nil { // not reaped: its number is its own, and so is the group's
-		_ = unix.Kill(-leader, sig)
-	}
-	f.mu.Unlock()
-	for _, member := range procfs.Descendants(os.Getpid()) {
-		if member.Group != leader {
-			procfs.Signal(member, sig)
-		}
-	}
-}
-
-// kill ends every descendant, and those they start while it does, and returns how many
-// are left: processes stuck in the kernel, after it waited for them.
-func (f *processTree) kill(patience time.Duration) int {
-	late := time.After(patience)
-	backoff := retry.New(time.Millisecond, 100*time.Millisecond, retry.NoJitter)
-	for {
-		gone := f.gone()
-		if chans.Closed(gone) {
-			return 0
-		}
-		members := procfs.Descendants(os.Getpid())
-		for _, member := range members {
-			procfs.Signal(member, unix.SIGKILL)
-		}
-		select {
-		case <-gone:
-			return 0
-		case <-late:
-			return len(members)
-		case <-time.After(backoff.Next()):
-		}
-	}
+	defer f.mu.Unlock()
+	return f.awaited[leader] != nil && unix.Kill(-leader, sig) == nil // not reaped: its number is its own, and so is the group's
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -38,7 +39,8 @@ type server struct {
 	spool        *spool.Spool
 	processes    *processTree
 	syncer       *recordSyncer
-	groups       *cgroup.Host // nil until a job needs a cgroup; only the current job uses it
+	cleaning     sync.WaitGroup // see job.cleanUp
+	groups       *cgroup.Host   // nil until a job needs a cgroup; only the current job uses it
 	listener     *net.UnixListener
 	logger       hclog.Logger
 	stepMessages chan *wire.ShimNews // from the step manager to the agent
@@ -52,13 +54,17 @@ type server struct {
 }
 
 // Serve is the main function of a shim, in a process that Start has started with two arguments: the spool's directory
-// and the name of the socket in it. It returns once no agent is connected and no job is left.
+// and the name of the socket in it. It returns once no agent is connected and no job is left. It also serves the agent's helpers.
 func Serve(words []string) error {
 	if len(words) != 2 {
 		return fmt.Errorf("a shim needs a spool and a name: only an agent starts one")
 	}
+	if isHelper, err := serveHelper(spool.At(words[0]), words[1]); isHelper {
+		return err
+	}
 	s := &server{name: words[1], spool: spool.At(words[0]), logger: hclog.New(&hclog.LoggerOptions{Name: "shim", Output: os.Stderr})}
 	s.syncer = newRecordSyncer(s.syncRecord)
+	defer s.cleaning.Wait()
 	defer s.syncer.close()
 	defer s.cleanUp()
 	_ = os.WriteFile("/proc/self/comm", []byte(processName), 0) // for top; nothing depends on it
@@ -106,7 +112,7 @@ func (s *server) syncRecord(attempt spool.Attempt) {
 	}
 }
 
-// cleanUp removes the shim's cgroup and socket.
+// cleanUp removes the shim's socket, and an unused parent of cgroups.
 func (s *server) cleanUp() {
 	if s.groups != nil {
 		if err := s.groups.Close(); err != nil {
@@ -127,7 +133,7 @@ func (s *server) handleSignals() {
 		j := s.job
 		s.mu.Unlock()
 		if j != nil {
-			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "terminated by a signal to all processes on its node"})
+			j.stop(core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, Message: "terminated by a shutdown of its node, or a signal to its shim"})
 		}
 	}
 }
@@ -199,9 +205,10 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 			return err
 		}
 		j.spool = s.spool
-		j.processes = s.processes
+		j.members = members{tree: s.processes}
+		j.cleaning = &s.cleaning
 		j.logger = s.logger
-		j.group = s.createCgroup
+		j.group = func(limits cgroup.Limits) (*cgroup.Group, error) { return s.createCgroup(j.attempt, limits) }
 		j.backlog = &backlog{spool: s.spool, attempt: j.attempt, wake: s.unwritten}
 		j.exited, j.syncer = s.sendExit, s.syncer
 		s.noteBusy()
@@ -215,7 +222,7 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 		}
 		if j := s.job; j != nil && j.attempt == spool.Reported(report) {
 			j.exit.Store(kind.End.GetExit())
-			go j.stopFor(report, kind.End.GetCause()) // it looks at every process of the machine
+			go j.stopFor(report, kind.End.GetCause()) // its notice and its signals take a while
 		}
 	case *wire.ShimRequest_Suspend:
 		if j := s.job; j != nil && j.is(kind.Suspend.GetJob(), kind.Suspend.GetAttempt()) {
@@ -239,11 +246,7 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 			j.steps.Take(kind.Step, j.agent)
 		}
 	case *wire.ShimRequest_StepQuery:
-		answer := &wire.StepAnswer{Request: kind.StepQuery.GetRequest()}
-		if j := s.job; j != nil && j.steps != nil && j.is(kind.StepQuery.GetJob(), kind.StepQuery.GetAttempt()) {
-			answer = j.query(kind.StepQuery)
-		}
-		s.send(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
+		go s.answer(s.job, kind.StepQuery)
 	case *wire.ShimRequest_LostNodes:
 		if j := s.job; j != nil && j.steps != nil && j.is(kind.LostNodes.GetJob(), kind.LostNodes.GetAttempt()) {
 			j.steps.SetLostNodes(kind.LostNodes.GetLost())
@@ -256,14 +259,30 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 	return nil
 }
 
+// answer sends the answer to a query about a job, which may be nil.
+func (s *server) answer(j *job, query *wire.StepQuery) {
+	answer := &wire.StepAnswer{Request: query.GetRequest()}
+	switch {
+	case j == nil || !j.is(query.GetJob(), query.GetAttempt()):
+	case query.GetPaths():
+		answer.Waits = j.pathWaits()
+	case j.steps != nil:
+		answer = j.query(query)
+	}
+	wire.RepairText(answer)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.send(&wire.ShimNews{Kind: &wire.ShimNews_StepAnswer{StepAnswer: answer}})
+}
+
 // createCgroup creates the cgroup of the current job.
-func (s *server) createCgroup(limits cgroup.Limits) (group *cgroup.Group, err error) {
+func (s *server) createCgroup(attempt spool.Attempt, limits cgroup.Limits) (group *cgroup.Group, err error) {
 	if s.groups == nil {
 		if s.groups, err = cgroup.Open(s.spool.Dir()); err != nil {
 			return nil, err
 		}
 	}
-	return s.groups.Create(s.name, limits)
+	return s.groups.Create(cgroupName(attempt, s.name), limits)
 }
 
 func (s *server) sendExit(result core.JobReport, status *wire.JobExit) {
@@ -285,11 +304,13 @@ func (s *server) finish(report core.JobReport) {
 	}
 	s.sendBacklog(false)
 	s.syncer.schedule(s.job.attempt)
+	hasHangingCall := len(s.job.calls.Abandoned())+len(s.job.inspections.Abandoned()) > 0
+	retires := hasHangingCall || !chans.Closed(s.processes.gone())
 	s.job, s.exit = nil, nil
 	s.noteBusy()
 	if s.conn == nil {
 		_ = s.listener.Close()
 		return
 	}
-	s.send(&wire.ShimNews{Kind: &wire.ShimNews_Ended{Ended: wire.FromReport(report)}})
+	s.send(&wire.ShimNews{Kind: &wire.ShimNews_Ended{Ended: wire.FromReport(report)}, Retires: retires})
 }

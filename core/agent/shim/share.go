@@ -39,29 +39,6 @@ func (j *job) move(share *wire.Share) {
 	}
 }
 
-func (j *job) makeGroup() (_ *cgroup.Group, err error) {
-	c := &j.confinement
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	share := cmp.Or(c.moved, j.order.GetShare())
-	c.group, err = j.group(cgroup.Limits{
-		MemoryMiB:     j.memoryLimitMiB(),
-		CPUs:          cpuList(share),
-		Processes:     j.order.GetMaxProcesses(),
-		DeniedDevices: strings.Join(share.GetDeniedDevices(), ","),
-	})
-	return c.group, err
-}
-
-func (j *job) removeGroup() error {
-	c := &j.confinement
-	c.mu.Lock()
-	group := c.group
-	c.group = nil
-	c.mu.Unlock()
-	return group.Remove()
-}
-
 // memoryLimitMiB returns the job's memory limit on this node, 0 if it has none.
 func (j *job) memoryLimitMiB() uint64 {
 	return cmp.Or(j.info.ShareOf(j.node).MemoryMiB, j.order.GetShare().GetDefaultMemoryMib())

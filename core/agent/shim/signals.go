@@ -3,6 +3,7 @@ package shim
 import (
 	"crypto/rand"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,40 +17,63 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// spared lists the processes whose descendants are tasks, by PID. Tasks get their signals from srun or their host, and
-// must not get them twice. The value says whether the process itself is spared too.
-type spared map[int]bool
-
-// signalOthers signals the job's processes that are not spared.
-func (s spared) signalOthers(sig unix.Signal) { s.signalAmong(procfs.Descendants(os.Getpid()), sig) }
-
-func (s spared) signalAmong(members []procfs.Stat, sig unix.Signal) {
-	inStep := map[int]bool{}
-	for _, member := range members { // parents come first
-		itself, root := s[member.PID]
-		inStep[member.PID] = root || inStep[member.Parent]
-		if !itself && !inStep[member.Parent] {
-			procfs.Signal(member, sig)
-		}
-	}
+// spared is the processes that a signal for the job leaves out. Tasks get their signals from srun or their host, and must not
+// get them twice.
+type spared struct {
+	roots map[int]bool // whose descendants are spared, by PID; the value says whether the process itself is too
+	tasks []int        // in the cgroups of steps, which also have the tasks' orphans
 }
 
-// stepProcesses returns srun and the host, if they run here; the caller holds mu.
+// others returns the processes of a list that are not spared.
+func (s spared) others(all []procfs.Stat) []procfs.Stat {
+	below := withDescendants(all, func(p procfs.Stat) bool {
+		_, isRoot := s.roots[p.Parent]
+		return isRoot
+	})
+	for _, pid := range s.tasks {
+		below[pid] = true
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(p procfs.Stat) bool { return s.roots[p.PID] || below[p.PID] })
+}
+
+// withDescendants returns the PIDs of the matching processes of a list, and of their descendants in it.
+func withDescendants(all []procfs.Stat, matches func(procfs.Stat) bool) map[int]bool {
+	children, found := map[int][]int{}, map[int]bool{}
+	var queue []int
+	for _, p := range all {
+		children[p.Parent] = append(children[p.Parent], p.PID)
+		if matches(p) {
+			queue = append(queue, p.PID)
+		}
+	}
+	for ; len(queue) > 0; queue = queue[1:] {
+		if pid := queue[0]; !found[pid] {
+			found[pid] = true
+			queue = append(queue, children[pid]...)
+		}
+	}
+	return found
+}
+
+// stepProcesses returns the tasks, srun and the host, if they run here; the caller holds mu.
 func (j *job) stepProcesses(spareHost bool) spared {
-	roots := spared{}
+	s := spared{roots: map[int]bool{}}
 	if j.order.GetHost() {
-		roots[j.process.pid] = spareHost
+		s.roots[j.process.pid] = spareHost
 	} else if j.host.runs() {
-		roots[j.host.pid] = spareHost
+		s.roots[j.host.pid] = spareHost
+	}
+	if all := j.process.members; all.hasGroup() {
+		s.tasks = all.steps.Tasks()
 	}
 	if j.steps != nil {
 		j.steps.mu.Lock()
 		defer j.steps.mu.Unlock()
 		for _, pid := range j.steps.callers {
-			roots[pid] = true
+			s.roots[pid] = true
 		}
 	}
-	return roots
+	return s
 }
 
 // terminate begins to end the job's processes; the caller holds mu. A host passes SIGTERM on to its tasks.
@@ -67,9 +91,18 @@ func (j *job) terminate(why core.JobReport) {
 func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.process == nil {
-		return
+	switch {
+	case j.process != nil:
+		j.deliver(sig, scope)
+	case j.starting && len(j.early) < maxEarlySignals:
+		j.early = append(j.early, func() { j.deliver(sig, scope) })
 	}
+}
+
+const maxEarlySignals = 64
+
+// deliver is signal for a caller that holds mu, once the job has a process.
+func (j *job) deliver(sig unix.Signal, scope wire.SignalScope) {
 	if j.info.Spec.On().HetOffset > 0 { // it has no script, and no processes but those of steps
 		if scope != wire.SignalScope_SIGNAL_SCOPE_SCRIPT {
 			go j.signalThroughLeader(sig)
@@ -77,50 +110,52 @@ func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 		return
 	}
 	isScript, all := len(j.payload.Script) > 0, scope == wire.SignalScope_SIGNAL_SCOPE_ALL
+	targets := j.process.members.list()
+	script := j.scriptAmong(targets)
 	if isScript && scope == wire.SignalScope_SIGNAL_SCOPE_SCRIPT {
-		procfs.Signal(j.script(), sig)
+		if at := slices.IndexFunc(targets, func(p procfs.Stat) bool { return p.PID == script }); at >= 0 {
+			j.process.members.signal(targets[at:at+1], sig)
+		}
 		return
 	}
 	hasSteps := j.steps != nil && j.steps.Signal(sig)
 	switch {
 	case all && sig == unix.SIGKILL:
-		spared{}.signalOthers(sig)
 	case (all || !isScript) && hasSteps:
-		j.stepProcesses(true).withKeepers().signalOthers(sig)
+		targets = withoutKeepers(j.stepProcesses(true).others(targets))
 	case all || !isScript:
-		spared{}.withKeepers().signalOthers(sig)
+		targets = withoutKeepers(targets)
 	case !hasSteps && (j.steps == nil || !j.order.GetLaunch().GetSlurm().GetStrict()):
-		script, keepers := j.script(), spared{}.withKeepers()
-		for _, member := range procfs.Descendants(os.Getpid()) {
-			if member.PID != j.process.pid && member.PID != script.PID && !keepers[member.Session] &&
-				(member.PID != j.host.pid || !j.host.runs()) {
-				procfs.Signal(member, sig)
-			}
-		}
+		targets = slices.DeleteFunc(withoutKeepers(targets), func(p procfs.Stat) bool {
+			isHost := p.PID == j.host.pid && j.host.runs()
+			return p.PID == j.process.pid || p.PID == script || isHost
+		})
+	default:
+		return
 	}
+	j.process.members.signal(targets, sig)
 }
 
-// script returns the process of the job's script; the caller holds mu. In a container it is the first process's child.
-func (j *job) script() procfs.Stat {
-	if j.contained() {
-		if below := procfs.Descendants(j.process.pid); len(below) > 0 {
-			return below[0]
-		}
+// scriptAmong returns the PID of the job's script; the caller holds mu. In a container it is the first process's child.
+func (j *job) scriptAmong(all []procfs.Stat) int {
+	at := slices.IndexFunc(all, func(p procfs.Stat) bool { return p.Parent == j.process.pid })
+	if at >= 0 && j.contained() {
+		return all[at].PID
 	}
-	return procfs.Stat{PID: j.process.pid, Start: j.process.start}
+	return j.process.pid
 }
 
-// withKeepers also spares the processes that hold the job's containers. Only the job's end concerns them.
-func (s spared) withKeepers() spared {
-	for _, member := range procfs.Descendants(os.Getpid()) {
-		if member.Session != member.PID || member.Parent != os.Getpid() {
-			continue
-		}
-		if name, _ := os.ReadFile("/proc/" + strconv.Itoa(member.PID) + "/comm"); string(name) == containerlink.KeeperName+"\n" {
-			s[member.PID] = true
+// withoutKeepers leaves out the processes that hold the job's containers. Only the job's end concerns them.
+func withoutKeepers(all []procfs.Stat) []procfs.Stat {
+	keepers := map[int]bool{}
+	for _, p := range all {
+		if p.Session == p.PID && p.Parent == os.Getpid() {
+			name, _ := os.ReadFile("/proc/" + strconv.Itoa(p.PID) + "/comm")
+			keepers[p.PID] = string(name) == containerlink.KeeperName+"\n"
 		}
 	}
-	return s
+	holders := withDescendants(all, func(p procfs.Stat) bool { return keepers[p.Session] })
+	return slices.DeleteFunc(slices.Clone(all), func(p procfs.Stat) bool { return holders[p.PID] })
 }
 
 // signalThroughLeader has the step manager of a heterogeneous job signal the tasks in this component. No answer can reach

@@ -1,10 +1,12 @@
 package shim
 
 import (
+	"errors"
 	"os"
 
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/internal/adopt"
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/internal/chans"
 )
@@ -17,14 +19,19 @@ func (s *server) answerSSH(request adopt.Request) (reply adopt.Reply) {
 	if j == nil || j.info.Spec.UID != request.UID || request.Op != adopt.OpList && j.attempt != request.Job.Attempt {
 		return reply
 	}
+	if request.Op == adopt.OpTrace { // outside the lock, because it reads /proc
+		j.mu.Lock()
+		sessions := j.sessions
+		j.mu.Unlock()
+		reply.Owns = adopt.Opened(request.Connection, append(procfs.Descendants(os.Getpid()), sessions.Processes()...))
+		return reply
+	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	ending := j.stopped != nil || j.finished
 	switch request.Op {
 	case adopt.OpList:
 		reply.Jobs = []adopt.Job{adopt.JobOf(j.info, ending || j.suspended)}
-	case adopt.OpTrace:
-		reply.Owns = adopt.Opened(request.Connection, append(procfs.Descendants(os.Getpid()), j.sessions.Processes()...))
 	case adopt.OpAdopt:
 		if ending || j.suspended || j.process == nil {
 			return reply
@@ -40,9 +47,7 @@ func (s *server) answerSSH(request adopt.Request) (reply adopt.Reply) {
 
 // adoptSession makes an sshd process part of the running job; the caller holds mu.
 func (j *job) adoptSession(server procfs.Stat) (err error) {
-	c, s := &j.confinement, &j.sessions
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	all, s := j.process.members, &j.sessions
 	self, err := procfs.Read(os.Getpid())
 	if err != nil {
 		return err
@@ -51,24 +56,32 @@ func (j *job) adoptSession(server procfs.Stat) (err error) {
 		return err
 	}
 	s.Shim, s.Boot, s.Mark = self, BootID(), recordVariable+"="+j.spool.RecordPath(j.attempt)
-	if c.group != nil {
-		s.Procs = c.group.ProcsFile()
+	if !all.hasGroup() {
+		return s.Add(j.spool, j.attempt, server)
 	}
-	if err := s.Add(j.spool, j.attempt, server); err != nil || c.group == nil {
+	group := all.group.Child(cgroupfs.SSHName)
+	if err := all.group.CountChildren(); err != nil {
 		return err
 	}
-	return c.group.Add(server.PID)
+	if err := group.Create(); err != nil && !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	s.Procs = group.ProcsFile()
+	if err := s.Add(j.spool, j.attempt, server); err != nil {
+		return err
+	}
+	return all.group.Admit(group, server.PID)
 }
 
-// endSessions ends the ssh sessions of a finished job, and returns how many processes survived. They share the grace
+// endSessions ends the ssh sessions of a finished job, and returns the processes that survived. They share the grace
 // period of a job that was terminated.
-func (j *job) endSessions(p *process) (stuck int) {
+func (j *job) endSessions(p *process) (survivors []procfs.Stat) {
 	if len(j.sessions.Servers) == 0 {
-		return 0
+		return nil
 	}
 	if chans.Closed(p.told) {
 		j.sessions.Wait(p.graceOver)
 	}
-	defer j.cleanUp("record of ssh sessions", func() error { return adopt.Drop(j.spool, j.attempt) })
+	defer j.cleanUp(j.spool.SSHDir(), func() error { return adopt.Drop(j.spool, j.attempt) })
 	return j.sessions.Kill(j.unkillableTimeout())
 }

@@ -12,15 +12,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/internal/tmpdir"
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
 // prepare finds out all that the job's first process needs. The command's files are open,
 // and the caller's to close, unless there is an error.
-func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, err error) {
+func (j *job) prepare(acc account, tmp string) (c command, err error) {
 	at := place{
 		node: j.node, record: j.spool.RecordPath(j.attempt), tmp: tmp, account: acc, share: j.order.GetShare(),
 		peers: j.order.GetLaunch().GetAddresses(), hooks: j.taskHooks(), limits: j.order.GetSlurm().GetPropagateLimits(),
@@ -30,10 +30,10 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	if at.components, err = launchedComponents(j.order.GetLaunch()); err != nil {
 		return c, err
 	}
-	submitted, noLogin := j.submittedEnvironment(acc, group)
+	submitted, noLogin := j.submittedEnvironment(acc)
 	c = command{
 		directory: cmp.Or(j.info.Spec.WorkDir, "/"), environment: jobEnvironment(j.info, submitted, at),
-		credential: acc.credential, group: group, mounts: j.mounts,
+		credential: acc.credential, cgroups: j.members.cgroups(), mounts: j.mounts,
 	}
 	if c.environment, err = j.steps.open(c, at); err != nil {
 		return c, nodeError{err}
@@ -51,20 +51,20 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	if err != nil {
 		return c, err
 	}
+	defer func() {
+		if err != nil {
+			_ = j.closeFiles(c) // the error says more
+		}
+	}()
 	if err := j.openFiles(&c, acc); err != nil { // on the node, so that output outlasts a private directory
 		return c, err
 	}
 	acc.mounts = j.mounts
-	defer func() {
-		if err != nil {
-			c.closeFiles()
-		}
-	}()
 	if noLogin != nil {
-		_, _ = fmt.Fprintf(c.stderr, "rowel: warning: %v\n", noLogin) // the job can run without
+		j.tell(c, fmt.Sprintf("rowel: warning: %v\n", noLogin))
 	}
 	if moved != "" {
-		_, _ = fmt.Fprintf(c.stderr, "rowel: warning: %s\n", moved)
+		j.tell(c, fmt.Sprintf("rowel: warning: %s\n", moved))
 	}
 	if err := j.runTaskProlog(&c); err != nil {
 		return c, err
@@ -72,52 +72,92 @@ func (j *job) prepare(acc account, tmp string, group *cgroup.Group) (c command, 
 	if err := j.prepareTmpDir(&c, acc); err != nil {
 		return c, err
 	}
-	return c, j.setProgram(&c, acc)
+	err = j.setProgram(&c, acc)
+	return c, err
 }
+
+// tell writes a line to the standard error of a job that has not started. It can run without.
+func (j *job) tell(c command, line string) { _ = writeText(j.untilStopped(), c.stderr, line) }
 
 // prepareTmpDir makes sure that the first process can use its TMPDIR, which the task prolog may have set or created.
 func (j *job) prepareTmpDir(c *command, acc account) error {
 	if j.order.GetHost() || j.contained() || !tmpdir.IsInherited(c.environment) {
 		return nil
 	}
-	var unusable error
-	err := acc.do(func() error {
-		c.environment, unusable = tmpdir.Prepare(c.environment, c.directory)
-		return nil
-	})
-	if unusable != nil {
-		_, _ = fmt.Fprintf(c.stderr, "rowel: error: %s: %v\n", j.node, unusable) // the job runs with /tmp
+	type prepared struct {
+		environment []string
+		unusable    error
 	}
-	return err
+	environment, directory := c.environment, c.directory
+	result, err := userfs.Get(j.untilStopped(), environ.Get(environment, "TMPDIR"), func() (p prepared, _ error) {
+		err := acc.do(func() error {
+			p.environment, p.unusable = tmpdir.Prepare(environment, directory)
+			return nil
+		})
+		return p, err
+	})
+	if err != nil {
+		return err
+	}
+	c.environment = result.environment
+	if result.unusable != nil {
+		j.tell(*c, fmt.Sprintf("rowel: error: %s: %v\n", j.node, result.unusable)) // the job runs with /tmp
+	}
+	return nil
 }
 
 // start forks the job's first process. It returns nil and no error if the job was told to
 // stop before there was one.
 func (j *job) start(c command) (*process, error) {
-	restore, err := applyProcessLimits(c.environment)
-	defer restore()
-	if err != nil {
-		return nil, err
-	}
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.stopped != nil {
+	starting := j.stopped == nil
+	j.starting = starting
+	j.mu.Unlock()
+	if !starting {
 		return nil, nil
 	}
 	if j.order.GetHost() {
 		c = asHost(c)
 	}
-	j.processes.takeUsage() // that of hooks is not the job's
-	p, err := startProcess(j.processes, wrapped(c, j.payload.Script))
-	if err != nil {
-		return nil, explainExec(err, c.path, j.payload.Script)
+	path := c.pathAtStart()
+	if len(j.payload.Script) == 0 && filepath.IsAbs(c.path) {
+		path = c.path
+	}
+	all, first := j.members, c.asFirstProcess(j.order.GetHost())
+	all.tree.takeUsage() // that of hooks is not the job's
+	p, err := userfs.Get(j.untilStopped(), path, func() (*process, error) {
+		started, err := all.tree.start(first)
+		if err != nil {
+			return nil, explainExec(err, c.path, j.payload.Script)
+		}
+		return newProcess(started, all), nil
+	})
+	j.takeProcess(p, c)
+	return p, err
+}
+
+// takeProcess does to the first process, unless that is nil, what was asked for during its start.
+func (j *job) takeProcess(p *process, c command) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	early := j.early
+	j.starting = false
+	j.early = nil
+	if p == nil {
+		return
 	}
 	j.process, j.notices = p, j.noticeFile(c)
+	for _, signal := range early {
+		signal()
+	}
+	if j.stopped != nil {
+		j.noteKill()
+		j.terminate(*j.stopped)
+	}
 	j.launchHost()
 	if j.suspended {
 		j.halt()
 	}
-	return p, nil
 }
 
 // checkDirectory returns why the account cannot work in a directory. The caller is within do.
@@ -158,67 +198,69 @@ func (j *job) setProgram(c *command, acc account) (err error) {
 		return nil
 	}
 	c.argv = j.payload.Argv
-	return acc.do(func() (err error) {
-		c.path, err = findProgram(c.argv[0], c.environment, c.directory)
-		return err
-	})
+	c.path, err = j.findProgram(acc, *c)
+	return err
 }
 
 // findProgram looks a command up in the job's PATH as a shell in the job's directory
 // would. A name with a slash is taken as it is.
-func findProgram(name string, environment []string, directory string) (string, error) {
+func (j *job) findProgram(acc account, c command) (string, error) {
+	name := c.argv[0]
 	if strings.Contains(name, "/") {
 		return name, nil
 	}
-	path := environ.Get(environment, "PATH")
+	path := environ.Get(c.environment, "PATH")
 	for _, dir := range filepath.SplitList(path) {
 		if !filepath.IsAbs(dir) {
-			dir = filepath.Join(directory, dir)
+			dir = filepath.Join(c.directory, dir)
 		}
 		candidate := filepath.Join(dir, name)
-		if info, err := os.Stat(candidate); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
-			return candidate, nil
+		found, err := userfs.Get(j.untilStopped(), candidate, func() (bool, error) { return acc.isProgram(candidate) })
+		if found || err != nil {
+			return candidate, err
 		}
 	}
 	return "", fmt.Errorf("command %q not found in the job's PATH %q", name, path)
 }
 
+func (a account) isProgram(path string) (is bool, _ error) {
+	err := a.do(func() error {
+		info, err := os.Stat(path)
+		is = err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0
+		return nil
+	})
+	return is, err
+}
+
 // openFiles opens the job's streams: input and output where it asks for them, no input if it
-// does not. Both outputs share one file if they have one.
+// does not. Both outputs share one file if they have one. The caller closes them, also after an error.
 func (j *job) openFiles(c *command, acc account) (err error) {
 	stdout, stderr := outputFiles(j.spool, j.info, j.node)
 	defer func() {
-		if err != nil {
-			c.stdout, c.stderr = nil, nil
-		}
 		j.noteOpened(stdout, c.stdout)
 		if stderr.path != stdout.path {
 			j.noteOpened(stderr, c.stderr)
 		}
 	}()
-	if c.stdin, err = openInput(j.info, j.node, acc); err != nil {
+	if c.stdin, err = j.openInput(acc); err != nil {
 		return fmt.Errorf("standard input: %w", err)
 	}
 	if c.stdout, err = j.createOutput(stdout, acc); err != nil {
-		return errors.Join(fmt.Errorf("output file: %w", err), c.stdin.Close())
+		return fmt.Errorf("output file: %w", err)
 	}
 	c.stderr = c.stdout
 	if stderr.path != stdout.path {
 		if c.stderr, err = j.createOutput(stderr, acc); err != nil {
-			return errors.Join(fmt.Errorf("error file: %w", err), c.stdin.Close(), c.stdout.Close())
+			return fmt.Errorf("error file: %w", err)
 		}
 	}
 	return nil
 }
 
-func (c *command) closeFiles() {
-	_, _, _ = c.stdin.Close(), c.stdout.Close(), c.stderr.Close() // nothing of ours waits to be written
-}
-
 // explainExec says in words what the bare "no such file" of an exec cannot: that it is
 // the script's interpreter that is missing.
 func explainExec(err error, path string, script []byte) error {
-	if len(script) > 0 && errors.Is(err, fs.ErrNotExist) {
+	if len(script) > 0 && errors.Is(err, fs.ErrNotExist) && errors.As(err, new(*fs.PathError)) {
 		line, _, _ := strings.Cut(string(script[:min(len(script), 200)]), "\n")
 		return fmt.Errorf("the interpreter in the script's first line %q does not exist on this node", line)
 	}

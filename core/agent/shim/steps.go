@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -55,7 +54,7 @@ func newSteps(j *job) *steps {
 	s := &steps{job: j, callers: map[*net.UnixConn]int{}}
 	s.Manager = stepmgr.New(stepmgr.Config{
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
-		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: killSessions, Record: j.recordStep,
+		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: j.killSessions, Record: j.recordStep,
 		Failed: j.failure.noteTask,
 	})
 	return s
@@ -82,7 +81,7 @@ func (s *steps) open(first command, at place) ([]string, error) {
 		at.peers, at.script, at.host = nil, false, true
 		environment := append(jobEnvironment(s.job.info, nil, at), steplink.ManagerVariable+"="+address)
 		return command{
-			directory: "/", environment: environment, credential: first.credential, group: first.group, mounts: first.mounts,
+			directory: "/", environment: environment, credential: first.credential, cgroups: first.cgroups, mounts: first.mounts,
 		}
 	}
 	go s.accept(listener)
@@ -105,15 +104,21 @@ func (s *steps) close() {
 	}
 }
 
-// killSessions kills the job's processes that are in the given sessions or descend from such a process.
-func killSessions(sessions []int32) {
+// killSessions kills the job's processes that are in the given sessions or descend from such a process. A step with a cgroup
+// names none.
+func (j *job) killSessions(sessions []int32) {
+	if len(sessions) == 0 {
+		return
+	}
 	go func() {
-		doomed := map[int]bool{}
-		for _, process := range procfs.Descendants(os.Getpid()) {
-			if doomed[process.Parent] || slices.Contains(sessions, int32(process.Session)) {
-				doomed[process.PID] = true
-				procfs.Signal(process, unix.SIGKILL)
-			}
+		j.mu.Lock()
+		p := j.process
+		j.mu.Unlock()
+		if p == nil {
+			return
 		}
+		all := p.members.list()
+		doomed := withDescendants(all, func(one procfs.Stat) bool { return slices.Contains(sessions, int32(one.Session)) })
+		p.members.signal(slices.DeleteFunc(all, func(one procfs.Stat) bool { return !doomed[one.PID] }), unix.SIGKILL)
 	}()
 }

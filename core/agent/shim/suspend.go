@@ -1,12 +1,9 @@
 package shim
 
 import (
-	"os"
-
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 )
 
@@ -40,17 +37,16 @@ func (j *job) suspend(suspended bool) {
 // to end is let run to its end.
 func (j *job) halt() {
 	if !j.suspended || j.stopped != nil {
-		j.process.processes.signal(j.process.pid, unix.SIGCONT)
+		j.process.members.signalAll(j.process.pid, unix.SIGCONT)
 		j.sessions.Signal(unix.SIGCONT)
 		return
 	}
 	known := 0
 	for range stopPasses {
-		j.process.processes.signal(j.process.pid, unix.SIGSTOP)
-		members := len(procfs.Descendants(os.Getpid())) + j.sessions.Signal(unix.SIGSTOP)
-		if members == known {
+		found := j.process.members.signalAll(j.process.pid, unix.SIGSTOP) + j.sessions.Signal(unix.SIGSTOP)
+		if found == known {
 			return
 		}
-		known = members
+		known = found
 	}
 }

@@ -31,6 +31,19 @@ func shortHash(text string) string {
 	return base32.StdEncoding.EncodeToString(sum[:10])
 }
 
+// createTmpDir frees space first if the spool, which may hold the directory, is full.
+func (j *job) createTmpDir(acc account) (dir string, err error) {
+	create := func() (err error) {
+		dir, err = makeTmpDir(j.order.GetTmpDir(), j.tmpDirName(), acc.credential)
+		return err
+	}
+	err = create()
+	if spool.IsFull(err) && j.spool.Holds(j.order.GetTmpDir()) {
+		err = j.spool.WithRoom(create)
+	}
+	return dir, err
+}
+
 // makeTmpDir makes an attempt's temporary directory, which only its user can enter. If nodes share the parent, the first
 // gets the name, and each other a random one.
 func makeTmpDir(parent, name string, owner *syscall.Credential) (string, error) {

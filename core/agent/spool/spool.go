@@ -6,6 +6,7 @@
 //	scripts/JOB.ATTEMPT  its batch script
 //	output/JOB.ATTEMPT.{out,err}  the output of jobs that have no output files
 //	opened/JOB.ATTEMPT.{out,err}  which files the others have opened
+//	survivors/JOB.ATTEMPT  its processes that survived SIGKILL
 //	usage/JOB.ATTEMPT    its CPU, memory and GPU use over time, also after its end
 //	results, results.old the latest launches and results, also after their acknowledgement
 //	tmp/                 the default location of jobs' temporary directories
@@ -59,7 +60,11 @@ func Open(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("create the spool directory: %w", err)
 	}
 	// Users pass through to their scripts and outputs but cannot list them.
-	for name, mode := range map[string]fs.FileMode{"jobs": 0o700, "links": 0o700, "records": 0o700, "scripts": 0o711, "output": 0o711, "opened": 0o700, "shims": 0o700, "ssh": 0o700, "tmp": 0o711} {
+	modes := map[string]fs.FileMode{
+		"jobs": 0o700, "links": 0o700, "records": 0o700, "opened": 0o700, "shims": 0o700, "ssh": 0o700, "survivors": 0o700,
+		"scripts": 0o711, "output": 0o711, "tmp": 0o711,
+	}
+	for name, mode := range modes {
 		path := filepath.Join(dir, name)
 		if err := os.Mkdir(path, mode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("create the spool directory: %w", err)
@@ -123,6 +128,12 @@ func (s *Spool) CommandsDir() string { return filepath.Join(s.dir, "commands") }
 
 // SSHDir returns the directory with the sockets and records for ssh logins.
 func (s *Spool) SSHDir() string { return filepath.Join(s.dir, "ssh") }
+
+// SurvivorsDir returns where the processes are noted that survived SIGKILL.
+func (s *Spool) SurvivorsDir() string { return filepath.Join(s.dir, "survivors") }
+
+// ShutdownSocket returns where the agent learns that the machine shuts down.
+func (s *Spool) ShutdownSocket() string { return filepath.Join(s.dir, "shutdown.sock") }
 
 // TmpDir returns where jobs have their temporary directories if no other place is given.
 func (s *Spool) TmpDir() string { return filepath.Join(s.dir, "tmp") }

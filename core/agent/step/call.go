@@ -104,7 +104,9 @@ func (c *Call) Run(ctx context.Context) (exitCode int, err error) {
 		return core.ExitFailure, err
 	}
 	r := newRun(c, grant, manager)
-	if err = r.start(ctx); err == nil {
+	err = r.start(ctx)
+	go r.keepTending(ctx)
+	if err == nil {
 		err = r.attend(ctx)
 	}
 	result, exitCode, err := r.finish(ctx, err)
@@ -151,15 +153,11 @@ func (c *Call) address(node string) *wire.StepMessage {
 	return &wire.StepMessage{Job: uint64(c.Job), Attempt: c.Attempt, Node: node, Caller: c.Name}
 }
 
-// tend keeps the links alive.
+// tend keeps the link to the manager alive.
 func (c *Call) tend(ctx context.Context) {
-	for now := range chans.Values(ctx, time.Tick(steplink.Beat)) {
-		manager, r := c.state()
-		if manager != nil {
+	for now := range chans.Values(ctx, time.Tick(steplink.Rest)) {
+		if manager, _ := c.state(); manager != nil {
 			manager.link.Tend(now)
-		}
-		if r != nil {
-			r.tend(now)
 		}
 	}
 }

@@ -12,10 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/hook"
 	"github.com/rowelhq/rowel/core/agent/internal/pmi"
+	"github.com/rowelhq/rowel/core/agent/internal/stepgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/x11"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/localsock"
@@ -35,12 +34,18 @@ type crew struct {
 
 	lostOutput atomic.Pointer[error]
 
+	launching
+
+	group        *stepgroup.Lease // nil: the tasks have no cgroup, and are found through /proc
+	countsMemory bool             // that cgroup does
+	exceeded     atomic.Bool      // the caller was told that the tasks have exceeded the step's memory
+
 	directory   string // of the tasks
 	limits      jobLimits
 	joules      float64 // of the job before the tasks started
 	synchronous bool    // tell is done with the data when it returns
 
-	mu         sync.Mutex // guards all below; launch holds it throughout
+	mu         sync.Mutex // guards all below, once the tasks are launched
 	tasks      []*task
 	left       int           // tasks whose end is not told
 	mpi        *pmi.Server   // nil: none
@@ -55,6 +60,7 @@ func newCrew(order *wire.StartTasks, tell func(*wire.StepBody)) *crew {
 		order: order, ranks: ranksOf(order), hooks: hook.Here(), tell: tell,
 		over: make(chan struct{}), terminated: make(chan struct{}), killed: make(chan struct{}),
 	}
+	c.unwanted = make(chan struct{})
 	c.files, c.peers = newTaskFiles(order), newPeers(tell)
 	c.files.record = os.Getenv(localsock.RecordVariable)
 	c.input = &inputFeed{tell: tell, over: c.over, readers: map[uint32]chan *piece{}}
@@ -101,83 +107,6 @@ func (c *crew) hasProlog() bool {
 	return c.hooks.Prolog != "" || c.order.GetStep().GetOptions().GetProlog() != ""
 }
 
-// launch starts all tasks or, with an error, none. Each task's end is told once.
-func (c *crew) launch() error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	_, err := c.launchLocked()
-	return err
-}
-
-// launchLocked is launch for a caller that holds mu. It returns the tasks' session IDs.
-func (c *crew) launchLocked() (sessions []int32, err error) {
-	if err = c.startTasks(); err != nil {
-		for _, t := range c.tasks {
-			t.discard()
-		}
-		c.tasks = nil
-		c.release()
-		return nil, err
-	}
-	c.left = len(c.tasks)
-	for _, t := range c.tasks {
-		sessions = append(sessions, int32(t.pid))
-		t.startPumps()
-		go c.await(t)
-	}
-	if c.order.GetStep().GetShare() != nil {
-		go c.watchUsage()
-		go c.watchJobLimits()
-	}
-	return sessions, nil
-}
-
-func (c *crew) startTasks() (err error) {
-	ranks, launch := c.localRanks(), c.order.GetStep()
-	failed := func(rank uint32, err error) error {
-		return core.Errorf(core.Invalid, "start task %d on node %s: %w", rank, c.node(), err)
-	}
-	c.limits, c.joules = readJobLimits(), jobJoules()
-	var notices []string
-	if c.directory = c.order.GetDirectory(); c.directory != "" {
-		if err := unix.Access(c.directory, unix.X_OK); err != nil && !c.strict() {
-			return failed(ranks[0], fmt.Errorf("working directory %s: %w", c.directory, err))
-		} else if err != nil {
-			notices = append(notices, fmt.Sprintf("srun: error: %s: working directory %s: %v: using /tmp instead", c.node(), c.directory, err))
-			c.directory = "/tmp"
-		}
-	}
-	environment, err := c.openDisplay(c.environment())
-	if err != nil {
-		return failed(ranks[0], err)
-	}
-	if !c.hasProlog() { // otherwise "rowel task" does it, after the prolog
-		if environment, err = PrepareTmpDir(environment, c.directory); err != nil {
-			notices = append(notices, fmt.Sprintf("srun: error: %s: %v", c.node(), err))
-		}
-	}
-	bindings := make([]bind.Task, len(ranks))
-	if launch.GetShare() != nil && !c.interactive() {
-		if bindings, err = bind.Plan(bind.WithMode(os.Environ(), c.strict()), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
-			return failed(ranks[0], err)
-		}
-		if c.mpi, err = pmi.Start(c.mpiStep(environment), c.peers); err != nil {
-			return failed(ranks[0], err)
-		}
-	}
-	for i, rank := range ranks {
-		t := &task{crew: c, rank: rank, local: i}
-		c.tasks = append(c.tasks, t)
-		if err := t.start(environment, bindings[i]); err != nil {
-			return failed(rank, err)
-		}
-	}
-	for _, notice := range notices {
-		c.tasks[0].notify(notice)
-	}
-	return nil
-}
-
 func (c *crew) mpiStep(environment []string) pmi.Step {
 	launch := c.order.GetStep()
 	step := pmi.Step{
@@ -214,6 +143,15 @@ func problemOf(rank uint32, err error) *wire.StepBody {
 func (c *crew) take(body *wire.StepBody) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.launched {
+		c.obey(body)
+	} else {
+		c.postpone(body)
+	}
+}
+
+// obey requires mu.
+func (c *crew) obey(body *wire.StepBody) {
 	if exchange := body.GetExchange(); exchange != nil && c.mpi != nil {
 		c.peers.take(exchange, c.mpi.Deliver)
 	}
@@ -242,8 +180,9 @@ func (c *crew) await(t *task) {
 	end := t.wait()
 	exited, told := time.Now(), chans.Closed(c.terminated)
 	if c.order.GetStep().GetShare() != nil && end.GetExitCode() == 128+uint32(unix.SIGKILL) && !chans.Closed(c.killed) {
-		end.OutOfMemory = c.limits.OOMKills() > c.limits.oomKills
+		end.OutOfMemory = t.hadOOMKill()
 	}
+	c.endIfOverOwnLimit()
 	end.Terminated = c.order.GetStep().GetJob() != 0 && chans.Closed(c.terminated)
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
@@ -262,8 +201,9 @@ func (c *crew) await(t *task) {
 	c.mu.Lock()
 	c.left--
 	last := c.left == 0
+	leave := !c.strict() && !chans.Closed(c.terminated) && !chans.Closed(c.killed)
 	if last {
-		if c.strict() || chans.Closed(c.terminated) {
+		if !leave {
 			c.signal(unix.SIGKILL) // what the tasks left behind
 		}
 		end.Usage = c.usage()
@@ -273,14 +213,17 @@ func (c *crew) await(t *task) {
 		for _, t := range c.tasks {
 			t.closeStreams()
 		}
-		c.release()
+		c.release(leave)
 		t.reportLostOutput(end)
 	}
 	c.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: end}})
 }
 
-// release frees what the tasks had in common.
-func (c *crew) release() {
+// release frees what the tasks had in common. Their remaining processes are killed, unless they are left to the job.
+func (c *crew) release(leave bool) {
+	if c.group != nil {
+		c.group.Close(leave)
+	}
 	if c.mpi != nil {
 		c.mpi.Close()
 	}

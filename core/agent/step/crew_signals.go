@@ -2,6 +2,7 @@ package step
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -44,10 +45,14 @@ func (c *crew) terminate() {
 	}()
 }
 
-// signal reaches each task's process group, and its descendants in other groups, once; the caller holds mu.
+// signal reaches each task's process group, and each other process of the step, once; the caller holds mu.
 func (c *crew) signal(sig unix.Signal) {
 	if sig == unix.SIGKILL && !chans.Closed(c.killed) {
 		defer close(c.killed)
+	}
+	if c.group != nil {
+		c.signalCgroup(sig)
+		return
 	}
 	var outside []procfs.Stat // found first: a process that dies loses its children
 	for _, tree := range procfs.Trees(c.livePIDs()) {
@@ -63,6 +68,18 @@ func (c *crew) signal(sig unix.Signal) {
 	for _, stat := range outside {
 		procfs.Signal(stat, sig)
 	}
+}
+
+func (c *crew) signalCgroup(sig unix.Signal) {
+	reached := map[int]bool{}
+	for _, t := range c.tasks {
+		t.signalGroup(sig)
+		reached[t.pid] = !t.groupGone
+	}
+	c.group.Signal(slices.DeleteFunc(c.group.Processes(), func(pid int) bool {
+		group, err := unix.Getpgid(pid)
+		return err == nil && reached[group]
+	}), sig)
 }
 
 // livePIDs returns the PIDs of the tasks that have not exited; the caller holds mu.

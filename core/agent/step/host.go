@@ -241,14 +241,21 @@ func (g *guest) start(order *wire.StartTasks) {
 		}
 		order.Environment = placedHere(order.GetEnvironment(), os.Environ())
 		g.crew = newCrew(order, g.tell)
-		err = g.crew.launch()
-	}
-	if err != nil {
-		g.crew = nil
-		g.link.Send(problemOf(order.GetFirst(), err))
+		g.left = order.GetCount()
+		go g.launch(g.crew)
 		return
 	}
-	g.left = order.GetCount()
+	g.link.Send(problemOf(order.GetFirst(), err))
+}
+
+// launch has a goroutine of its own, so that the host's other steps go on while it hangs.
+func (g *guest) launch(c *crew) {
+	if _, err := c.launch(); err != nil {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.crew, g.left = nil, 0
+		g.link.Send(problemOf(c.order.GetFirst(), err))
+	}
 }
 
 // checkOrder refuses an order whose numbers do not agree.

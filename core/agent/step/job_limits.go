@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A job's steps on a node share its cgroup with each other, and with the hosts and srun processes that supervise them. The
+// A job's steps on a node share its limits with each other, and with the hosts and srun processes that supervise them. The
 // step that exhausts one of its limits must end alone.
 
 // jobLimits is the job's cgroup as of the start of a step's tasks.
@@ -68,6 +68,7 @@ func (c *crew) watchJobLimits() {
 	c.limits.Watch(c.over, func() {
 		checking.Lock()
 		defer checking.Unlock()
+		c.endIfOverOwnLimit()
 		kills, refused := seen.OOMKills(), seen.RefusedForks()
 		outOfMemory, outOfProcesses := kills > seen.oomKills, refused > seen.refusedForks
 		seen.oomKills, seen.refusedForks = kills, refused
@@ -93,10 +94,10 @@ func reserveThreads() {
 
 // endIfAtFault kills the tasks and tells the caller why, if they hold most of what the job has run out of.
 func (c *crew) endIfAtFault(outOfMemory, outOfProcesses bool) (ended bool) {
-	pids, threads := c.processes()
+	memory, threads := c.holdings()
 	progress := &wire.StepProgress{}
 	// The kernel has killed the largest process. If that was another step's, this one may still hold half of the memory.
-	if limit := c.limits.memory; outOfMemory && procfs.Measure(pids).RSS > limit/4*3 && limit > 0 {
+	if limit := c.limits.memory; outOfMemory && memory > limit/4*3 && limit > 0 {
 		progress.OutOfMemory = fmt.Sprintf("the tasks on node %s exhausted the job's %d MiB of memory", c.node(), limit>>20)
 	} else if limit := c.limits.ProcessLimit(); outOfProcesses && threads > limit/2 {
 		progress.OutOfProcesses = fmt.Sprintf("the tasks on node %s exhausted the job's %d processes and threads (agent.max_processes)",
@@ -104,17 +105,17 @@ func (c *crew) endIfAtFault(outOfMemory, outOfProcesses bool) (ended bool) {
 	} else {
 		return false
 	}
-	c.mu.Lock()
-	progress.Usage = c.usage()
-	c.mu.Unlock()
-	c.tell(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: progress}})
+	c.tellProgress(progress)
 	c.kill()
 	return true
 }
 
-// processes returns those in the sessions of the tasks, which include orphans, and the number of their threads.
-func (c *crew) processes() (pids []int, threads uint64) {
-	var sessions []int
+// holdings returns the bytes of memory and the threads of the tasks. Without a cgroup, those of their sessions count.
+func (c *crew) holdings() (memory, threads uint64) {
+	if c.countsMemory {
+		return c.group.Memory().Held, c.group.Threads()
+	}
+	var sessions, pids []int
 	c.mu.Lock()
 	for _, t := range c.tasks {
 		if !t.groupGone {
@@ -127,5 +128,5 @@ func (c *crew) processes() (pids []int, threads uint64) {
 			pids, threads = append(pids, process.PID), threads+uint64(process.Threads)
 		}
 	}
-	return pids, threads
+	return procfs.Measure(pids).RSS, threads
 }

@@ -36,7 +36,9 @@ type run struct {
 	outputs []*output // of each part
 	inbox   *inbox
 
-	done chan error // why the step is over; the first value counts
+	done      chan error     // why the step is over; the first value counts
+	news      chan struct{}  // a token when tend has something to do
+	launching sync.WaitGroup // the tasks on this node
 
 	interruptedAt time.Time // of the last SIGINT; only attend uses it
 
@@ -79,7 +81,10 @@ func (m *member) sendInput(in *wire.TaskInput) {
 }
 
 func newRun(c *Call, grant *wire.StepGrant, manager *managerLink) *run {
-	r := &run{call: c, grant: grant, manager: manager, byNode: map[string]*member{}, done: make(chan error, 1), inbox: newInbox()}
+	r := &run{
+		call: c, grant: grant, manager: manager, byNode: map[string]*member{}, inbox: newInbox(),
+		done: make(chan error, 1), news: make(chan struct{}, 1),
+	}
 	for _, node := range grant.GetNodes() {
 		r.total += uint32(len(node.GetRanks()))
 	}
@@ -226,9 +231,27 @@ func (r *run) hear(from *member, body *wire.StepBody) {
 	}
 }
 
+// keepTending calls tend until ctx is done. Each wake-up disturbs the tasks, so it does that rarely unless there is news.
+func (r *run) keepTending(ctx context.Context) {
+	for busy := false; ; busy = r.tend(time.Now()) {
+		if !busy {
+			select {
+			case <-r.news:
+				busy = true // the tasks of a node often fail together, and share a line
+			case <-time.After(steplink.Rest):
+			case <-ctx.Done():
+				return
+			}
+		}
+		if busy && !retry.Sleep(ctx, steplink.Beat) {
+			return
+		}
+	}
+}
+
 // tend keeps the links alive, reports usage and failed tasks, and says once when a node stops answering.
-// A cancelled step does not wait for such a node.
-func (r *run) tend(now time.Time) {
+// A cancelled step does not wait for such a node. It reports whether it has to be called again soon.
+func (r *run) tend(now time.Time) (busy bool) {
 	timeout := killTimeout
 	if len(r.members) >= direct.FanOut { // the silent node may be one that forwards
 		timeout += direct.FailoverTime
@@ -262,6 +285,7 @@ func (r *run) tend(now time.Time) {
 			r.manager.progress(&wire.StepProgress{Usage: usageOf(r.members)})
 		}
 	}
+	return !r.killAt.IsZero() || (r.sampled && r.manager != nil)
 }
 
 // print writes a line to standard error, after the output that has arrived. It does not block.

@@ -130,6 +130,7 @@ func (r *run) noteFailure(from *member, end *wire.TaskEnd) {
 		i, r.failures = len(r.failures), append(r.failures, failure{node: from.node, how: how})
 	}
 	r.failures[i].ranks = append(r.failures[i].ranks, end.GetRank())
+	chans.Notify(r.news)
 }
 
 // reportFailures prints the queued messages; the caller holds mu.
@@ -176,6 +177,7 @@ func (r *run) cancel(signal syscall.Signal, cause string) {
 	}
 	if r.killAt.IsZero() || killAt.Before(r.killAt) {
 		r.killAt = killAt
+		chans.Notify(r.news)
 	}
 	i := slices.IndexFunc(r.members, func(m *member) bool { return m.left > 0 })
 	r.mu.Unlock()
@@ -220,6 +222,7 @@ func (r *run) progress(from *member, p *wire.StepProgress) {
 	r.mu.Lock()
 	if from.left > 0 {
 		from.usage, r.sampled = p.GetUsage(), true
+		chans.Notify(r.news)
 	}
 	if p.GetOutOfMemory() != "" {
 		r.state = wire.JobState_JOB_STATE_OUT_OF_MEMORY
@@ -277,6 +280,7 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 		r.cancel(0, "")
 		r.part(ctx)
 	}
+	r.launching.Wait()
 	r.mu.Lock()
 	for _, timer := range []*time.Timer{r.firstExit, r.afterTerm} {
 		if timer != nil {

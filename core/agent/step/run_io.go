@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"sync"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/wire"
@@ -129,11 +131,33 @@ func (o *output) close() (complete bool) {
 	if o.closed = true; o.files != nil {
 		err = cmp.Or(err, o.files.close())
 	}
+	for _, own := range []io.Writer{o.call.Stdout, o.call.Stderr} {
+		if failed := lateWriteError(own); err == nil {
+			err = failed
+		}
+	}
 	if err != nil && o.lost == nil {
 		o.lost = err
 		_, _ = fmt.Fprintf(o.call.Stderr, "srun: error: task output is lost: %v\n", err)
 	}
 	return o.lost == nil
+}
+
+// lateWriteError returns an error that a network file system reports only at a close, such as an exceeded quota. Nobody would
+// see that of the process's exit.
+func lateWriteError(stream io.Writer) error {
+	file, isFile := stream.(*os.File)
+	if !isFile {
+		return nil
+	}
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	twin, err := unix.FcntlInt(file.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return nil
+	}
+	return os.NewFile(uintptr(twin), file.Name()).Close()
 }
 
 // passInputs starts to feed the tasks that read standard input. Parts without an input of their own share srun's.

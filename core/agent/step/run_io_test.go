@@ -41,7 +41,7 @@ func TestOutputLostOnANodeFailsTheStep(t *testing.T) {
 		Argv: []string{"/bin/echo", "hello"}, Nodes: []string{"n1"}, Count: 1, Total: 1, InputRank: 1,
 		Step: &wire.StepLaunch{Options: &wire.TaskOptions{Output: "/dev/full", Label: true}},
 	}, func(body *wire.StepBody) { said <- body })
-	if err := c.launch(); err != nil {
+	if _, err := c.launch(); err != nil {
 		t.Fatal(err)
 	}
 	var told []byte

@@ -194,7 +194,6 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 		if m.node == c.Here {
 			local, m.crew = m, newCrew(order, func(body *wire.StepBody) { r.hear(m, body) })
 			m.crew.synchronous = true
-			m.crew.mu.Lock() // until its tasks exist, so that no message for them is lost
 		} else {
 			if r.manager == nil {
 				order.Step = nil // an older controller refuses it
@@ -213,17 +212,24 @@ func (r *run) launch(orders []*wire.StartTasks) error {
 			m.link.Tend(time.Now())
 		}
 	}
-	if local != nil {
-		sessions, err := local.crew.launchLocked()
-		local.crew.mu.Unlock()
-		if err != nil {
-			r.taskEnded(local, problemOf(0, err).GetEnd())
-			return nil
-		}
+	if local == nil {
+		r.passInputs()
+		return nil
+	}
+	r.launching.Go(func() { r.launchHere(local) }) // srun still takes signals and orders while that hangs
+	return nil
+}
+
+func (r *run) launchHere(local *member) {
+	sessions, err := local.crew.launch()
+	if err != nil {
+		r.taskEnded(local, problemOf(0, err).GetEnd())
+		return
+	}
+	if len(sessions) > 0 {
 		r.manager.progress(&wire.StepProgress{Sessions: sessions})
 	}
 	r.passInputs()
-	return nil
 }
 
 // name returns JOB.STEP, or the job's ID if the step has none.

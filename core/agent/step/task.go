@@ -17,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/bind"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/hook"
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/spawn"
@@ -46,6 +47,7 @@ type task struct {
 	exited    bool
 	groupGone bool // its process group's ID may be another's by now
 	used      procfs.Usage
+	memory    cgroupfs.Peak
 	gpus      spool.GPUUsage
 }
 
@@ -80,6 +82,13 @@ func (t *task) start(environment []string, binding bind.Task) error {
 		Env: t.environment, Dir: c.directory, Files: t.descriptors, Terminal: c.order.GetTerminal() != nil && t.rank == 0,
 		PIDVariables: pidVariables, CPUs: binding.CPUs, MemoryMode: binding.MemoryMode, MemoryNodes: binding.MemoryNodes,
 		Umask: c.files.umask, Limits: ulimit.Of(t.environment), OOMScore: c.limits.oomScore,
+		OnlyFiles: !c.synchronous, // srun's own tasks inherit what the script has left open
+	}
+	if c.group != nil {
+		command.Cgroups = []cgroupfs.Dir{t.cgroup()}
+	}
+	if err := c.noteCommand(command); err != nil {
+		return err
 	}
 	var err error
 	if command.Path, command.Args, err = t.program(); err != nil {
@@ -101,6 +110,18 @@ func (t *task) start(environment []string, binding bind.Task) error {
 		return execError{err, errno}
 	}
 	return err
+}
+
+// cgroup requires that the step has one.
+func (t *task) cgroup() cgroupfs.Dir { return t.crew.group.Task(t.local) }
+
+// hadOOMKill reports whether the kernel has killed one of the task's processes for lack of memory. Without a cgroup of its
+// own, any of the job's counts.
+func (t *task) hadOOMKill() bool {
+	if t.crew.countsMemory {
+		return t.cgroup().OOMKills() > 0
+	}
+	return t.crew.limits.OOMKills() > t.crew.limits.oomKills
 }
 
 // program returns what to execute: the task's command, within its container and after its prologs.
@@ -196,6 +217,9 @@ func (t *task) wait() *wire.TaskEnd {
 	t.crew.mu.Lock()
 	t.exited = true
 	t.signalGroup(0)
+	if t.crew.countsMemory {
+		used.RSS = t.memory.Final(t.cgroup(), used.RSS)
+	}
 	t.noteUsage(used)
 	t.crew.mu.Unlock()
 	if status.Signaled() {

@@ -71,7 +71,11 @@ func (t *task) openInput(pattern string) (file *os.File, err error) {
 			t.crew.input.add(t.rank, ours)
 		}
 	} else {
-		file, err = os.Open(t.crew.files.path(cmp.Or(pattern, os.DevNull), t.rank))
+		path := t.crew.files.path(cmp.Or(pattern, os.DevNull), t.rank)
+		err = t.crew.using(path, func() (err error) {
+			file, err = os.Open(path)
+			return err
+		})
 	}
 	if err == nil {
 		t.childEnds = append(t.childEnds, file)
@@ -87,7 +91,11 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 	terminal := options.GetUnbuffered() && c.strict() && !isError
 	to := t.callerSink(isError)
 	if pattern != "" {
-		file, err := c.files.create(pattern, t.rank)
+		var file *os.File
+		err := c.using(c.files.path(pattern, t.rank), func() (err error) {
+			file, err = c.files.create(pattern, t.rank)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}

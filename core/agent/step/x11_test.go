@@ -93,7 +93,7 @@ func TestClientOfAnUnreachableDisplayIsReportedAndClosed(t *testing.T) {
 	t.Setenv("DISPLAY", "nonsense")
 	stderr := make(lines, 1)
 	r := runPrintingTo(stderr)
-	c := &crew{order: &wire.StartTasks{Step: &wire.StepLaunch{X11: true}}}
+	c := &crew{order: &wire.StartTasks{Step: &wire.StepLaunch{X11: true}}, launching: launching{launched: true}}
 	m := &member{node: "n1", crew: c}
 	c.tell = func(body *wire.StepBody) { r.hear(m, body) }
 	r.forwardX11(m)

@@ -36,15 +36,18 @@ need no credential. With agent.login_only it serves only that socket.
 Stays in the foreground and logs to standard error. Jobs keep running while the controllers are unreachable or the agent
 is stopped: the next agent on the same spool directory adopts them.
 A node belongs to the first cluster that it registers with and is refused by any other. To move it, stop the agent and
-run this command once with --reset.`,
+run this command once with --reset.
+With --shutdown it ends this node's jobs as node failures, and waits for them. rowel-shutdown.service runs that while
+the machine still has its mounts and its network.`,
 			`rowel agent --config /etc/rowel/config.hcl`,
-			"0 stopped by a signal, or the node was reset", "1 --reset found running jobs",
+			"0 stopped by a signal, or the node was reset", "1 --reset found running jobs, or --shutdown left some",
 			command.ExitUsage, "69 a required resource is unavailable",
 			"73 the spool directory or the socket cannot be created or is in use", "78 invalid configuration"),
 		Flags: []cli.Flag{
 			ConfigFlag(),
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
 			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
+			&cli.BoolFlag{Name: "shutdown", Usage: "end this node's jobs before a shutdown, and exit; the agent may be running"},
 		},
 		Before: command.Args(0, 0),
 		Action: runAgent,
@@ -54,6 +57,12 @@ run this command once with --reset.`,
 func runAgent(c *cli.Context) error {
 	if c.Bool("kill-jobs") && !c.Bool("reset") {
 		return command.UsageErrorf("%s: --kill-jobs requires --reset", command.Name(c))
+	}
+	if c.Bool("reset") && c.Bool("shutdown") {
+		return command.UsageErrorf("%s: give either --reset or --shutdown", command.Name(c))
+	}
+	if c.Bool("shutdown") {
+		return endJobsForShutdown(c)
 	}
 	if c.Bool("reset") {
 		return resetAgent(c)

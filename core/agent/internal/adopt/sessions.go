@@ -117,8 +117,8 @@ func (s Sessions) Wait(late <-chan struct{}) {
 	}
 }
 
-// Kill ends the sessions, and returns how many processes have survived SIGKILL for the timeout.
-func (s Sessions) Kill(timeout time.Duration) (stuck int) {
+// Kill ends the sessions, and returns the processes that have survived SIGKILL for the timeout.
+func (s Sessions) Kill(timeout time.Duration) (survivors []procfs.Stat) {
 	s.Signal(unix.SIGKILL)
 	for began, backoff := time.Now(), newBackoff(); ; time.Sleep(backoff()) {
 		left, waited := s.Processes(), time.Since(began)
@@ -128,7 +128,7 @@ func (s Sessions) Kill(timeout time.Duration) (stuck int) {
 			}
 		}
 		if len(left) == 0 || waited > logoutTime+timeout {
-			return len(left)
+			return left
 		}
 	}
 }

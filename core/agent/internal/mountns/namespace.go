@@ -32,6 +32,14 @@ func (n *Namespace) Do(f func() error) error {
 	})
 }
 
+// File returns the namespace for setns, or nil.
+func (n *Namespace) File() *os.File {
+	if n == nil {
+		return nil
+	}
+	return n.file
+}
+
 // Close releases the namespace.
 func (n *Namespace) Close() error { return n.file.Close() }
 

@@ -15,7 +15,25 @@ type child struct {
 	pids    []*[pidDigits]byte // within the environment
 	failure uintptr            // the descriptor that gets report
 	report  [2]uint32          // the index of the call that failed, and its errno
+	pid     *int32             // see Command.PID
+
+	into   cloneArguments // for clone3; no flags: the child starts in this process's cgroup
+	opened []int          // descriptors for the calls, which the parent closes
 }
+
+// cloneArguments is the kernel's struct clone_args.
+type cloneArguments struct {
+	flags, _, _, _, exitSignal, _, _, _, _, _, cgroup uint64
+}
+
+// The parent waits in vfork for as long as the child's chdir or exec hangs. These two tell the runtime of that, so that
+// other goroutines and the garbage collector go on. The runtime keeps them linkable, for gVisor.
+
+//go:linkname entersyscall runtime.entersyscall
+func entersyscall()
+
+//go:linkname exitsyscall runtime.exitsyscall
+func exitsyscall()
 
 type call struct {
 	number, a, b, c, d uintptr
@@ -54,17 +72,36 @@ func (c *child) fork() (pid uintptr, errno syscall.Errno) {
 	return pid, errno
 }
 
-// split creates the child, which may share this stack frame until its exec. The parent therefore only returns the results.
+// split creates the child, which may share this stack until its exec. The garbage collector reads this frame meanwhile, so the
+// child leaves it at once.
 //
 //go:noinline
 //go:nosplit
 //go:norace
 func (c *child) split() (uintptr, syscall.Errno) {
-	pid, failure := clone()
-	if pid != 0 || failure != 0 {
-		return pid, syscall.Errno(failure)
+	number, a, b := uintptr(unix.SYS_CLONE), uintptr(shareFlags|unix.SIGCHLD), uintptr(0)
+	if c.into.flags != 0 {
+		number, a, b = unix.SYS_CLONE3, uintptr(unsafe.Pointer(&c.into)), unsafe.Sizeof(c.into)
 	}
-	pid, _, _ = syscall.RawSyscall6(unix.SYS_GETPID, 0, 0, 0, 0, 0, 0)
+	entersyscall()
+	pid, failure := clone(number, a, b)
+	if pid == 0 && failure == 0 {
+		c.run()
+	}
+	exitsyscall()
+	return pid, syscall.Errno(failure)
+}
+
+// run is the child, and does not return.
+//
+//go:noinline
+//go:nosplit
+//go:norace
+func (c *child) run() {
+	pid, _, _ := syscall.RawSyscall6(unix.SYS_GETPID, 0, 0, 0, 0, 0, 0)
+	if c.pid != nil {
+		*c.pid = int32(pid)
+	}
 	c.writePID(pid)
 	for i := range c.calls {
 		call := &c.calls[i]

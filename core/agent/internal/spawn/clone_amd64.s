@@ -1,10 +1,10 @@
 #include "textflag.h"
 
-#define SYS_vfork 58
-
-// func clone() (pid, errno uintptr)
-TEXT ·clone(SB),NOSPLIT|NOFRAME,$0-16
-	MOVQ	$SYS_vfork, AX
+// func clone(number, a, b uintptr) (pid, errno uintptr)
+TEXT ·clone(SB),NOSPLIT|NOFRAME,$0-40
+	MOVQ	number+0(FP), AX
+	MOVQ	a+8(FP), DI
+	MOVQ	b+16(FP), SI
 	POPQ	R12 // the child overwrites the return address on the shared stack
 	SYSCALL
 	PUSHQ	R12
@@ -14,6 +14,6 @@ TEXT ·clone(SB),NOSPLIT|NOFRAME,$0-16
 	SUBQ	AX, BX
 	XORQ	AX, AX
 done:
-	MOVQ	AX, pid+0(FP)
-	MOVQ	BX, errno+8(FP)
+	MOVQ	AX, pid+24(FP)
+	MOVQ	BX, errno+32(FP)
 	RET

@@ -2,17 +2,16 @@
 
 package spawn
 
-import (
-	"syscall"
+import "syscall"
 
-	"golang.org/x/sys/unix"
-)
+// shareFlags make a fork.
+const shareFlags = 0
 
-// clone is fork(2).
+// clone is the system call clone or clone3.
 //
 //go:nosplit
 //go:norace
-func clone() (pid, errno uintptr) {
-	pid, _, failure := syscall.RawSyscall6(unix.SYS_CLONE, uintptr(unix.SIGCHLD), 0, 0, 0, 0, 0)
+func clone(number, a, b uintptr) (pid, errno uintptr) {
+	pid, _, failure := syscall.RawSyscall6(number, a, b, 0, 0, 0, 0)
 	return pid, uintptr(failure)
 }

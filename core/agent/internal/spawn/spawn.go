@@ -1,6 +1,6 @@
-// Package spawn starts the tasks of job steps. os/exec cannot do what Slurm does between fork and exec: put the task's
-// own PID in its environment, and set its CPU affinity, memory policy, umask and resource limits. A helper program for
-// that would cost a second exec for each task.
+// Package spawn starts the processes of jobs and steps. os/exec cannot do what Slurm does between fork and exec: put the
+// process's own PID in its environment, and set its cgroup, CPU affinity, memory policy, umask and resource limits. A
+// helper program for that would cost a second exec for each task. os/exec also stops its whole process while an exec hangs.
 package spawn
 
 import (
@@ -8,16 +8,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 	"github.com/rowelhq/rowel/core/agent/internal/startlimits"
 )
 
@@ -28,6 +31,15 @@ type Command struct {
 	Dir       string     // empty: the caller's
 	Files     []*os.File // its descriptors from 0; the caller closes them
 	Terminal  bool       // descriptor 0 becomes its controlling terminal
+
+	Cgroups    []cgroupfs.Dir      // to enter before anything else: one of version 2, or one for each controller
+	Mounts     *os.File            // its mount namespace; nil: the caller's
+	Credential *syscall.Credential // nil: the caller's
+	Slack      uintptr             // of its timers, in nanoseconds; 0: the caller's, or UsualSlack in a host
+	OnlyFiles  bool                // it holds no other descriptor of the caller while its exec hangs, from Linux 5.9
+
+	// PID gets the process's ID while Start may still be waiting for its exec. Read it atomically. It may be nil.
+	PID *int32
 
 	Try        []string          // paths to execute if one exists, before Path
 	Attached   bool              // it stays in the caller's process group, and dies with the caller's thread
@@ -44,6 +56,13 @@ type Command struct {
 	OOMScore    int            // its oom_score_adj, if that is above the caller's; 0: the caller's. Requires Files
 }
 
+// Kill sends SIGKILL to the process in PID, if there is one.
+func (c *Command) Kill() {
+	if pid := atomic.LoadInt32(c.PID); pid > 0 {
+		_ = unix.Kill(int(pid), unix.SIGKILL) // it may have exited
+	}
+}
+
 // OneThread is the first variable of a step host. It is not for the tasks.
 const OneThread = "GOMAXPROCS=1"
 
@@ -58,7 +77,7 @@ const (
 const pidDigits = 11
 
 // Start forks a process and returns its PID once it has executed its program. The caller must wait for it. An error of
-// exec itself is an *os.PathError.
+// exec itself is an *os.PathError. Start can hang on a user's file system: see package userfs.
 func Start(c *Command) (pid int, err error) {
 	var pipe [2]int // the child reports a failure here; its exec closes the pipe
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
@@ -66,14 +85,20 @@ func Start(c *Command) (pid int, err error) {
 	}
 	status := os.NewFile(uintptr(pipe[0]), "exec status")
 	defer status.Close()
-	child, err := prepare(c, uintptr(pipe[1]))
+	child := &child{failure: uintptr(pipe[1]), pid: c.PID, calls: make([]call, 0, lastSignal+32), opened: []int{pipe[1]}}
+	err = child.prepare(c)
 	if err == nil {
 		pid, err = forkLocked(child)
 	}
 	runtime.KeepAlive(c)
-	_ = unix.Close(pipe[1])
+	for _, fd := range child.opened {
+		_ = unix.Close(fd)
+	}
 	if err != nil {
 		return 0, err
+	}
+	if c.PID != nil {
+		atomic.StoreInt32(c.PID, int32(pid))
 	}
 	var report [8]byte
 	if _, err := io.ReadFull(status, report[:]); err != nil {
@@ -82,6 +107,9 @@ func Start(c *Command) (pid int, err error) {
 	for err = unix.EINTR; err == unix.EINTR; {
 		_, err = unix.Wait4(pid, nil, 0, nil)
 	}
+	if c.PID != nil {
+		atomic.StoreInt32(c.PID, 0)
+	}
 	failed, errno := int(binary.NativeEndian.Uint32(report[:])), syscall.Errno(binary.NativeEndian.Uint32(report[4:]))
 	if child.calls[failed].number == unix.SYS_EXECVE {
 		return 0, &os.PathError{Op: "exec", Path: c.Path, Err: errno}
@@ -89,11 +117,10 @@ func Start(c *Command) (pid int, err error) {
 	return 0, fmt.Errorf("%s: %w", child.calls[failed].purpose, errno)
 }
 
+// forkLocked takes no syscall.ForkLock, which a hang would keep. Linux creates descriptors with O_CLOEXEC, and needs none.
 func forkLocked(c *child) (int, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	syscall.ForkLock.Lock()
-	defer syscall.ForkLock.Unlock()
 	pid, errno := c.fork()
 	runtime.KeepAlive(c)
 	if errno != 0 {
@@ -103,21 +130,29 @@ func forkLocked(c *child) (int, error) {
 }
 
 // prepare lists the child's system calls.
-func prepare(command *Command, failure uintptr) (*child, error) {
+func (c *child) prepare(command *Command) error {
 	if slices.ContainsFunc(command.Args, hasNUL) || slices.ContainsFunc(command.Env, hasNUL) || hasNUL(command.Path+command.Dir) {
-		return nil, errors.New("the command or its environment contains a NUL byte")
+		return errors.New("the command or its environment contains a NUL byte")
 	}
-	c := &child{failure: failure, calls: make([]call, 0, lastSignal+32)}
+	if err := c.addCgroups(command.Cgroups); err != nil {
+		return fmt.Errorf("enter the cgroup: %w", err)
+	}
 	c.addNamespaces(command)
 	if command.Attached {
 		c.add("", unix.SYS_PRCTL, unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL))
 	} else {
 		c.add("start a session", unix.SYS_SETSID)
 	}
-	if slack, _ := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); slack == HostSlack {
+	if command.Slack != 0 {
+		c.add("", unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, command.Slack)
+	} else if slack, _ := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); slack == HostSlack {
 		c.add("", unix.SYS_PRCTL, unix.PR_SET_TIMERSLACK, UsualSlack)
 	}
 	c.addFiles(command)
+	if err := c.addLimits(command); err != nil {
+		return err
+	}
+	c.addCredential(command.Credential)
 	if command.Dir != "" {
 		c.add("enter the working directory", unix.SYS_CHDIR, address(c, cString(command.Dir)))
 	}
@@ -127,9 +162,6 @@ func prepare(command *Command, failure uintptr) (*child, error) {
 	if nodes := bitmap(command.MemoryNodes); command.MemoryMode != 0 {
 		c.add("bind to NUMA nodes", unix.SYS_SET_MEMPOLICY,
 			uintptr(command.MemoryMode), address(c, unsafe.SliceData(nodes)), uintptr(len(nodes)*wordBits))
-	}
-	if err := c.addLimits(command); err != nil {
-		return nil, err
 	}
 	zeros := address(c, new([8]uint64)) // the default action of a signal, and an empty mask
 	for signal := range uintptr(lastSignal) {
@@ -147,11 +179,25 @@ func prepare(command *Command, failure uintptr) (*child, error) {
 		c.calls[len(c.calls)-1].searching = true
 	}
 	c.add("exec", unix.SYS_EXECVE, address(c, cString(command.Path)), address(c, &argv[0]), address(c, &envp[0]))
-	return c, nil
+	return nil
+}
+
+func (c *child) addCredential(credential *syscall.Credential) {
+	if credential == nil {
+		return
+	}
+	const purpose = "switch to the job's user"
+	uid, gid := uintptr(credential.Uid), uintptr(credential.Gid)
+	c.add(purpose, unix.SYS_SETGROUPS, uintptr(len(credential.Groups)), address(c, unsafe.SliceData(credential.Groups)))
+	c.add(purpose, unix.SYS_SETRESGID, gid, gid, gid)
+	c.add(purpose, unix.SYS_SETRESUID, uid, uid, uid)
 }
 
 // addNamespaces comes before addFiles, which may overwrite their descriptors.
 func (c *child) addNamespaces(command *Command) {
+	if command.Mounts != nil {
+		c.add("enter mount namespace", unix.SYS_SETNS, command.Mounts.Fd(), unix.CLONE_NEWNS)
+	}
 	for _, namespace := range command.Namespaces {
 		c.add("enter the container", unix.SYS_SETNS, namespace.Fd())
 	}
@@ -184,6 +230,10 @@ func (c *child) addFiles(command *Command) {
 	}
 	for i := range uintptr(len(command.Files)) {
 		c.add(purpose, unix.SYS_DUP3, spare+1+i, i)
+	}
+	if command.OnlyFiles {
+		c.add("", unix.SYS_CLOSE_RANGE, uintptr(len(command.Files)), spare-1)
+		c.add("", unix.SYS_CLOSE_RANGE, spare+1, math.MaxInt32)
 	}
 	if command.Terminal {
 		c.add("take the terminal", unix.SYS_IOCTL, 0, unix.TIOCSCTTY)
