@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"syscall"
 	"testing"
@@ -28,7 +29,7 @@ func endOnce(t testing.TB, end func()) func() {
 // see its mounts.
 type mountNamespace struct {
 	t      testing.TB
-	host   *network.Host
+	host   *network.Host // nil: it has the test's network
 	handle *os.File
 }
 
@@ -36,7 +37,7 @@ func newMountNamespace(t testing.TB, host *network.Host) *mountNamespace {
 	t.Helper()
 	testenv.Root(t, "mount files in a private namespace")
 	n := &mountNamespace{t: t, host: host}
-	err := host.Run(func() (err error) {
+	err := n.onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
 			return err
 		}
@@ -51,6 +52,19 @@ func newMountNamespace(t testing.TB, host *network.Host) *mountNamespace {
 	}
 	t.Cleanup(func() { _ = n.handle.Close() })
 	return n
+}
+
+// onOwnThread calls f in the host's network, on a thread that then ends.
+func (n *mountNamespace) onOwnThread(f func() error) error {
+	if n.host != nil {
+		return n.host.Run(f)
+	}
+	done := make(chan error, 1)
+	go func() {
+		runtime.LockOSThread()
+		done <- f()
+	}()
+	return <-done
 }
 
 // enter moves the calling thread, which must end with its goroutine, into the namespace.
@@ -71,7 +85,7 @@ func (n *mountNamespace) enter() error {
 // run calls f with the host's network and mounts.
 func (n *mountNamespace) run(f func() error) {
 	n.t.Helper()
-	err := n.host.Run(func() error {
+	err := n.onOwnThread(func() error {
 		if err := n.enter(); err != nil {
 			return err
 		}
