@@ -193,7 +193,10 @@ func (k *keeper) specOf(p *plan, bundle string) (spec *specs.Spec, err error) {
 		Version: "1.0.0",
 		Root:    &specs.Root{Path: p.Path, Readonly: !p.Writable},
 		Process: &specs.Process{Args: []string{"/proc/self/exe"}, Cwd: p.Dir, NoNewPrivileges: true}, // it exists, and never runs
-		Linux:   &specs.Linux{Namespaces: []specs.LinuxNamespace{{Type: specs.MountNamespace}}},
+		Linux: &specs.Linux{
+			Namespaces:        []specs.LinuxNamespace{{Type: specs.MountNamespace}},
+			RootfsPropagation: "rslave", // crun's default cuts off all of the node's mounts before it binds any
+		},
 	}
 	for _, name := range p.Unshare {
 		kind := specs.LinuxNamespaceType(strings.Replace(name, "net", "network", 1))
@@ -215,7 +218,7 @@ func (k *keeper) specOf(p *plan, bundle string) (spec *specs.Spec, err error) {
 		if m.Destination, err = resolve(p.Path, m.Destination); err != nil {
 			return nil, err
 		}
-		m.Options = withLockedFlags(m)
+		m.Options = withPropagation(withLockedFlags(m))
 	}
 	spec.Hooks = p.gpus.Hooks
 	if p.Shared {
@@ -244,6 +247,18 @@ func withLockedFlags(m *specs.Mount) []string {
 		}
 	}
 	return options
+}
+
+// withPropagation lets the node's later mounts, such as those of autofs, appear below a recursive bind mount that names
+// no propagation type. Newer versions of crun make such a mount private.
+func withPropagation(options []string) []string {
+	isPropagation := func(option string) bool {
+		return slices.Contains([]string{"private", "slave", "shared", "unbindable"}, strings.TrimPrefix(option, "r"))
+	}
+	if !slices.Contains(options, "rbind") || slices.ContainsFunc(options, isPropagation) {
+		return options
+	}
+	return append(slices.Clone(options), "rslave")
 }
 
 func bind(source, target string, options ...string) specs.Mount {
