@@ -27,7 +27,10 @@ func componentsOf(view *state.View, job *core.Job) (all []*wire.LaunchComponent)
 	for id := range job.Components() {
 		component := view.Job(id)
 		all = append(all, &wire.LaunchComponent{
-			Job: recordForNodes(component), Addresses: addresses(view, component), ThreadsPerCore: threadsPerCore(view, component),
+			Job:            recordForNodes(component),
+			Addresses:      addresses(view, component),
+			ThreadsPerCore: threadsPerCore(view, component),
+			CpusPerSocket:  cpusPerSocket(view, component),
 		})
 	}
 	return all

@@ -231,6 +231,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.term.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
+		CpusPerSocket:  cpusPerSocket(view, job),
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
 	}}})

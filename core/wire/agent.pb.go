@@ -1851,7 +1851,8 @@ type Launch struct {
 	ManagedSteps   bool                   `protobuf:"varint,4,opt,name=managed_steps,json=managedSteps,proto3" json:"managed_steps,omitempty"`                // the agents of all the job's nodes support steps with a manager
 	ThreadsPerCore []uint32               `protobuf:"varint,5,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // of the job's nodes, in their order; none: 1 on each
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
-	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a heterogeneous job: all, in order
+	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"`                                        // of a heterogeneous job: all, in order
+	CpusPerSocket  []uint32               `protobuf:"varint,300,rep,packed,name=cpus_per_socket,json=cpusPerSocket,proto3" json:"cpus_per_socket,omitempty"` // of the job's nodes, in their order; none: each share fits in one socket
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1935,12 +1936,20 @@ func (x *Launch) GetComponents() []*LaunchComponent {
 	return nil
 }
 
+func (x *Launch) GetCpusPerSocket() []uint32 {
+	if x != nil {
+		return x.CpusPerSocket
+	}
+	return nil
+}
+
 // One component of a heterogeneous job. The fields are those of Launch.
 type LaunchComponent struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Job            *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Addresses      []string               `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`
 	ThreadsPerCore []uint32               `protobuf:"varint,3,rep,packed,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"`
+	CpusPerSocket  []uint32               `protobuf:"varint,300,rep,packed,name=cpus_per_socket,json=cpusPerSocket,proto3" json:"cpus_per_socket,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1992,6 +2001,13 @@ func (x *LaunchComponent) GetAddresses() []string {
 func (x *LaunchComponent) GetThreadsPerCore() []uint32 {
 	if x != nil {
 		return x.ThreadsPerCore
+	}
+	return nil
+}
+
+func (x *LaunchComponent) GetCpusPerSocket() []uint32 {
+	if x != nil {
+		return x.CpusPerSocket
 	}
 	return nil
 }
@@ -2988,7 +3004,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xad\x02\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xd6\x02\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -2998,11 +3014,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05slurm\x18\x06 \x01(\v2\x17.rowel.v1.SlurmSettingsR\x05slurm\x129\n" +
 	"\n" +
 	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
-	"components\"z\n" +
+	"components\x12'\n" +
+	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xa3\x01\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
-	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\"\xe4\x02\n" +
+	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\x12'\n" +
+	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xe4\x02\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +

@@ -80,30 +80,81 @@ func (Distribution) EnumDescriptor() ([]byte, []int) {
 	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{0}
 }
 
+// How a step that needs only some of the job's CPUs on a node takes them from the sockets.
+type SocketDistribution int32
+
+const (
+	SocketDistribution_SOCKET_DISTRIBUTION_UNSPECIFIED SocketDistribution = 0 // cyclic: the cores of one task from each socket in turn
+	SocketDistribution_SOCKET_DISTRIBUTION_BLOCK       SocketDistribution = 1 // one socket is filled before the next
+	SocketDistribution_SOCKET_DISTRIBUTION_FULL_CYCLIC SocketDistribution = 2 // one core from each socket in turn
+)
+
+// Enum value maps for SocketDistribution.
+var (
+	SocketDistribution_name = map[int32]string{
+		0: "SOCKET_DISTRIBUTION_UNSPECIFIED",
+		1: "SOCKET_DISTRIBUTION_BLOCK",
+		2: "SOCKET_DISTRIBUTION_FULL_CYCLIC",
+	}
+	SocketDistribution_value = map[string]int32{
+		"SOCKET_DISTRIBUTION_UNSPECIFIED": 0,
+		"SOCKET_DISTRIBUTION_BLOCK":       1,
+		"SOCKET_DISTRIBUTION_FULL_CYCLIC": 2,
+	}
+)
+
+func (x SocketDistribution) Enum() *SocketDistribution {
+	p := new(SocketDistribution)
+	*p = x
+	return p
+}
+
+func (x SocketDistribution) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SocketDistribution) Descriptor() protoreflect.EnumDescriptor {
+	return file_core_wire_step_manager_proto_enumTypes[1].Descriptor()
+}
+
+func (SocketDistribution) Type() protoreflect.EnumType {
+	return &file_core_wire_step_manager_proto_enumTypes[1]
+}
+
+func (x SocketDistribution) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SocketDistribution.Descriptor instead.
+func (SocketDistribution) EnumDescriptor() ([]byte, []int) {
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{1}
+}
+
 // A request for a part of the job's resources.
 type StepRequest struct {
-	state            protoimpl.MessageState `protogen:"open.v1"`
-	Name             string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Asked            *StepShape             `protobuf:"bytes,2,opt,name=asked,proto3" json:"asked,omitempty"`         // from srun's options
-	Inherited        *StepShape             `protobuf:"bytes,3,opt,name=inherited,proto3" json:"inherited,omitempty"` // from the job's variables; asked takes precedence
-	Nodes            []string               `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`         // that the step must use; with ARBITRARY, the node of each task
-	Exclude          []string               `protobuf:"bytes,5,rep,name=exclude,proto3" json:"exclude,omitempty"`
-	Relative         *uint32                `protobuf:"varint,6,opt,name=relative,proto3,oneof" json:"relative,omitempty"` // the first node to use, among the job's
-	Distribution     Distribution           `protobuf:"varint,7,opt,name=distribution,proto3,enum=rowel.v1.Distribution" json:"distribution,omitempty"`
-	PlaneSize        uint32                 `protobuf:"varint,8,opt,name=plane_size,json=planeSize,proto3" json:"plane_size,omitempty"`
-	Exact            bool                   `protobuf:"varint,9,opt,name=exact,proto3" json:"exact,omitempty"`                                            // only the CPUs that its tasks need, shared with no other step
-	Whole            bool                   `protobuf:"varint,10,opt,name=whole,proto3" json:"whole,omitempty"`                                           // all of the job's CPUs on its nodes
-	Overlap          bool                   `protobuf:"varint,11,opt,name=overlap,proto3" json:"overlap,omitempty"`                                       // it shares its resources and never waits
-	Overcommit       bool                   `protobuf:"varint,12,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                                 // tasks may outnumber CPUs
-	ThreadsPerCore   uint32                 `protobuf:"varint,13,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // that its tasks use; 0: all
-	TasksPerCore     uint32                 `protobuf:"varint,14,opt,name=tasks_per_core,json=tasksPerCore,proto3" json:"tasks_per_core,omitempty"`
-	TimeLimitSeconds uint32                 `protobuf:"varint,15,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: none
-	Outside          bool                   `protobuf:"varint,16,opt,name=outside,proto3" json:"outside,omitempty"`                                             // the caller is not in the job, so that inherited is not from its environment
-	Component        uint32                 `protobuf:"varint,17,opt,name=component,proto3" json:"component,omitempty"`                                         // of a heterogeneous job: the offset of the component to run in
-	Others           []*StepRequest         `protobuf:"bytes,18,rep,name=others,proto3" json:"others,omitempty"`                                                // the later parts of a heterogeneous step; each gets nodes of its own
-	Interactive      bool                   `protobuf:"varint,19,opt,name=interactive,proto3" json:"interactive,omitempty"`                                     // the first such step of a job gets the ID "interactive"
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Name               string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Asked              *StepShape             `protobuf:"bytes,2,opt,name=asked,proto3" json:"asked,omitempty"`         // from srun's options
+	Inherited          *StepShape             `protobuf:"bytes,3,opt,name=inherited,proto3" json:"inherited,omitempty"` // from the job's variables; asked takes precedence
+	Nodes              []string               `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`         // that the step must use; with ARBITRARY, the node of each task
+	Exclude            []string               `protobuf:"bytes,5,rep,name=exclude,proto3" json:"exclude,omitempty"`
+	Relative           *uint32                `protobuf:"varint,6,opt,name=relative,proto3,oneof" json:"relative,omitempty"` // the first node to use, among the job's
+	Distribution       Distribution           `protobuf:"varint,7,opt,name=distribution,proto3,enum=rowel.v1.Distribution" json:"distribution,omitempty"`
+	PlaneSize          uint32                 `protobuf:"varint,8,opt,name=plane_size,json=planeSize,proto3" json:"plane_size,omitempty"`
+	Exact              bool                   `protobuf:"varint,9,opt,name=exact,proto3" json:"exact,omitempty"`                                            // only the CPUs that its tasks need, shared with no other step
+	Whole              bool                   `protobuf:"varint,10,opt,name=whole,proto3" json:"whole,omitempty"`                                           // all of the job's CPUs on its nodes
+	Overlap            bool                   `protobuf:"varint,11,opt,name=overlap,proto3" json:"overlap,omitempty"`                                       // it shares its resources and never waits
+	Overcommit         bool                   `protobuf:"varint,12,opt,name=overcommit,proto3" json:"overcommit,omitempty"`                                 // tasks may outnumber CPUs
+	ThreadsPerCore     uint32                 `protobuf:"varint,13,opt,name=threads_per_core,json=threadsPerCore,proto3" json:"threads_per_core,omitempty"` // that its tasks use; 0: all
+	TasksPerCore       uint32                 `protobuf:"varint,14,opt,name=tasks_per_core,json=tasksPerCore,proto3" json:"tasks_per_core,omitempty"`
+	TimeLimitSeconds   uint32                 `protobuf:"varint,15,opt,name=time_limit_seconds,json=timeLimitSeconds,proto3" json:"time_limit_seconds,omitempty"` // 0: none
+	Outside            bool                   `protobuf:"varint,16,opt,name=outside,proto3" json:"outside,omitempty"`                                             // the caller is not in the job, so that inherited is not from its environment
+	Component          uint32                 `protobuf:"varint,17,opt,name=component,proto3" json:"component,omitempty"`                                         // of a heterogeneous job: the offset of the component to run in
+	Others             []*StepRequest         `protobuf:"bytes,18,rep,name=others,proto3" json:"others,omitempty"`                                                // the later parts of a heterogeneous step; each gets nodes of its own
+	Interactive        bool                   `protobuf:"varint,19,opt,name=interactive,proto3" json:"interactive,omitempty"`                                     // the first such step of a job gets the ID "interactive"
+	SocketDistribution SocketDistribution     `protobuf:"varint,300,opt,name=socket_distribution,json=socketDistribution,proto3,enum=rowel.v1.SocketDistribution" json:"socket_distribution,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *StepRequest) Reset() {
@@ -267,6 +318,13 @@ func (x *StepRequest) GetInteractive() bool {
 		return x.Interactive
 	}
 	return false
+}
+
+func (x *StepRequest) GetSocketDistribution() SocketDistribution {
+	if x != nil {
+		return x.SocketDistribution
+	}
+	return SocketDistribution_SOCKET_DISTRIBUTION_UNSPECIFIED
 }
 
 // The size of a step. A zero or empty field is not given.
@@ -1039,7 +1097,7 @@ var File_core_wire_step_manager_proto protoreflect.FileDescriptor
 
 const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xa5\x05\n" +
+	"\x1ccore/wire/step_manager.proto\x12\browel.v1\x1a\x1bcore/wire/step_record.proto\x1a\x1ccore/wire/task_binding.proto\x1a\x15core/wire/types.proto\"\xf5\x05\n" +
 	"\vStepRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x05asked\x18\x02 \x01(\v2\x13.rowel.v1.StepShapeR\x05asked\x121\n" +
@@ -1063,7 +1121,8 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\aoutside\x18\x10 \x01(\bR\aoutside\x12\x1c\n" +
 	"\tcomponent\x18\x11 \x01(\rR\tcomponent\x12-\n" +
 	"\x06others\x18\x12 \x03(\v2\x15.rowel.v1.StepRequestR\x06others\x12 \n" +
-	"\vinteractive\x18\x13 \x01(\bR\vinteractiveB\v\n" +
+	"\vinteractive\x18\x13 \x01(\bR\vinteractive\x12N\n" +
+	"\x13socket_distribution\x18\xac\x02 \x01(\x0e2\x1c.rowel.v1.SocketDistributionR\x12socketDistributionB\v\n" +
 	"\t_relative\"\xe2\x03\n" +
 	"\tStepShape\x12\x1b\n" +
 	"\tmin_nodes\x18\x01 \x01(\rR\bminNodes\x12\x1b\n" +
@@ -1150,7 +1209,11 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x13DISTRIBUTION_CYCLIC\x10\x01\x12\x16\n" +
 	"\x12DISTRIBUTION_PLANE\x10\x02\x12\x1a\n" +
 	"\x16DISTRIBUTION_ARBITRARY\x10\x03\x12\x15\n" +
-	"\x11DISTRIBUTION_PACK\x10\x04B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x11DISTRIBUTION_PACK\x10\x04*}\n" +
+	"\x12SocketDistribution\x12#\n" +
+	"\x1fSOCKET_DISTRIBUTION_UNSPECIFIED\x10\x00\x12\x1d\n" +
+	"\x19SOCKET_DISTRIBUTION_BLOCK\x10\x01\x12#\n" +
+	"\x1fSOCKET_DISTRIBUTION_FULL_CYCLIC\x10\x02B$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_step_manager_proto_rawDescOnce sync.Once
@@ -1165,44 +1228,46 @@ func file_core_wire_step_manager_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+	file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
 	file_core_wire_step_manager_proto_goTypes   = []any{
-		Distribution(0),      // 0: rowel.v1.Distribution
-		(*StepRequest)(nil),  // 1: rowel.v1.StepRequest
-		(*StepShape)(nil),    // 2: rowel.v1.StepShape
-		(*StepGrant)(nil),    // 3: rowel.v1.StepGrant
-		(*StepContext)(nil),  // 4: rowel.v1.StepContext
-		(*StepNode)(nil),     // 5: rowel.v1.StepNode
-		(*StepOrder)(nil),    // 6: rowel.v1.StepOrder
-		(*StepAttach)(nil),   // 7: rowel.v1.StepAttach
-		(*StepProgress)(nil), // 8: rowel.v1.StepProgress
-		(*StepResult)(nil),   // 9: rowel.v1.StepResult
-		(*StepShare)(nil),    // 10: rowel.v1.StepShare
-		(*StepUsage)(nil),    // 11: rowel.v1.StepUsage
-		(*TaskFailure)(nil),  // 12: rowel.v1.TaskFailure
-		JobState(0),          // 13: rowel.v1.JobState
+		Distribution(0),       // 0: rowel.v1.Distribution
+		SocketDistribution(0), // 1: rowel.v1.SocketDistribution
+		(*StepRequest)(nil),   // 2: rowel.v1.StepRequest
+		(*StepShape)(nil),     // 3: rowel.v1.StepShape
+		(*StepGrant)(nil),     // 4: rowel.v1.StepGrant
+		(*StepContext)(nil),   // 5: rowel.v1.StepContext
+		(*StepNode)(nil),      // 6: rowel.v1.StepNode
+		(*StepOrder)(nil),     // 7: rowel.v1.StepOrder
+		(*StepAttach)(nil),    // 8: rowel.v1.StepAttach
+		(*StepProgress)(nil),  // 9: rowel.v1.StepProgress
+		(*StepResult)(nil),    // 10: rowel.v1.StepResult
+		(*StepShare)(nil),     // 11: rowel.v1.StepShare
+		(*StepUsage)(nil),     // 12: rowel.v1.StepUsage
+		(*TaskFailure)(nil),   // 13: rowel.v1.TaskFailure
+		JobState(0),           // 14: rowel.v1.JobState
 	}
 )
 
 var file_core_wire_step_manager_proto_depIdxs = []int32{
-	2,  // 0: rowel.v1.StepRequest.asked:type_name -> rowel.v1.StepShape
-	2,  // 1: rowel.v1.StepRequest.inherited:type_name -> rowel.v1.StepShape
+	3,  // 0: rowel.v1.StepRequest.asked:type_name -> rowel.v1.StepShape
+	3,  // 1: rowel.v1.StepRequest.inherited:type_name -> rowel.v1.StepShape
 	0,  // 2: rowel.v1.StepRequest.distribution:type_name -> rowel.v1.Distribution
-	1,  // 3: rowel.v1.StepRequest.others:type_name -> rowel.v1.StepRequest
-	4,  // 4: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
-	5,  // 5: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
-	10, // 6: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
-	11, // 7: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
-	12, // 8: rowel.v1.StepProgress.failure:type_name -> rowel.v1.TaskFailure
-	13, // 9: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
-	11, // 10: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
-	9,  // 11: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	2,  // 3: rowel.v1.StepRequest.others:type_name -> rowel.v1.StepRequest
+	1,  // 4: rowel.v1.StepRequest.socket_distribution:type_name -> rowel.v1.SocketDistribution
+	5,  // 5: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
+	6,  // 6: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
+	11, // 7: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
+	12, // 8: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
+	13, // 9: rowel.v1.StepProgress.failure:type_name -> rowel.v1.TaskFailure
+	14, // 10: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
+	12, // 11: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
+	10, // 12: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_manager_proto_init() }
@@ -1221,7 +1286,7 @@ func file_core_wire_step_manager_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_manager_proto_rawDesc), len(file_core_wire_step_manager_proto_rawDesc)),
-			NumEnums:      1,
+			NumEnums:      2,
 			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,

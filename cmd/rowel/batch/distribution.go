@@ -14,6 +14,7 @@ import (
 // distribution is the value of --distribution.
 type distribution struct {
 	nodes     string // block, cyclic, plane or arbitrary; empty: not given
+	sockets   wire.SocketDistribution
 	planeSize uint32 // 0: SLURM_DIST_PLANESIZE has it
 	pack      bool
 	text      string
@@ -59,7 +60,20 @@ func parseDistribution(text string) (d distribution, err error) {
 			return d, fmt.Errorf("invalid distribution %.80q: sockets and cores each take block, cyclic, fcyclic or *", text)
 		}
 	}
+	if len(levels) > 1 {
+		d.sockets = socketDistribution(levels[1])
+	}
 	return d, nil
+}
+
+func socketDistribution(level string) wire.SocketDistribution {
+	switch level {
+	case "block":
+		return wire.SocketDistribution_SOCKET_DISTRIBUTION_BLOCK
+	case "fcyclic":
+		return wire.SocketDistribution_SOCKET_DISTRIBUTION_FULL_CYCLIC
+	}
+	return wire.SocketDistribution_SOCKET_DISTRIBUTION_UNSPECIFIED
 }
 
 // parseFile parses a small text file that a user has written. If that fails, an invisible character is the likely cause.
@@ -82,9 +96,10 @@ func parseFile[T any](path string, parse func(string) (T, error)) (parsed T, err
 	return parsed, fmt.Errorf("%s: %w", path, err)
 }
 
-// distribute sets the distribution over nodes. SLURM_HOSTFILE selects the arbitrary one, unless nodes are listed.
+// distribute sets the distribution over nodes and sockets. SLURM_HOSTFILE selects the arbitrary one, unless nodes are listed.
 func (r *Request) distribute(request *wire.StepRequest, values map[string]string) (err error) {
 	d := r.steps.distribution
+	request.SocketDistribution = d.sockets
 	switch hostfile := values["SLURM_HOSTFILE"]; {
 	case hostfile != "" && r.terms.NodeList == "":
 		request.Distribution = wire.Distribution_DISTRIBUTION_ARBITRARY

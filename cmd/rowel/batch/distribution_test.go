@@ -4,11 +4,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestDistributions(t *testing.T) {
 	for text, want := range map[string]distribution{
-		"block": {nodes: "block"}, "Cyclic:Block": {nodes: "cyclic"}, "*:fcyclic:*,NoPack": {nodes: "block"},
+		"Cyclic:Block":       {nodes: "cyclic", sockets: wire.SocketDistribution_SOCKET_DISTRIBUTION_BLOCK},
+		"*:fcyclic:*,NoPack": {nodes: "block", sockets: wire.SocketDistribution_SOCKET_DISTRIBUTION_FULL_CYCLIC},
+		"block":              {nodes: "block"}, "*:cyclic:block": {nodes: "block"},
 		"plane=4": {nodes: "plane", planeSize: 4}, "block,Pack": {nodes: "block", pack: true}, "pack": {nodes: "block", pack: true},
 	} {
 		want.text = strings.ToLower(text)

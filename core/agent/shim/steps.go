@@ -48,12 +48,15 @@ func newSteps(j *job) *steps {
 	var later []stepmgr.Component
 	for _, component := range launch.GetComponents() {
 		if record, err := wire.ToJob(component.GetJob()); err == nil && record.ID != j.info.ID { // it is as valid as j.info
-			later = append(later, stepmgr.Component{Job: record, ThreadsPerCore: component.GetThreadsPerCore()})
+			later = append(later, stepmgr.Component{
+				Job: record, ThreadsPerCore: component.GetThreadsPerCore(), CPUsPerSocket: component.GetCpusPerSocket(),
+			})
 		}
 	}
 	s := &steps{job: j, callers: map[*net.UnixConn]int{}}
 	s.Manager = stepmgr.New(stepmgr.Config{
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
+		CPUsPerSocket: launch.GetCpusPerSocket(), LocalSockets: j.order.GetShare().GetSockets(),
 		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: j.killSessions, Record: j.recordStep,
 		Failed: j.failure.noteTask,
 	})

@@ -97,7 +97,8 @@ func (d *Demand) assign(chosen []*offer) ([]Part, error) {
 		if parts[i], err = o.measure(o.tasks, gpus[i]); err != nil {
 			return nil, err
 		}
-		parts[i].CPUs, parts[i].GPUs = slices.Sorted(slices.Values(parts[i].CPUs)), slices.Sorted(slices.Values(parts[i].GPUs))
+		parts[i].CPUs = slices.Sorted(slices.Values(o.spreadOverSockets(&parts[i])))
+		parts[i].GPUs = slices.Sorted(slices.Values(parts[i].GPUs))
 	}
 	d.assignRanks(chosen, parts)
 	return parts, nil

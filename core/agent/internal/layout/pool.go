@@ -17,7 +17,8 @@ const gpu = "gpu"
 type Node struct {
 	Name string
 	core.Resources
-	ThreadsPerCore uint32 // 0: 1
+	ThreadsPerCore uint32   // 0: 1
+	Sockets        []uint32 // the socket of each CPU; none: all are on one
 	Layout         core.CPULayout
 	Requested      core.Gres // by an exclusive job, which also holds the rest
 

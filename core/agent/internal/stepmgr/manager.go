@@ -25,6 +25,8 @@ const maxSteps = 40_000
 type Config struct {
 	Job            *core.Job
 	ThreadsPerCore []uint32    // of each of the job's nodes; none: 1
+	CPUsPerSocket  []uint32    // of each of the job's nodes; none: each share fits in one socket
+	LocalSockets   []uint32    // the socket of each of the job's CPUs on this node, which is its first
 	Later          []Component // of a heterogeneous job: the components after Job
 	Slurm          *wire.SlurmSettings
 	KillWait       time.Duration
@@ -43,6 +45,7 @@ type Config struct {
 type Component struct {
 	Job            *core.Job
 	ThreadsPerCore []uint32
+	CPUsPerSocket  []uint32
 }
 
 // Manager is the step manager of a job. Its methods may be called from any goroutine.
@@ -70,7 +73,8 @@ type Manager struct {
 
 // New returns the manager of a job. It costs nothing until the first request.
 func New(config Config) *Manager {
-	return &Manager{config: config, components: append([]Component{{config.Job, config.ThreadsPerCore}}, config.Later...)}
+	first := Component{Job: config.Job, ThreadsPerCore: config.ThreadsPerCore, CPUsPerSocket: config.CPUsPerSocket}
+	return &Manager{config: config, components: append([]Component{first}, config.Later...)}
 }
 
 // Take handles a message from a caller. Answers go to reply, which must not block.
@@ -153,6 +157,7 @@ func (m *Manager) newPool(c Component) *layout.Pool {
 			nodes[i].Requested = requests[i].Gres
 		}
 		nodes[i].ShardsOfGPUs = layout.ShardsOfGPUs(c.Job.Spec, placement.Resources)
+		nodes[i].Sockets = m.socketsOf(c, i)
 		if i < len(c.ThreadsPerCore) {
 			nodes[i].ThreadsPerCore = c.ThreadsPerCore[i]
 		}
