@@ -104,6 +104,7 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	if err := m.certify(p); err != nil {
 		return nil, err
 	}
+	m.checkNode(ctx)
 	delete(roles, m.Holder.Name)
 	if err := m.found(ctx, p, s); err != nil {
 		return nil, err
