@@ -54,7 +54,7 @@ func (m *machine) install(t *testing.T) {
 func (m *machine) configure(t *testing.T, blocks ...string) {
 	t.Helper()
 	m.write(t, "/etc/rowel/config.hcl", readFile(t, "../../../deploy/package/config.hcl")+strings.Join(blocks, "\n")+"\n")
-	m.sh(t, span(t, "deployment.md", "systemctl daemon-reload")+" rowel-agent")
+	m.sh(t, span(t, "deployment.md", "systemctl daemon-reload && ")+" rowel-agent")
 }
 
 // activate activates a plugin until the test ends.
