@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/internal/adopt"
-	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/smi"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/program"
@@ -105,7 +103,6 @@ func (a *Agent) finalGPUUsage(attempt spool.Attempt) (_ core.GPUUsage, joules ui
 
 // gpuJobs lists the attempts that have GPUs and processes.
 func (a *Agent) gpuJobs() (attempts []spool.Attempt, jobs []smi.Job) {
-	var shims []int
 	for _, running := range a.runningJobs() {
 		attempt, job := spool.Attempt{Job: core.JobID(running.ID), Number: running.Attempt}, smi.Job{}
 		for _, device := range a.shares.of(attempt).GetDevices() {
@@ -116,15 +113,10 @@ func (a *Agent) gpuJobs() (attempts []spool.Attempt, jobs []smi.Job) {
 		if len(job.GPUs) == 0 {
 			continue
 		}
-		if shim := a.shimOf(attempt); shim != 0 {
-			attempts, jobs, shims = append(attempts, attempt), append(jobs, job), append(shims, shim)
+		job.PIDs = a.processesOf(attempt)
+		if len(job.PIDs) > 0 {
+			attempts, jobs = append(attempts, attempt), append(jobs, job)
 		}
-	}
-	for i, tree := range procfs.Trees(shims) {
-		for _, process := range adopt.Load(a.spool, attempts[i], a.boot).Processes() {
-			tree = append(tree, process.PID)
-		}
-		jobs[i].PIDs = tree
 	}
 	return attempts, jobs
 }

@@ -85,25 +85,32 @@ func (a *Agent) measureUsage(before map[spool.Attempt]*usageMeter, publish bool)
 
 // sample measures the processes of an attempt that has started.
 func (a *Agent) sample(attempt spool.Attempt, m *usageMeter) procfs.Usage {
-	if m.group.Path == "" {
-		pids := procfs.Trees([]int{m.shim})[0][1:] // the shim's own figures include its earlier jobs
-		for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
-			pids = append(pids, process.PID)
-		}
-		return procfs.Measure(pids)
-	}
-	pids := slices.DeleteFunc(m.group.Processes(), func(pid int) bool { return pid == m.shim }) // one of 0.6.0 has a thread there
-	sample := procfs.Measure(pids)
-	if sample.RSS > 0 && m.group.HasMemory() {
+	sample := procfs.Measure(a.processesIn(attempt, m.shim, m.group))
+	if sample.RSS > 0 && m.group.Path != "" && m.group.HasMemory() {
 		sample.RSS = max(m.group.Memory().Held, 1)
 	}
 	return sample
 }
 
-// shimOf returns the process ID of an attempt's shim, or 0 unless the attempt's first process exists.
-func (a *Agent) shimOf(attempt spool.Attempt) int {
-	shim, _, _ := a.firstProcessOf(attempt)
-	return shim
+// processesOf returns the processes of an attempt, or none unless its first one exists.
+func (a *Agent) processesOf(attempt spool.Attempt) []int {
+	shim, group, _ := a.firstProcessOf(attempt)
+	if shim == 0 {
+		return nil
+	}
+	return a.processesIn(attempt, shim, group)
+}
+
+// processesIn returns those of an attempt's cgroup or, without one, the descendants of its shim and its ssh sessions.
+func (a *Agent) processesIn(attempt spool.Attempt, shim int, group cgroupfs.Job) []int {
+	if group.Path != "" {
+		return slices.DeleteFunc(group.Processes(), func(pid int) bool { return pid == shim }) // one of 0.6.0 has a thread there
+	}
+	pids := procfs.Trees([]int{shim})[0][1:]
+	for _, process := range adopt.Load(a.spool, attempt, a.boot).Processes() {
+		pids = append(pids, process.PID)
+	}
+	return pids
 }
 
 // firstProcessOf returns the parent, the cgroup and the start of that first process.

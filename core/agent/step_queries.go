@@ -33,7 +33,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	if query.GetUsageSeries() {
 		answer.UsageSeries = a.series.of(attempt)
 		if query.GetWaits() {
-			answer.Waits = waitsOf(a.shimOf(attempt))
+			answer.Waits = waitsOf(a.processesOf(attempt))
 		}
 		if j := a.registry.find(attempt); j != nil && query.GetPaths() {
 			ctx, cancel := context.WithTimeout(ctx, stepQueryTimeout)
@@ -66,7 +66,7 @@ func (a *Agent) answerSteps(ctx context.Context, query *wire.StepQuery) *wire.St
 	answer.Steps = append(answer.Steps, running...)
 	if query.GetBatch() {
 		if r, err := a.spool.Read(attempt); err == nil && r.Process != nil && r.End == nil {
-			usage := scriptUsage(r.Process.PID, a.cfg.NodeName, a.gpuMeter.of(attempt), scriptMemory)
+			usage := scriptUsage(r.Process.PID, a.processesOf(attempt), a.cfg.NodeName, a.gpuMeter.of(attempt), scriptMemory)
 			answer.Steps = append(answer.Steps, &wire.StepRecord{
 				Step: uint32(core.BatchStep), State: wire.FromState(core.JobRunning),
 				Usage: usage,
@@ -89,11 +89,14 @@ func assignmentOf(share *wire.Share) *wire.NodeAssignment {
 
 // scriptUsage measures a batch script with its descendants, except for srun and the tasks that it runs. peakMemory is
 // that of its cgroup, or 0.
-func scriptUsage(pid int, node string, gpus spool.GPUUsage, peakMemory uint64) *wire.StepUsage {
-	all, _ := procfs.AllProcs() // without /proc nothing is measured
+func scriptUsage(pid int, ofJob []int, node string, gpus spool.GPUUsage, peakMemory uint64) *wire.StepUsage {
 	var tree []procfs.ProcStat
 	children := map[int][]procfs.ProcStat{}
-	for _, process := range all {
+	for _, member := range ofJob {
+		process, err := procfs.NewProc(member)
+		if err != nil {
+			continue // it has exited
+		}
 		switch stat, err := process.Stat(); {
 		case err != nil: // it has exited
 		case stat.PID == pid:

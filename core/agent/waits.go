@@ -17,12 +17,11 @@ const (
 	maxWaitProcesses = 2048
 )
 
-// waitsOf returns the states in which the processes below a shim stay. Those that change have an empty state.
-func waitsOf(shim int) (list []*wire.ProcessWait) {
-	if shim == 0 {
+// waitsOf returns the states in which some processes stay. Those that change have an empty state.
+func waitsOf(pids []int) (list []*wire.ProcessWait) {
+	if len(pids) == 0 {
 		return nil
 	}
-	pids := procfs.Trees([]int{shim})[0][1:]
 	waits := make([]procfs.Wait, min(len(pids), maxWaitProcesses))
 	for sample := range waitSamples {
 		if sample > 0 {
