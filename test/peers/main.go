@@ -37,6 +37,7 @@ const maxNodes = 1000
 type options struct {
 	rowel, setups string
 	baseline      string
+	cgroups       bool
 	rows          *regexp.Regexp
 	runs, pending int
 	shell         string
@@ -52,6 +53,7 @@ func main() {
 	flag.StringVar(&o.rowel, "rowel", "bin/rowel", "the rowel `binary`")
 	flag.StringVar(&o.setups, "setups", "ha,tls", "comma-separated Rowel setups: plain, tls, ha")
 	flag.StringVar(&o.baseline, "baseline", "", "also measure the first setup with this other rowel `binary`, and print the ratios (default: none)")
+	flag.BoolVar(&o.cgroups, "cgroups", false, "give Rowel's jobs cgroups, to compare with -baseline; Slurm's have none")
 	flag.DurationVar(&o.idle, "idle", time.Minute, "length of each measurement of the idle suite")
 	rows := flag.String("rows", "", "measure only the rows whose title matches this `regexp`")
 	flag.IntVar(&o.runs, "runs", 5, "runs of each slow measurement; quick commands run ten times as often")
@@ -122,14 +124,16 @@ func (o options) listContenders(slurmVersion string) ([]contender, error) {
 		if _, ok := setups[name]; !ok {
 			return nil, fmt.Errorf("unknown setup %q: use plain, tls or ha", name)
 		}
-		all = append(all, contender{setups[name], o.rowel})
+		all = append(all, contender{setup: setups[name], binary: o.rowel, cgroups: o.cgroups})
 	}
 	if o.baseline == "" {
 		return all, nil
 	}
 	binary, err := filepath.Abs(o.baseline)
 	_, missing := exec.LookPath(binary)
-	return append(all, contender{setup{"baseline", all[1].controllers, all[1].tls}, binary}), cmp.Or(err, missing)
+	baseline := all[1]
+	baseline.title, baseline.binary = "baseline", binary
+	return append(all, baseline), cmp.Or(err, missing)
 }
 
 func run(o options) (err error) {

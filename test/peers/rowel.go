@@ -63,7 +63,7 @@ func startRowel(s *system, chosen contender, port int) error {
 	}
 	c.favourControllers()
 	for i := range c.nodes {
-		if _, err := c.Start("agent", fmt.Sprint("n", i), c.agentConfig(i)); err != nil {
+		if _, err := c.Start("agent", fmt.Sprint("n", i), c.agentConfig(i, chosen.cgroups)); err != nil {
 			return err
 		}
 	}
@@ -78,16 +78,20 @@ func startRowel(s *system, chosen contender, port int) error {
 }
 
 // agentConfig leaves the default ports open only for a single agent.
-func (c *rowelCluster) agentConfig(i int) string {
+func (c *rowelCluster) agentConfig(i int, cgroups bool) string {
+	mode := "off"
+	if cgroups {
+		mode = "auto"
+	}
 	return fmt.Sprintf(`metrics { enabled = %t }
 probes { enabled = %[1]t }
 agent {
   controllers    = %s
   cpus           = 16
   memory         = "64000MiB"
-  control_groups = "off"
+  control_groups = %q
   socket         = "%s/n%d.sock"
-}`, c.nodes == 1, c.List(bench.API), c.Dir, i)
+}`, c.nodes == 1, c.List(bench.API), mode, c.Dir, i)
 }
 
 // processes includes each controller's guard process.

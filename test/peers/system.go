@@ -34,7 +34,8 @@ type system struct {
 // contender is a column of the tables: Slurm, which has no binary, or a setup of a Rowel binary.
 type contender struct {
 	setup
-	binary string
+	binary  string
+	cgroups bool // its jobs have some
 }
 
 // start starts the cluster of column i in a new directory.
