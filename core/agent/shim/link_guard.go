@@ -13,13 +13,14 @@ import (
 var errOthersLink = errors.New("is a symbolic link that another user may have placed; name its target instead")
 
 // linkGuard follows one walk of a path, on a thread with the rights of the job's user. In a shared directory, another user
-// can plant a link and so choose which of the job's user's files it reads or overwrites. A link to a directory that is older
-// than the job is part of the path that its owner chose, as when a group's leader links each member's directory.
+// can plant a link and so choose which of the job's user's files it reads or overwrites. A link to a directory leaves the
+// file's name to the owner, and is common, as when a group's leader links each member's directory. So it is refused for output
+// only if it is newer than the job.
 type linkGuard struct {
 	submittedAt time.Time
 	creates     bool // the file is opened for writing
 
-	isNew bool     // a link was made or renamed after the submission
+	isNew bool     // a link was made or changed since shortly before the submission
 	link  string   // the last one's name
 	rests []string // the path behind each link whose target is still being walked
 
@@ -33,18 +34,19 @@ func isOtherPerson(uid uint32) bool {
 	return uid >= firstPerson && uid != nobody && int(uid) != os.Geteuid()
 }
 
-// follow notes a link in a directory and the rest of the path behind it, and reports whether the walk may go on.
-func (g *linkGuard) follow(dir int, name string, link *unix.Stat_t, rest string) bool {
-	isNew := time.Unix(link.Ctim.Unix()).After(g.submittedAt.Add(clockTolerance))
-	isOutput := g.creates && rest == ""
-	mayBeMoved := isNew && isOutput && int(link.Uid) == os.Geteuid() && othersCanRename(dir) // a rename keeps the owner
-	mayBePlanted := isOtherPerson(link.Uid) && (isNew || rest == "")
-	if mayBePlanted || mayBeMoved {
+// follow notes a link and the rest of the path behind it, and reports whether the walk may go on.
+func (g *linkGuard) follow(name string, link *unix.Stat_t, rest string) bool {
+	if !isOtherPerson(link.Uid) {
+		return true
+	}
+	isNew := time.Unix(link.Ctim.Unix()).After(g.submittedAt.Add(-clockTolerance))
+	isOutput := g.creates && rest == "" // that link would choose the name of a new file too
+	if isNew || isOutput || !g.creates {
 		g.link = name
 		g.rests = append(g.rests, rest)
 		g.isNew = g.isNew || isNew
 	}
-	return !isOutput || !isOtherPerson(link.Uid) // that link would choose the name of a new file too
+	return !isOutput
 }
 
 // entered notes a directory, and the rest of the path behind it.
@@ -60,7 +62,7 @@ func (g *linkGuard) entered(dir int, rest string) {
 }
 
 // protectsFromWriting reports whether an existing file at the end of the path must stay as it is.
-func (g *linkGuard) protectsFromWriting() bool { return g.creates && (g.private || g.unshared) }
+func (g *linkGuard) protectsFromWriting() bool { return g.creates && g.private }
 
 // protectsFromReading reports whether a link has chosen a file that only the user can read.
 func (g *linkGuard) protectsFromReading(file int) bool {
@@ -73,15 +75,6 @@ func (g *linkGuard) protectsFromReading(file int) bool {
 
 func (g *linkGuard) refusal() error {
 	return fmt.Errorf("permission denied: %q %w", g.link, errOthersLink)
-}
-
-// othersCanRename reports whether another user can rename the user's files in a directory.
-func othersCanRename(dir int) bool {
-	var info unix.Stat_t
-	if unix.Fstatat(dir, ".", &info, 0) != nil || isOtherPerson(info.Uid) {
-		return true
-	}
-	return info.Mode&unix.S_ISVTX == 0 && info.Mode&(unix.S_IWGRP|unix.S_IWOTH) != 0
 }
 
 // isOwnWithout reports whether a file belongs to the user, and has none of some permissions.

@@ -1,7 +1,6 @@
 package shim
 
 import (
-	"cmp"
 	"errors"
 	"os"
 	"os/exec"
@@ -20,40 +19,39 @@ touch home/group/file open/file open/key shared/own/key; chmod 600 open/key shar
 		target, rest  string
 		owner         int
 		reads, writes bool
-		age           time.Duration // of the job, when the link is made
-		mode          os.FileMode   // of the link's directory; 0: only the user can write to it
+		age           time.Duration // of the link, when the job is submitted
 	}{
 		{target: "open/key", owner: 7004},
 		{target: "open/file", owner: 7004, reads: true},
 		{target: "open/new", owner: 7004, reads: true},
-		{target: "open", rest: "/key", owner: 7004, age: time.Hour},
-		{target: "open/.//", rest: "//file", owner: 7004, age: time.Hour, reads: true},
-		{target: "home/group", rest: "/file", owner: 7004, age: time.Hour},
-		{target: "open", rest: "/key", owner: 7004, reads: true, writes: true},
-		{target: "home", rest: "/group/file", owner: 7004, reads: true, writes: true},
-		{target: "home/group/file", owner: 7004},
+		{target: "open", rest: "/key", owner: 7004, writes: true},
+		{target: "open/.//", rest: "//file", owner: 7004, reads: true, writes: true},
+		{target: "home/group", rest: "/file", owner: 7004},
+		{target: "home/group", rest: "/file", owner: 7004, age: -time.Hour},
+		{target: "open", rest: "/key", owner: 7004, age: time.Hour, writes: true},
+		{target: "home", rest: "/group/file", owner: 7004, age: time.Hour, writes: true},
+		{target: "home/group/file", owner: 7004, age: time.Hour},
 		{target: "home", rest: "/new", owner: 7004, reads: true, writes: true},
-		{target: "shared", rest: "/own/key", owner: 7004, reads: true, writes: true},
-		{target: "shared", rest: "/own/key", owner: 7004, age: time.Hour},
+		{target: "shared", rest: "/own/key", owner: 7004, age: time.Hour, reads: true, writes: true},
+		{target: "shared", rest: "/own/key", owner: 7004},
 		{target: "home/group/file", reads: true, writes: true},
-		{target: "home/group/file", age: time.Hour, mode: 0o770, reads: true},
-		{target: "home/group/file", age: time.Hour, mode: 0o770 | os.ModeSticky, reads: true, writes: true},
-		{target: "home/group/file", age: time.Hour, reads: true, writes: true},
-		{target: "home", rest: "/group/file", age: time.Hour, reads: true, writes: true},
+		{target: "home", rest: "/group/file", reads: true, writes: true},
 		{target: "open", rest: "/key", owner: 999, reads: true, writes: true},
 		{target: "open/key", owner: 65534, reads: true, writes: true},
 	} {
+		began := time.Now()
 		setUp := exec.Command("sh", "-ec", tree)
 		setUp.Dir = t.TempDir()
 		link := filepath.Join(setUp.Dir, "link")
 		if err := errors.Join(setUp.Run(), os.Symlink(c.target, link), os.Lchown(link, c.owner, c.owner)); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Chmod(setUp.Dir, cmp.Or(c.mode, 0o755)); err != nil {
-			t.Fatal(err)
+		submittedAt := time.Now().Add(c.age)
+		if c.age == 0 {
+			submittedAt = began
 		}
 		allows := func(flags int) bool {
-			file, err := openAs(account{submittedAt: time.Now().Add(-c.age)}, link+c.rest, flags, 0o600)
+			file, err := openAs(account{submittedAt: submittedAt}, link+c.rest, flags, 0o600)
 			_ = file.Close()
 			return !errors.Is(err, errOthersLink)
 		}

@@ -128,7 +128,7 @@ func (a account) openPath(path string, flags int, mode uint32) (int, error) {
 		if err != nil {
 			return -1, err
 		}
-		if !a.trustsLinks && !guard.follow(dir, name, &link, rest) {
+		if !a.trustsLinks && !guard.follow(name, &link, rest) {
 			return -1, guard.refusal()
 		}
 		path = target
