@@ -27,7 +27,8 @@ func NewStored(spec *core.ClusterSpec) Stored {
 }
 
 // Complete gives the spellings that have stayed as they are the name of a stored user, unless another of them is that user's.
-func (n Names) Complete(stored Stored, spellings []string) {
+// It refuses to guess that a name without a domain is a user's with one, since that could give a role to another person.
+func (n Names) Complete(stored Stored, spellings []string) error {
 	taken := map[string]bool{}
 	for _, spelling := range spellings {
 		taken[n.Of(spelling)] = true
@@ -36,11 +37,18 @@ func (n Names) Complete(stored Stored, spellings []string) {
 		if n.Of(spelling) != spelling {
 			continue
 		}
-		if user := stored.Of(spelling); !taken[user] {
-			n[strings.Clone(spelling)] = user
-			taken[user] = true
+		user := stored.Of(spelling)
+		if taken[user] {
+			continue
 		}
+		if !strings.EqualFold(user, spelling) && Local(spelling) == "" {
+			return core.Errorf(core.Unavailable, "unknown user: the name service finds neither Slurm's %.200s nor Rowel's %.200s, "+
+				"which may be the same user; try again later or, if the account is gone, delete one of them", spelling, user)
+		}
+		n[strings.Clone(spelling)] = user
+		taken[user] = true
 	}
+	return nil
 }
 
 // Of returns the one user that a spelling can stand for, or else the spelling.
@@ -53,8 +61,8 @@ func (s Stored) Of(spelling string) string {
 	hasDomain := !strings.EqualFold(stem, spelling)
 	account := Local(spelling)
 	isOther := func(user string) bool {
-		if account != "" {
-			return Local(user) != account
+		if own := Local(user); account != "" || own != "" {
+			return own != account
 		}
 		return hasDomain && !strings.EqualFold(user, spelling)
 	}

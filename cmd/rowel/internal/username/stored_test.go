@@ -12,15 +12,18 @@ func TestCompletionMergesNoTwoUsers(t *testing.T) {
 	names := Names{"ann.lee@ad.test": "Ann.Lee@ad.test", "cy.oh": "cy.oh@ad.test"}
 	want := maps.Clone(names)
 	want["bo.wu"] = "Bo.Wu"
-	names.Complete(stored, []string{"ann.lee", "ann.lee@ad.test", "bo.wu", "cy.oh"})
-	if !maps.Equal(names, want) {
-		t.Errorf("the names are %v, want %v", names, want)
+	err := names.Complete(stored, []string{"ann.lee", "ann.lee@ad.test", "bo.wu", "cy.oh"})
+	if err != nil || !maps.Equal(names, want) {
+		t.Errorf("the names are %v, want %v: %v", names, want, err)
+	}
+	if err := (Names{}).Complete(stored, []string{"ann.lee"}); core.KindOf(err) != core.Unavailable {
+		t.Errorf("a name without its domain gives %v", err)
 	}
 }
 
 func TestSlurmsSpellingFindsTheOnlyUserThatItCanMean(t *testing.T) {
 	var spec core.ClusterSpec
-	for _, name := range []string{"Ann.Lee@ad.test", `AD\Bo.Wu`, "Cy.Oh", "Di.Po@a.test", "Di.Po@b.test", "Ed.Ma", "ed.ma", "Root"} {
+	for _, name := range []string{"Ann.Lee@ad.test", `AD\Bo.Wu`, "Cy.Oh", "Di.Po@a.test", "Di.Po@b.test", "Ed.Ma", "ed.ma", "Root", "daemon"} {
 		spec.Users = append(spec.Users, core.User{Name: name})
 	}
 	for spelling, want := range map[string]string{
@@ -32,7 +35,8 @@ func TestSlurmsSpellingFindsTheOnlyUserThatItCanMean(t *testing.T) {
 		"di.po":             "di.po",
 		"di.po@b.test":      "Di.Po@b.test",
 		"ed.ma":             "ed.ma",
-		"root":              "root", // an account of this machine, which Root is not
+		"root":              "root",   // an account of this machine, which Root is not
+		"DAEMON":            "DAEMON", // and the reverse
 		"stranger":          "stranger",
 	} {
 		if got := NewStored(&spec).Of(spelling); got != want {

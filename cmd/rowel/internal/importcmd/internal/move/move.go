@@ -90,7 +90,10 @@ func (r *Run) UserNames(ctx context.Context, spellings ...string) (username.Name
 		}
 		r.storedUsers = new(username.NewStored(spec))
 	}
-	r.users.Complete(*r.storedUsers, missing)
+	if err := r.users.Complete(*r.storedUsers, missing); err != nil {
+		r.users = nil // a later part must not take these names as they are
+		return nil, err
+	}
 	return r.users, nil
 }
 
