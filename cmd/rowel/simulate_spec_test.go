@@ -467,6 +467,22 @@ PartitionName=down Nodes=n2 State=DOWN
 	}
 }
 
+func TestSlurmConfWithAPartitionsQOSReplaysJobsOfOthers(t *testing.T) {
+	dir := (&replayCase{jobs: "JobID|Submit|ElapsedRaw|NCPUS|Partition|QOS\n1|@0|60|1|main|normal\n2|@100|60|1|main|high"}).write(t)
+	conf := writeFile(t, dir+"/slurm.conf", `ClusterName=site
+SlurmctldHost=ctl
+AccountingStorageType=accounting_storage/slurmdbd
+AccountingStorageEnforce=associations,limits,qos
+NodeName=n1 CPUs=4 RealMemory=4000
+PartitionName=main Nodes=n1 Default=YES
+PartitionName=short Nodes=n1 QOS=short
+`)
+	got := rowel(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
+	if waits := readWaits(t, dir+"/waits"); waits != "1:0 2:0" {
+		t.Errorf("the waits are %q:\n%s", waits, got.stderr)
+	}
+}
+
 func TestExportsUsersAreThoseOfTheSpecification(t *testing.T) {
 	c := replayCase{jobs: "ann.lee 0 60", spec: "account \"lab\" {}\nuser \"Ann.Lee@ad.test\" {\n account \"lab\" {}\n}\n"}
 	dir := c.write(t)

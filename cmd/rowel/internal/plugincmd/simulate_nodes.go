@@ -138,8 +138,11 @@ func (s *workload) importSlurmConf(c *cli.Context, withSpec bool) {
 	}
 	s.baseline.Spec, s.baseline.Feeds, s.baseline.specName = cluster.Spec, cluster.Feeds, path
 	s.baseline.converted = true
+	// slurm.conf names only the QOS of its partitions, without their limits.
+	cluster.Spec.QOS, cluster.Spec.FallbackQOS = nil, ""
 	for i := range cluster.Spec.Partitions { // without the accounts, Slurm's acceptance stands for their access
 		p := &cluster.Spec.Partitions[i]
+		p.QOS, p.QOSOverrides = "", false
 		if p.Allow, p.Deny = (core.Access{}), (core.Access{}); p.State == core.PartitionInactive {
 			p.State = ""
 		}
