@@ -133,6 +133,25 @@ func TestMaxRSSCountsEachPageOnceAndNoPageCache(t *testing.T) {
 	}
 }
 
+func TestShutdownOfAnotherNodeCompletesNoJob(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	c.addAgent("n2", 2, `kill_wait = "1m"`)
+	writeFile(t, c.dir, "task", `trap 'exit 0' TERM; echo up >> up; while :; do sleep 0.05; done`, 0o644)
+	submit := []string{"sbatch", "--no-requeue", "-o/dev/null", "--wrap"}
+	c.rowel(append(submit, rowel+" run -N1 -n1 -w n2 sh task; true", "-N2")...)
+	c.rowel(append(submit, rowel+" run --het-group=1 sh task; true", "-w", "n1", ":", "-w", "n2")...)
+	c.awaitFile("up", "up", 2)
+
+	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
+	for _, id := range []core.JobID{1, 2} {
+		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
+			t.Errorf("job %d is %s", id, job.State)
+		}
+	}
+}
+
 func TestShutdownGivesJobsTheirGraceAndRequeuesThem(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")

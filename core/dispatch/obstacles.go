@@ -4,6 +4,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/avoid"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/state"
 )
 
 // obstacleHeartbeats is for how many heartbeats jobs avoid a node after it has last named the reason.
@@ -53,13 +54,23 @@ func (s *session) endSurvivorsDrain() {
 	}
 }
 
-// blameShutdown makes a node failure of a job that has failed while one of its nodes shuts down. Its script may have seen only
-// that the tasks there were terminated.
-func (s *session) blameShutdown(job *core.Job, report core.JobReport) core.JobReport {
-	if report.State != core.JobFailed || job.BatchHost() != s.node || job.Spec.On().NoKill {
+// blameShutdown makes a node failure of a job that has ended by itself while one of its nodes shuts down. Its script may have
+// seen only that the tasks there were terminated, or that they saved a checkpoint and exited with 0.
+func (s *session) blameShutdown(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
+	endedByItself := report.State == core.JobFailed || report.State == core.JobCompleted
+	if !endedByItself || job.BatchHost() != s.node || job.Spec.On().NoKill {
 		return report
 	}
-	if node := s.term.avoided.ShuttingDown(job.NodeNames()); node != "" {
+	nodes := job.NodeNames()
+	for id := range job.Components() {
+		if component := view.Job(id); component != nil && id != job.ID {
+			nodes = append(nodes, component.NodeNames()...)
+		}
+	}
+	if report.State == core.JobCompleted {
+		nodes = nodes[1:] // its own shim knows whether the script had ended before the signal
+	}
+	if node := s.term.avoided.ShuttingDown(nodes); node != "" {
 		report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
 		report.Message = node + " was shut down while the job ran"
 	}

@@ -296,7 +296,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 		report.FaultyNode = s.node // an agent speaks for no other node
 	}
 	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
-		return s.blameShutdown(job, s.interpretLaunch(job, report))
+		return s.blameShutdown(view, job, s.interpretLaunch(job, report))
 	}
 	return report
 }
