@@ -4,13 +4,13 @@ package kubelet
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // These addresses exist only in the test's network namespace. The files in testdata/guest repeat them.
@@ -88,19 +88,5 @@ func (c *cluster) shell(script string) string {
 }
 
 func tryShell(script string) (string, error) {
-	conn, err := net.DialTimeout("tcp", net.JoinHostPort(guestAddress, "23"), 5*time.Second)
-	if err != nil {
-		return "", err
-	}
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(timeout)) // fails only on a closed connection
-	if _, err := fmt.Fprintf(conn, "(set -e\n%s\n) 2>&1 </dev/null; echo \"exit $?\"; exit\n", script); err != nil {
-		return "", err
-	}
-	text, err := io.ReadAll(conn)
-	out, succeeded := strings.CutSuffix(string(text), "exit 0\n")
-	if err == nil && !succeeded {
-		err = fmt.Errorf("in the guest: %.200s\n%s", script, out)
-	}
-	return out, err
+	return testenv.RunInGuest(guestAddress, script, timeout)
 }
