@@ -66,18 +66,24 @@ install_apptainer() {
 	PATH=$PATH:$prefix/bin
 }
 
+# debian_13_source prints the line of sources.list for Debian 13, from the mirror that this machine uses.
+debian_13_source() {
+	local mirror
+	apt-get update -q >&2
+	# shellcheck disable=SC2016 # apt's own variable
+	mirror=$(apt-get indextargets --format '$(REPO_URI)' | grep -v security | sort -u | sed -n 1p)
+	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main"
+}
+
 # install_slurm unpacks Slurm 24.11 from Debian 13, with the libraries that it needs, and exports the directory. Tests lay
 # that over /usr in their own mount namespaces. None of the installed packages starts a service on the network.
 install_slurm() {
 	install_debian munged=munge mariadbd=mariadb-server-core mariadb=mariadb-client-core ip=iproute2 jq=jq
 	export ROWEL_TEST_SLURM=$tools/slurm-24.11
 	[[ ! -e $ROWEL_TEST_SLURM/unpacked ]] || return 0
-	local work=$ROWEL_TEST_SLURM/apt mirror package
+	local work=$ROWEL_TEST_SLURM/apt package
 	mkdir -p "$work"/{lists,archives}/partial && touch "$work/status"
-	apt-get update -q
-	# shellcheck disable=SC2016 # apt's own variable
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' | grep -v security | sort -u | sed -n 1p)
-	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$work/sources.list"
+	debian_13_source >"$work/sources.list"
 	local apt=(apt-get -qq -o Dir::Etc::sourcelist="$work/sources.list" -o Dir::Etc::sourceparts=- -o Dir::Cache="$work"
 		-o Dir::State::lists="$work/lists" -o Dir::State::status="$work/status" -o APT::Sandbox::User=root)
 	"${apt[@]}" update
