@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: lint-scripts test-rust reference test-rest test-chaos test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet torture fuzz bench bench-peers bench-containers soak
+.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet test-node torture fuzz bench bench-peers bench-containers soak
 
 # Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
@@ -65,8 +65,8 @@ reference: plugins ## generate the pages of docs/reference from the source
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
 LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
-	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release) \
-	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh \
+	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release node) \
+	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh test/node/run.sh test/node/testdata/guest/usr/local/sbin/* \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
 
@@ -134,6 +134,11 @@ test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compar
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
 	kubernetes/test/kubelet/run.sh $(IMAGE) $(TESTFLAGS)
+
+# SEEDS on the command line overrides this default.
+test-node: SEEDS = 1-20
+test-node: deb ## test the Debian package in a QEMU guest with cgroup v2 and homes on NFS, also under the faults of SEEDS; requires root
+	test/node/run.sh go test -count=1 -vet=off -v -timeout 2h $(TAGS),node ./test/node $(NEWEST_DEB) -seeds '$(SEEDS)' $(TESTFLAGS)
 
 test-release-candidate: ## run every suite of .ci/run and the long ones, or SUITES, with the release's flags; takes several hours
 	FAST= .ci/run $(or $(SUITES),-release)
