@@ -19,6 +19,12 @@ var (
 	}
 )
 
+// The sample of test-node must fit in ten minutes, with the guest's first build.
+const (
+	nodeSample             = "TestCgroup(Of|Ends)|TestHang(Drains|OfAReader)|TestShutdown|TestSeeds"
+	nodeSeedsWithoutReboot = 6
+)
+
 // stages returns all stages in their order. Those with real clusters mostly wait, so they come first, beside the linters.
 // The linters also compile the tests of the later stages.
 func stages(commit string) []stage {
@@ -48,6 +54,12 @@ func stages(commit string) []stage {
 			suites: []suite{{files: slices.Concat(packaging, daemonSetup, []string{
 				"deploy/systemd/", "cmd/rowel/internal/setup/", "test/install/systemd/", "docs/quickstart.md", "docs/deployment.md",
 			})}},
+		},
+		{
+			name: "node-sample", target: "test-node",
+			variables: []string{"GOTOOLCHAIN=local", fmt.Sprintf("SEEDS=%d", draw(commit, nodeSeedsWithoutReboot)+1)},
+			testFlags: "-run '" + nodeSample + "'",
+			suites:    []suite{{files: []string{"core/agent/", "deploy/systemd/", "deploy/package/", "test/node/"}}},
 		},
 		{name: "test-kubernetes", suites: []suite{{files: slices.Concat(dependencies, daemonSetup, []string{
 			"kubernetes/", "deploy/kubernetes/", "core/api/client/",
@@ -91,7 +103,7 @@ func race(name string, dirs ...string) suite {
 
 func longStages() (long []stage) {
 	const targets = `test-pairs test-differential test-migration test-fidelity test-ecosystem test-mutations test-planted test-systemd
-		test-journeys test-release test-kubelet fuzz torture`
+		test-journeys test-release test-kubelet test-node fuzz torture`
 	for target := range strings.FieldsSeq(targets) {
 		long = append(long, stage{name: target, plain: true, suites: []suite{{long: true}}})
 	}
