@@ -55,6 +55,7 @@ type recordEnd struct {
 
 	Unstarted bool   `json:"unstarted,omitempty"`
 	Drain     string `json:"drain,omitempty"`
+	Survivors bool   `json:"survivors,omitempty"`
 
 	FaultyNode  string        `json:"faulty_node,omitempty"`
 	UnknownUser bool          `json:"unknown_user,omitempty"`
@@ -143,7 +144,7 @@ func endLine(r core.JobReport) recordLine {
 	return recordLine{End: &recordEnd{
 		State: r.State, Reason: r.Reason, Message: r.Message, ExitCode: r.ExitCode, Signal: r.Signal,
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
-		FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
+		Survivors: r.Survivors, FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
 		System: r.SystemTime.Milliseconds(), Read: r.Counters.ReadBytes, Written: r.Counters.WrittenBytes,
 		Failure: recordOfFailure(r.Failure),
 	}}
@@ -156,7 +157,7 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 		Usage:      core.Usage{CPUTime: time.Duration(e.CPUTime) * time.Millisecond, MaxRSS: e.MaxRSS},
 		SystemTime: time.Duration(e.System) * time.Millisecond,
 		Counters:   core.Counters{ReadBytes: e.Read, WrittenBytes: e.Written},
-		Unstarted:  e.Unstarted, Drain: e.Drain,
+		Unstarted:  e.Unstarted, Drain: e.Drain, Survivors: e.Survivors,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
 		Failure: e.Failure.failure(),
 	}
