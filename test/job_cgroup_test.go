@@ -162,6 +162,9 @@ func TestShutdownGivesJobsTheirGraceAndRequeuesThem(t *testing.T) {
 	ids := c.submit(again, once)
 	c.awaitFile("up", "up", 2)
 
+	if err := os.RemoveAll(filepath.Join(c.dir, "n1", "spool", "ssh")); err != nil { // an unprivileged agent has no such sockets
+		t.Fatal(err)
+	}
 	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n1.hcl"))
 	if saved, _ := os.ReadFile(filepath.Join(c.dir, "checkpoints")); string(saved) != "saved\nsaved\n" {
 		t.Errorf("at the command's exit, the checkpoints are %q", saved)

@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/agent/shim"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/internal/retry"
@@ -76,7 +78,7 @@ func EndJobs(ctx context.Context, spoolDir string) (ended int, _ error) {
 		if err != nil {
 			return 0, err
 		}
-		if len(running) == 0 || terminateShims(s) == 0 { // a record without a shim is of a job that is lost already
+		if len(running) == 0 || terminateShims(s)+terminateParents(s, running) == 0 { // a record without a shim is of a job that is lost already
 			return len(seen), nil
 		}
 		for _, attempt := range running {
@@ -110,6 +112,25 @@ func unfinished(s *spool.Spool) (running []spool.Attempt, _ error) {
 		}
 	}
 	return running, err
+}
+
+// terminateParents sends SIGTERM to the shims of the attempts whose first process runs, and returns their number. It is for
+// the shims of an unprivileged agent, which have no socket for ssh sessions.
+func terminateParents(s *spool.Spool, attempts []spool.Attempt) (count int) {
+	for _, attempt := range attempts {
+		record, err := s.Read(attempt)
+		if err != nil || record.Process == nil || record.Process.Boot != shim.BootID() {
+			continue
+		}
+		first, err := procfs.Read(record.Process.PID)
+		if err != nil || first.Start != record.Process.Start || !shim.IsProcess(first.Parent) {
+			continue
+		}
+		if unix.Kill(first.Parent, unix.SIGTERM) == nil {
+			count++
+		}
+	}
+	return count
 }
 
 // terminateShims sends SIGTERM to every shim, and returns their number. One without a job ignores it. A shim's own socket

@@ -87,6 +87,12 @@ func Start(command []string, s *spool.Spool, name string) (*Client, error) {
 	return c, nil
 }
 
+// IsProcess reports whether a process is a shim.
+func IsProcess(pid int) bool {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // it may have exited
+	return string(name) == processName+"\n"
+}
+
 // Call connects to a shim that runs. The error is ECONNREFUSED if it is dead.
 func Call(s *spool.Spool, name string) (*Client, error) {
 	conn, err := localsock.Dial(filepath.Join(s.ShimDir(), name))
