@@ -93,6 +93,38 @@ func TestStepWhoseProgramHangsHoldsUpNoOtherStep(t *testing.T) {
 	}
 }
 
+func TestStepThatUsesNoHungFileRuns(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	_, home := c.addAgentWithRemoteDir("n1")
+	job := c.script("writer", "touch up; "+untilFile("exit"))
+	job.Spec.Output = filepath.Join(home.path, "out")
+	id := c.submit(job)[0]
+	c.waitForFile("up")
+	c.rowel("scontrol", "notify", id.String(), "before") // the shim has finished the start
+	answer := home.hang()
+
+	step := exec.CommandContext(t.Context(), rowel, "run", "--jobid", id.String(), "--overlap", "touch", "ran")
+	step.Dir = c.dir
+	step.Env = []string{"PATH=/usr/bin:/bin:" + home.path, "ROWEL_ADDR=" + c.replicas[0].api}
+	if err := step.Start(); err != nil {
+		t.Fatal(err)
+	}
+	c.waitForFile("ran")
+	if err := step.Wait(); err != nil {
+		t.Error(err)
+	}
+
+	answer()
+	c.rowel("scontrol", "notify", id.String(), "after")
+	writeFile(t, c.dir, "exit", "", 0o644)
+	c.finish(id, hangTimeout)
+	if got := c.rowel("logs", id.String()); got != "rowel: error: before\nrowel: error: after\n" {
+		t.Errorf("the output is %q", got)
+	}
+}
+
 func TestReadingOutputThatHangsCutsNoNodeOff(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

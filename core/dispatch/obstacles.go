@@ -3,8 +3,8 @@ package dispatch
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/avoid"
-	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // obstacleHeartbeats is for how many heartbeats jobs avoid a node after it has last named the reason.

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/internal/environ"
 )
 
@@ -79,10 +80,13 @@ func searchPath(environment []string) []string {
 	return append(filepath.SplitList(environ.Get(environment, "PATH")), "/usr/local/bin", "/usr/bin", "/bin")
 }
 
-// search returns the first executable of that name in the absolute ones of dirs, or "".
+// search returns the first executable of that name in the absolute ones of dirs, or "". It skips a directory that hangs,
+// which the job may never use.
 func search(name string, dirs []string) string {
+	scope := new(userfs.Calls).Within(userfs.Patience)
 	for _, dir := range dirs {
-		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil && filepath.IsAbs(dir) {
+		path, err := userfs.Get(scope, dir, func() (string, error) { return exec.LookPath(filepath.Join(dir, name)) })
+		if err == nil && filepath.IsAbs(dir) {
 			return path
 		}
 	}

@@ -69,8 +69,9 @@ type job struct {
 	sessions  adopt.Sessions // constant once it is finished
 	suspended bool
 	host      host
-	cause     wire.KillCause // set with stopped
-	notices   *os.File       // for kill notices while the job has processes; nil: none are written
+	cause     wire.KillCause           // set with stopped
+	notices   *os.File                 // for kill notices while the job has processes; nil: none are written
+	parked    map[*os.File]*parkedFile // of its first process; only run's goroutine sets it
 }
 
 func newJob(order *wire.RunJob) (*job, error) {

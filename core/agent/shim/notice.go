@@ -67,8 +67,14 @@ func (j *job) noteEnd(outOfMemory string) {
 
 // writeNotice requires mu. After a call that hangs it writes nothing, so that notices cannot add more.
 func (j *job) writeNotice(line string) {
-	if j.notices != nil && len(j.calls.Abandoned()) == 0 {
-		_ = writeText(j.briefly(), j.notices, line) // the job's record has the reason too
+	if j.notices == nil || len(j.calls.Abandoned()) > 0 {
+		return
+	}
+	// An error is ignored: the job's record has the reason too.
+	if parked := j.parked[j.notices]; parked != nil {
+		_ = j.briefly().Do(parked.name, func() error { return parked.write(line) })
+	} else {
+		_ = writeText(j.briefly(), j.notices, line)
 	}
 }
 

@@ -132,12 +132,16 @@ func (j *job) start(c command) (*process, error) {
 		}
 		return newProcess(started, all), nil
 	})
-	j.takeProcess(p, c)
+	var parked map[*os.File]*parkedFile
+	if p != nil {
+		parked = j.parkFiles(c)
+	}
+	j.takeProcess(p, c, parked)
 	return p, err
 }
 
 // takeProcess does to the first process, unless that is nil, what was asked for during its start.
-func (j *job) takeProcess(p *process, c command) {
+func (j *job) takeProcess(p *process, c command, parked map[*os.File]*parkedFile) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	early := j.early
@@ -146,7 +150,7 @@ func (j *job) takeProcess(p *process, c command) {
 	if p == nil {
 		return
 	}
-	j.process, j.notices = p, j.noticeFile(c)
+	j.process, j.notices, j.parked = p, j.noticeFile(c), parked
 	for _, signal := range early {
 		signal()
 	}
