@@ -98,12 +98,14 @@ func TestStepThatUsesNoHungFileRuns(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	_, home := c.addAgentWithRemoteDir("n1")
-	job := c.script("writer", "touch up; "+untilFile("exit"))
+	job := c.script("writer", "touch up; "+untilFile("hangs")+"echo result; "+untilFile("exit"))
 	job.Spec.Output = filepath.Join(home.path, "out")
 	id := c.submit(job)[0]
 	c.waitForFile("up")
 	c.rowel("scontrol", "notify", id.String(), "before") // the shim has finished the start
 	answer := home.hang()
+	writeFile(t, c.dir, "hangs", "", 0o644)
+	c.awaitExplanation(id, "waits for "+job.Spec.Output)
 
 	step := exec.CommandContext(t.Context(), rowel, "run", "--jobid", id.String(), "--overlap", "touch", "ran")
 	step.Dir = c.dir
@@ -117,10 +119,9 @@ func TestStepThatUsesNoHungFileRuns(t *testing.T) {
 	}
 
 	answer()
-	c.rowel("scontrol", "notify", id.String(), "after")
 	writeFile(t, c.dir, "exit", "", 0o644)
 	c.finish(id, hangTimeout)
-	if got := c.rowel("logs", id.String()); got != "rowel: error: before\nrowel: error: after\n" {
+	if got := c.rowel("logs", id.String()); got != "rowel: error: before\nresult\n" {
 		t.Errorf("the output is %q", got)
 	}
 }

@@ -64,6 +64,18 @@ func TestHangOfTheOutputDrainsTheNodeAtOnce(t *testing.T) {
 	n.restoreNFS()
 }
 
+func TestHangOfTheOutputIsExplainedAndStopsNoStep(t *testing.T) {
+	n := useNode(t)
+	j := n.start(ann, "pause; until [[ -e "+localDir+"/end-$SLURM_JOB_ID ]]; do echo x; sleep 0.5; done", inHome(ann))
+	n.hangNFS()
+	j.resume()
+	j.awaitExplanation("waits for /home/ann/")
+	_, err := ann.run("srun", "--jobid="+j.id, "--overlap", "--chdir="+localDir, "touch", "end-"+j.id)
+	n.check(err)
+	n.restoreNFS()
+	j.awaitEnd("COMPLETED")
+}
+
 func TestHangOfAReaderOfOutputHarmsNothing(t *testing.T) {
 	n := useNode(t)
 	bystander := n.start(bob, "pause")

@@ -58,6 +58,7 @@ type job struct {
 
 	calls       userfs.Calls  // on the user's paths
 	inspections userfs.Calls  // of the job's processes, for pathWaits
+	probes      userfs.Calls  // likewise, of its output files
 	stopping    chan struct{} // closed when stopped is set
 
 	mu        sync.Mutex // guards all below

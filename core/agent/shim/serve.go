@@ -304,7 +304,7 @@ func (s *server) finish(report core.JobReport) {
 	}
 	s.sendBacklog(false)
 	s.syncer.schedule(s.job.attempt)
-	hasHangingCall := len(s.job.calls.Abandoned())+len(s.job.inspections.Abandoned()) > 0
+	hasHangingCall := len(s.job.calls.Abandoned())+len(s.job.inspections.Abandoned())+len(s.job.probes.Abandoned()) > 0
 	retires := hasHangingCall || !chans.Closed(s.processes.gone())
 	s.job, s.exit = nil, nil
 	s.noteBusy()

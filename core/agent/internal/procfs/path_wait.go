@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// PathWait is a process that stays in one system call on a file.
+// PathWait is a process that stays in one system call on a file. Path is empty for a file that it is closing.
 type PathWait struct{ Name, Path string }
 
 const maxInspectedThreads = 8192
@@ -66,6 +66,8 @@ func sleepOf(thread string, uid uint32) (s sleep, onFile bool) {
 		return s, false
 	}
 	switch shape {
+	case closesFiles:
+		return s, true
 	case onDescriptor:
 		s.path = descriptorPath(thread, arguments[0])
 	case onPath:
@@ -109,6 +111,7 @@ const (
 	onDescriptor callShape = iota
 	onPath
 	onDirectoryAndPath
+	closesFiles // their descriptors are gone already
 )
 
 func shapeOf(number uintptr) (_ callShape, known bool) {
@@ -122,6 +125,8 @@ func shapeOf(number uintptr) (_ callShape, known bool) {
 	case unix.SYS_OPENAT, unix.SYS_OPENAT2, unix.SYS_STATX, unix.SYS_FACCESSAT, unix.SYS_FACCESSAT2, unix.SYS_MKDIRAT,
 		unix.SYS_UNLINKAT, unix.SYS_RENAMEAT2, unix.SYS_READLINKAT, unix.SYS_FCHMODAT, unix.SYS_UTIMENSAT, unix.SYS_LINKAT:
 		return onDirectoryAndPath, true
+	case unix.SYS_CLOSE, unix.SYS_DUP3, unix.SYS_EXIT_GROUP:
+		return closesFiles, true
 	}
 	shape, known := ownCalls()[number]
 	return shape, known
