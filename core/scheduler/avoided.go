@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -51,6 +52,33 @@ func (s *Scheduler) avoidanceRule(view *state.View) []gate.Gate {
 	}
 	// The name has a space, so it is no plugin's.
 	return []gate.Gate{{Name: "node fault", Edition: [2]uint64{0, avoided.Edition()}, Call: call}}
+}
+
+// dropAvoided returns the starts that no node has objected to since the rule was asked, as one may when it connects. It asks
+// for another cycle for the rest.
+func (s *Scheduler) dropAvoided(q *eligible.Queue, view *state.View, starts []core.Start) []core.Start {
+	avoided := s.avoidedNodes()
+	if avoided == nil || avoided.Edition() == 0 {
+		return starts
+	}
+	excluded := map[avoid.User]map[string]bool{}
+	isAvoided := func(start core.Start) bool {
+		user := avoid.UserOf(view.Job(start.Job).Spec)
+		if excluded[user] == nil {
+			excluded[user] = map[string]bool{}
+			for _, nodes := range avoided.For(user) {
+				for _, name := range nodes.Names {
+					excluded[user][name] = true
+				}
+			}
+		}
+		return slices.ContainsFunc(start.Nodes, func(name string) bool { return excluded[user][name] })
+	}
+	kept := slices.DeleteFunc(slices.Clone(starts), isAvoided)
+	if len(kept) < len(starts) {
+		q.PollAt(q.Now.Add(answerPoll))
+	}
+	return kept
 }
 
 // pollForAnswers asks for another cycle if that rule has just asked a node. The answer changes no state.

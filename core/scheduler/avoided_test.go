@@ -18,6 +18,23 @@ func (avoiding) Connected(*core.Node) bool { return true }
 
 func (a avoiding) AvoidedNodes() *avoid.Table { return a.table }
 
+// connecting has its first node report a fault at the moment when the scheduler sees it connected.
+type connecting struct{ avoiding }
+
+func (c connecting) Connected(*core.Node) bool {
+	c.table.Note("n1", avoid.Report{SpoolHangs: true})
+	return true
+}
+
+func TestNodeThatReportsAFaultDuringACycleGetsNoJobFromIt(t *testing.T) {
+	c := newCluster(t, size(4, 0), size(4, 0))
+	honest := newPolicy("honest@1.0.0", firstFit)
+	s := c.scheduler(scheduler.Config{Agents: connecting{avoiding{table: &avoid.Table{Lease: time.Hour}}}}, honest, honest)
+	id := c.submit(1)
+	c.cycles(s, 2)
+	c.onNodes(id, "n2")
+}
+
 func TestJobsAvoidNodesOnWhichTheyWouldNotStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, size(4, 0), size(4, 0), size(4, 0))
