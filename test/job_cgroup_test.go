@@ -108,7 +108,13 @@ func TestMaxRSSCountsEachPageOnceAndNoPageCache(t *testing.T) {
 	t.Parallel()
 	const wantMiB = 120
 	c := newLeftoversCluster(t)
-	cached := "head -c 100M /dev/zero > cached; "
+	onDisk, err := os.CreateTemp("/var/tmp", "rowel-test") // the test's own directory may be on a tmpfs
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.Remove(onDisk.Name())
+	defer onDisk.Close()
+	cached := "head -c 100M /dev/zero > " + onDisk.Name() + "; "
 	for _, command := range []string{
 		"./leftovers fork 120", cached + "./leftovers shared 15",
 		rowel + " run ./leftovers fork 120", rowel + " run ./leftovers shared 15",

@@ -283,7 +283,7 @@ func TestStepIsKeptToItsMemory(t *testing.T) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	const script = `hog='x=$(head -c 60000000 /dev/zero | tr "\0" x); sleep'
-%[1]s run --mem=30 bash -c "$hog 60; :" 2>e; echo $?; grep -c 'Out Of Memory' e
+%[1]s run --mem=30 bash -c "$hog 60; :" 2>e; echo $?; grep -c 'Out Of Memory: .* 30 MiB' e
 %[1]s run --mem=400 bash -c "$hog 1.5; :"; echo $?`
 	if got, stderr := runScript(t, c, "/nonexistent", fmt.Sprintf(script, rowel), "--mem=1000"); got != "137 1 0" {
 		t.Errorf("got %q\n%s", got, stderr)
