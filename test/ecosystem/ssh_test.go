@@ -20,7 +20,7 @@ var sshCases = []struct{ name, script, want string }{
 	},
 	{
 		"cgroup and GPUs", `b=$(start bob -w n0 --gres=gpu:1); a=$(start ann -w n0 --gres=gpu:1 --mem=200)
-		probe='grep rowel- /proc/self/cgroup; echo $SLURM_JOB_GPUS $ROCR_VISIBLE_DEVICES
+		probe='grep -o ".*rowel-[^/]*" /proc/self/cgroup; echo $SLURM_JOB_GPUS $ROCR_VISIBLE_DEVICES
 			for d in zero full; do head -c0 /dev/$d 2>/dev/null && echo $d; done'
 		ssh -n ann@n0 "$probe" >session; echo "$probe" >next; mv next run.$a; over $a
 		diff session slurm-$a.out; grep -q rowel- session && grep -v rowel- session`, "1 0\nfull\n",
