@@ -181,7 +181,7 @@ func (j *job) closeFiles(c command) (lost error) {
 		}
 		err := j.briefly().Do(file.Name(), release)
 		if parked := j.parked[file]; parked != nil {
-			err = cmp.Or(err, j.briefly().Do(file.Name(), parked.close))
+			err = errors.Join(err, j.briefly().Do(file.Name(), parked.close))
 		}
 		if file != c.stdin && !errors.As(err, new(*userfs.HangError)) {
 			lost = cmp.Or(lost, err)
