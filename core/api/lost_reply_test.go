@@ -29,8 +29,9 @@ import (
 )
 
 // noWrites matches the methods that change nothing for a user: reads, streams, and messages whose senders retransmit
-// them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers.
-var noWrites = regexp.MustCompile(`QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
+// them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers. A purge is not in the log,
+// and its repetition deletes nothing else.
+var noWrites = regexp.MustCompile(`HistoryPurgeService/|QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
 	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents|ApplySlurmConf)$|HistoryService/`)
 
 // What populate creates.
