@@ -141,16 +141,31 @@ func TestMaxRSSCountsEachPageOnceAndNoPageCache(t *testing.T) {
 
 func TestShutdownOfAnotherNodeCompletesNoJob(t *testing.T) {
 	t.Parallel()
+	t.Run("announced", func(t *testing.T) { shutDownSecondNode(t, false) })
+	t.Run("while the controller is down", func(t *testing.T) { shutDownSecondNode(t, true) })
+}
+
+func shutDownSecondNode(t *testing.T, withoutController bool) {
+	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
-	c.addAgent("n2", 2, `kill_wait = "1m"`)
+	second := c.addAgent("n2", 2, `kill_wait = "1m"`)
 	writeFile(t, c.dir, "task", `trap 'exit 0' TERM; echo up >> up; while :; do sleep 0.05; done`, 0o644)
 	submit := []string{"sbatch", "--no-requeue", "-o/dev/null", "--wrap"}
-	c.rowel(append(submit, rowel+" run -N1 -n1 -w n2 sh task; true", "-N2")...)
-	c.rowel(append(submit, rowel+" run --het-group=1 sh task; true", "-w", "n1", ":", "-w", "n2")...)
+	c.rowel(append(submit, rowel+" run -N1 -n1 -w n2 sh task; echo over >> over", "-N2")...)
+	c.rowel(append(submit, rowel+" run --het-group=1 sh task; echo over >> over", "-w", "n1", ":", "-w", "n2")...)
 	c.awaitFile("up", "up", 2)
 
+	controller := c.leader()
+	if withoutController {
+		controller.kill()
+	}
 	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
+	if withoutController {
+		c.awaitFile("over", "over", 2)
+		second.kill()
+		controller.start()
+	}
 	for _, id := range []core.JobID{1, 2} {
 		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
 			t.Errorf("job %d is %s", id, job.State)

@@ -61,6 +61,11 @@ func (s *session) blameShutdown(view *state.View, job *core.Job, report core.Job
 	if !endedByItself || job.BatchHost() != s.node || job.Spec.On().NoKill {
 		return report
 	}
+	// The job's srun has heard of the shutdown. It is the user's process, so its word must not waive a bill.
+	if report.Reason == core.ReasonNodeDown && *view.Rules().JobRules(job.Spec.Partition).BillNodeFailures {
+		report.State = core.JobNodeFail
+		return report
+	}
 	nodes := job.NodeNames()
 	for id := range job.Components() {
 		if component := view.Job(id); component != nil && id != job.ID {

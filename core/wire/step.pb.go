@@ -1484,6 +1484,7 @@ type TaskEnd struct {
 	OutOfMemory    bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`           // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
 	Terminated     bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                                  // of a heterogeneous step: it was told to end, by the caller or because its job ends
 	FailedUnixNano int64                  `protobuf:"varint,10,opt,name=failed_unix_nano,json=failedUnixNano,proto3" json:"failed_unix_nano,omitempty"` // when it exited, by its node's clock, if it has failed before it was told to end
+	NodeFailed     bool                   `protobuf:"varint,11,opt,name=node_failed,json=nodeFailed,proto3" json:"node_failed,omitempty"`               // it was told to end because its node shuts down
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1586,6 +1587,13 @@ func (x *TaskEnd) GetFailedUnixNano() int64 {
 		return x.FailedUnixNano
 	}
 	return 0
+}
+
+func (x *TaskEnd) GetNodeFailed() bool {
+	if x != nil {
+		return x.NodeFailed
+	}
+	return false
 }
 
 type EndHold struct {
@@ -1828,7 +1836,7 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\bR\x05error\x12\x12\n" +
 	"\x04data\x18\x03 \x01(\fR\x04data\x12\x16\n" +
 	"\x06viewer\x18\x04 \x01(\tR\x06viewer\x12\x10\n" +
-	"\x03gap\x18\x05 \x01(\bR\x03gap\"\xb2\x02\n" +
+	"\x03gap\x18\x05 \x01(\bR\x03gap\"\xd3\x02\n" +
 	"\aTaskEnd\x12\x12\n" +
 	"\x04rank\x18\x01 \x01(\rR\x04rank\x12\x1b\n" +
 	"\texit_code\x18\x02 \x01(\rR\bexitCode\x12\x18\n" +
@@ -1842,7 +1850,9 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"terminated\x18\t \x01(\bR\n" +
 	"terminated\x12(\n" +
 	"\x10failed_unix_nano\x18\n" +
-	" \x01(\x03R\x0efailedUnixNano\"&\n" +
+	" \x01(\x03R\x0efailedUnixNano\x12\x1f\n" +
+	"\vnode_failed\x18\v \x01(\bR\n" +
+	"nodeFailed\"&\n" +
 	"\aEndHold\x12\x1b\n" +
 	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
 	"\vStepTransit\x12/\n" +

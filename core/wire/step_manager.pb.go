@@ -910,6 +910,7 @@ type StepProgress struct {
 	Failure        *TaskFailure           `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`                                       // the earliest so far
 	LaterOutput    uint64                 `protobuf:"varint,7,opt,name=later_output,json=laterOutput,proto3" json:"later_output,omitempty"`           // with failure: the bytes that the caller has written since that task's last error message
 	LaterErrors    uint64                 `protobuf:"varint,8,opt,name=later_errors,json=laterErrors,proto3" json:"later_errors,omitempty"`           // the same for standard error
+	FailedNode     string                 `protobuf:"bytes,9,opt,name=failed_node,json=failedNode,proto3" json:"failed_node,omitempty"`               // its shutdown has ended tasks of the step
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -998,6 +999,13 @@ func (x *StepProgress) GetLaterErrors() uint64 {
 		return x.LaterErrors
 	}
 	return 0
+}
+
+func (x *StepProgress) GetFailedNode() string {
+	if x != nil {
+		return x.FailedNode
+	}
+	return ""
 }
 
 // How a step ended, or that its caller no longer waits for resources.
@@ -1183,7 +1191,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x03job\x18\a \x01(\x04R\x03job\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
-	"\x04step\x18\x01 \x01(\rR\x04step\"\xac\x02\n" +
+	"\x04step\x18\x01 \x01(\rR\x04step\"\xcd\x02\n" +
 	"\fStepProgress\x12)\n" +
 	"\x05usage\x18\x01 \x01(\v2\x13.rowel.v1.StepUsageR\x05usage\x12\x1a\n" +
 	"\bsessions\x18\x02 \x03(\x05R\bsessions\x12\"\n" +
@@ -1192,7 +1200,9 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x10out_of_processes\x18\x05 \x01(\tR\x0eoutOfProcesses\x12/\n" +
 	"\afailure\x18\x06 \x01(\v2\x15.rowel.v1.TaskFailureR\afailure\x12!\n" +
 	"\flater_output\x18\a \x01(\x04R\vlaterOutput\x12!\n" +
-	"\flater_errors\x18\b \x01(\x04R\vlaterErrors\"\xf8\x01\n" +
+	"\flater_errors\x18\b \x01(\x04R\vlaterErrors\x12\x1f\n" +
+	"\vfailed_node\x18\t \x01(\tR\n" +
+	"failedNode\"\xf8\x01\n" +
 	"\n" +
 	"StepResult\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.rowel.v1.JobStateR\x05state\x12\x1b\n" +

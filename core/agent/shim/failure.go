@@ -15,6 +15,7 @@ type failureNotes struct {
 	mu        sync.Mutex   // guards all below
 	streams   []outputStat // of standard error, then standard output; none before the job starts
 	failure   core.Failure
+	node      string        // whose shutdown has ended tasks; empty: none
 	measuring chan struct{} // closed when failure has its output offset; nil: it needs none
 }
 
@@ -60,6 +61,27 @@ func (n *failureNotes) noteTask(first core.TaskFailure, laterOutput uint64) {
 			n.failure.OutputOffset = uint64(info.Size()) - laterOutput
 		}
 	}()
+}
+
+// noteNode is stepmgr.Config.NodeFailed.
+func (n *failureNotes) noteNode(node string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.node = node
+}
+
+// blameNode makes a failure of a job that has ended by itself after a shutdown has ended some of its tasks. The leader
+// decides whether that is a node failure.
+func (n *failureNotes) blameNode(report *core.JobReport) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.node == "" || (report.State != core.JobCompleted && report.State != core.JobFailed) {
+		return
+	}
+	if report.State == core.JobCompleted {
+		report.ExitCode = core.ExitFailure
+	}
+	report.State, report.Reason, report.Message = core.JobFailed, core.ReasonNodeDown, n.node+" was shut down while the job ran"
 }
 
 // noteSilence measures how long ago the job last wrote output. It must precede the notice of the job's end.

@@ -76,12 +76,17 @@ func (j *job) stepProcesses(spareHost bool) spared {
 	return s
 }
 
-// terminate begins to end the job's processes; the caller holds mu. A host passes SIGTERM on to its tasks.
+// terminate begins to end the job's processes; the caller holds mu. A host passes SIGTERM on to its tasks. If its node
+// fails, it gets SIGPWR instead, so that it knows why before any task ends.
 func (j *job) terminate(why core.JobReport) {
 	if j.steps != nil {
 		j.steps.Stop(why, notice.DueTo(j.cause))
 	}
-	j.process.terminate(j.killWait, j.stepProcesses(false))
+	tellsHost := j.order.GetHost() && why.State == core.JobNodeFail && !j.process.hasExited()
+	if tellsHost {
+		procfs.Signal(procfs.Stat{PID: j.process.pid, Start: j.process.start}, unix.SIGPWR)
+	}
+	j.process.terminate(j.killWait, j.stepProcesses(tellsHost))
 	j.sessions.Signal(unix.SIGTERM)
 	j.sessions.Signal(unix.SIGCONT)
 }

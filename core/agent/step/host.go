@@ -27,6 +27,7 @@ type Host struct {
 	notices chan *wire.StepBody // for the caller that holds the job, which may not have come yet
 
 	terminated atomic.Bool // Run's context is done
+	nodeFails  atomic.Bool // see NoteNodeFailure
 
 	mu     sync.Mutex
 	guests map[string]*guest // guarded by mu; by caller. Finished ones stay for a while, so that a repeated start is ignored
@@ -34,7 +35,8 @@ type Host struct {
 
 // guest is a caller with its tasks here.
 type guest struct {
-	link *steplink.Link
+	link      *steplink.Link
+	nodeFails *atomic.Bool // of its host
 
 	mu      sync.Mutex
 	crew    *crew  // guarded by mu, like all below; nil: none yet, or it holds the job alone
@@ -81,6 +83,10 @@ func (h *Host) Run(ctx context.Context) uint32 {
 	}
 }
 
+// NoteNodeFailure must precede the end of Run's context if that is for a shutdown. The tasks that end from then on have
+// failed, even if they save a checkpoint and exit with 0. Their callers learn that without the leader.
+func (h *Host) NoteNodeFailure() { h.nodeFails.Store(true) }
+
 // tend keeps the links alive and reports whether a caller has not heard the end of all its tasks.
 func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 	h.mu.Lock()
@@ -114,7 +120,7 @@ func (h *Host) Take(m *wire.StepMessage) {
 	h.mu.Lock()
 	g := h.guests[m.GetCaller()]
 	if g == nil && m.GetNumber() == 1 && m.GetBody().GetStart() != nil {
-		g = &guest{link: steplink.New(h.way, steplink.Reply(m))}
+		g = &guest{link: steplink.New(h.way, steplink.Reply(m)), nodeFails: &h.nodeFails}
 		h.guests[m.GetCaller()] = g
 	}
 	h.mu.Unlock()
@@ -276,6 +282,9 @@ func checkOrder(order *wire.StartTasks) error {
 
 // tell passes on what tasks say.
 func (g *guest) tell(body *wire.StepBody) {
+	if end := body.GetEnd(); end != nil && g.nodeFails.Load() {
+		end.NodeFailed, end.ExitCode = true, max(end.GetExitCode(), core.ExitFailure)
+	}
 	g.link.SendPaced(body)
 	if body.GetEnd() != nil {
 		g.mu.Lock()

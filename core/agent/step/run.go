@@ -66,6 +66,8 @@ type member struct {
 	left  uint32        // tasks that run; guarded by the run's mu, like worst and usage
 	worst *wire.TaskEnd // the one with the highest exit code
 	usage *wire.StepUsage
+
+	nodeFailed bool // likewise; a task has ended for its node's shutdown
 }
 
 func (m *member) send(body *wire.StepBody) {

@@ -52,6 +52,11 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	from.left, r.left = from.left-1, r.left-1
 	r.exited = append(r.exited, end.GetRank())
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
+	if end.GetNodeFailed() && !from.nodeFailed {
+		from.nodeFailed = true
+		r.print("srun: error: %s is shutting down", from.node)
+		r.manager.progress(&wire.StepProgress{FailedNode: from.node})
+	}
 	from.worst = worse(from.worst, end)
 	r.noteFailure(from, end)
 	r.noteFirstFailure(from, end)

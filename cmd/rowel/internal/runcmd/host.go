@@ -1,6 +1,7 @@
 package runcmd
 
 import (
+	"context"
 	"os"
 	"os/signal"
 	"runtime/debug"
@@ -30,10 +31,23 @@ func Host() *cli.Command {
 			if a.spool == "" {
 				return core.Errorf(core.Invalid, "this command is internal: an agent starts it within a job")
 			}
-			ctx, stop := signal.NotifyContext(c.Context, unix.SIGTERM) // the host still waits for running tasks
+			told := make(chan os.Signal, 1)
+			signal.Notify(told, unix.SIGTERM, unix.SIGPWR)
+			defer signal.Stop(told)
+			ctx, stop := context.WithCancel(c.Context) // the host still waits for running tasks
 			defer stop()
 			transport := step.NewAgentWay(a.spool, uint64(a.job), a.attempt, "")
 			host := step.NewHost(transport, hclog.New(&hclog.LoggerOptions{Name: "host", Output: c.App.ErrWriter}))
+			go func() {
+				select {
+				case <-ctx.Done():
+				case sig := <-told:
+					if sig == unix.SIGPWR { // from its shim
+						host.NoteNodeFailure()
+					}
+					stop()
+				}
+			}()
 			streamErr := make(chan error, 1)
 			go func() {
 				if err := transport.Follow(c.Context, func() {}, func(m *wire.StepMessage) { host.Take(m) }); err != nil {

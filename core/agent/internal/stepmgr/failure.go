@@ -30,6 +30,14 @@ func (m *Manager) noteFailure(s *step, p *wire.StepProgress) {
 	}
 }
 
+// noteFailedNode passes on a node of the step. It ignores any other name.
+func (m *Manager) noteFailedNode(s *step, node string) {
+	onNode := func(part layout.Part) bool { return part.Node == node }
+	if node != "" && m.config.NodeFailed != nil && slices.ContainsFunc(s.parts, onNode) {
+		m.config.NodeFailed(node)
+	}
+}
+
 // noteSuccess forgets a failure that is older than a step which has succeeded.
 func (m *Manager) noteSuccess(record *wire.StepRecord) {
 	if m.failed != nil && record.GetState() == wire.JobState_JOB_STATE_COMPLETED && record.GetStartedAt().AsTime().After(m.failedAt) {

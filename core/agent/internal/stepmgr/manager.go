@@ -39,6 +39,9 @@ type Config struct {
 	// Failed gets the job's first failure whenever that changes, with the bytes that were written to the job's error
 	// stream after that task's last words. A zero failure withdraws the last. It may be nil.
 	Failed func(first core.TaskFailure, laterOutput uint64)
+
+	// NodeFailed gets a node whose shutdown has ended tasks, by the word of their srun. It may be nil.
+	NodeFailed func(node string)
 }
 
 // Component is a component of a heterogeneous job, or all of another job.
@@ -122,6 +125,7 @@ func (m *Manager) Take(message *wire.StepMessage, reply steplink.Transport) {
 		if kind.Progress.GetFailure() != nil {
 			m.noteFailure(s, kind.Progress)
 		}
+		m.noteFailedNode(s, kind.Progress.GetFailedNode())
 	case *wire.StepBody_Result:
 		m.finish(s, kind.Result)
 	case *wire.StepBody_Output:
