@@ -133,20 +133,41 @@ const (
 	aboveHalf = 0x71547652b82fe177 // 1/ln 2, less the 1 in front of it
 )
 
-// terms is how many terms of the series for 2^-x it takes to be exact to the last bits.
-const terms = 20
+// expOfMinus returns e^-y = 1 - y/1 (1 - y/2 (1 - y/3 (...))). It takes 20 terms to be exact to the last bits. They are
+// written out, because a division by a constant is several times as fast, and each cycle needs this for every user.
+func expOfMinus(y uint64) uint64 {
+	times := func(x uint64) uint64 {
+		product, _ := bits.Mul64(y, x)
+		return product
+	}
+	sum := one - times(one)/20
+	sum = one - times(sum)/19
+	sum = one - times(sum)/18
+	sum = one - times(sum)/17
+	sum = one - times(sum)/16
+	sum = one - times(sum)/15
+	sum = one - times(sum)/14
+	sum = one - times(sum)/13
+	sum = one - times(sum)/12
+	sum = one - times(sum)/11
+	sum = one - times(sum)/10
+	sum = one - times(sum)/9
+	sum = one - times(sum)/8
+	sum = one - times(sum)/7
+	sum = one - times(sum)/6
+	sum = one - times(sum)/5
+	sum = one - times(sum)/4
+	sum = one - times(sum)/3
+	sum = one - times(sum)/2
+	return one - times(sum)
+}
 
 // fade returns which part is left of a cost after a time, as a fraction of 2^64, and how
 // much of the time itself counts at its end.
 func fade(passed, halfLife time.Duration) (left uint64, counted time.Duration) {
 	fraction, _ := bits.Div64(uint64(passed%halfLife), 0, uint64(halfLife))
 	y, _ := bits.Mul64(fraction, ln2)
-	left = one
-	for n := uint64(terms); n > 0; n-- { // e^-y = 1 - y/1 (1 - y/2 (1 - y/3 (...)))
-		term, _ := bits.Mul64(y, left)
-		left = one - term/n
-	}
-	left >>= min(uint64(passed/halfLife), 64)
+	left = expOfMinus(y) >> min(uint64(passed/halfLife), 64)
 	longer, _ := bits.Mul64(uint64(halfLife), aboveHalf)
 	whole, _ := bits.Mul64(uint64(halfLife)+longer, one-left) // the integral of 2^-x
 	return left, time.Duration(whole)

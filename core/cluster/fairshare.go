@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 
@@ -44,6 +45,7 @@ type fairTree struct {
 type fairLayout struct {
 	members  []fairMember  // the root comes first
 	position map[Payer]int // in members
+	byPayer  []int         // the positions in the order of a view's bills
 	users    uint32
 }
 
@@ -117,6 +119,7 @@ func newFairLayout(spec *core.ClusterSpec) *fairLayout {
 	for _, m := range l.members[1:] {
 		l.members[m.parent].children++
 	}
+	l.byPayer = slices.SortedFunc(maps.Values(l.position), func(a, b int) int { return l.members[a].payer.Compare(l.members[b].payer) })
 	l.users = uint32(len(l.members) - 1 - len(spec.Accounts))
 	return l
 }
@@ -153,8 +156,9 @@ func (s *sharer) adopt(child *sharer) { s.below, child.above = append(s.below, c
 // newFairTree ranks all members of accounts, and every other user with usage.
 func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	t := r.fairLayout().newTree()
+	ahead := t.layout.byPayer
 	for payer, cost := range bills { // one without a user is imported usage of the account itself
-		s := t.find(payer)
+		s := t.findAhead(payer, &ahead)
 		if s == nil {
 			s = t.addUser(payer)
 		}
@@ -167,6 +171,24 @@ func (r *Rules) newFairTree(bills iter.Seq2[Payer, uint64]) *fairTree {
 	weighLevel(t.root)
 	t.order(t.root.competitors(), 0)
 	return t
+}
+
+// lookAhead is how many members without usage findAhead passes before it searches.
+const lookAhead = 4
+
+// findAhead is find for payers that mostly come in order. ahead has the positions that may come next.
+func (t *fairTree) findAhead(payer Payer, ahead *[]int) *sharer {
+	for i, position := range (*ahead)[:min(len(*ahead), lookAhead)] {
+		if t.sharers[position].payer == payer {
+			*ahead = (*ahead)[i+1:]
+			return &t.sharers[position]
+		}
+	}
+	s := t.find(payer)
+	for len(*ahead) > 0 && t.sharers[(*ahead)[0]].payer.Compare(payer) <= 0 {
+		*ahead = (*ahead)[1:]
+	}
+	return s
 }
 
 func (t *fairTree) find(payer Payer) *sharer {

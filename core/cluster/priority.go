@@ -214,6 +214,38 @@ func (p *Priorities) OfClass(job *core.JobSpec) uint64 {
 	return uint64(f.FairShare) + uint64(f.Partition) + uint64(f.QOS)
 }
 
+// ClassWeight is what OfClass looks up in the rules. It serves later Priorities too.
+type ClassWeight struct {
+	job    *core.JobSpec
+	rules  *Rules
+	fixed  uint64 // the factors of its partition and its QOS
+	member int    // the position of its user in the fair tree; 0: it has no membership
+}
+
+// WeighClass returns the weight of a job's class.
+func (p *Priorities) WeighClass(job *core.JobSpec) ClassWeight {
+	f := p.weighClass(job)
+	w := ClassWeight{job: job, rules: p.rules, fixed: uint64(f.Partition) + uint64(f.QOS)}
+	if payer := p.rules.Payer(job); p.fair != nil && payer.User != "" {
+		w.member = p.fair.layout.position[payer]
+	}
+	return w
+}
+
+// ClassAt is OfClass without a search. It renews a weight that is of other rules.
+func (p *Priorities) ClassAt(w *ClassWeight) uint64 {
+	if w.rules != p.rules {
+		*w = p.WeighClass(w.job)
+	}
+	if p.fair == nil {
+		return w.fixed
+	}
+	if w.member == 0 {
+		return p.OfClass(w.job)
+	}
+	return w.fixed + uint64(part(p.weights.FairShare, uint64(p.fair.sharers[w.member].rank), uint64(max(p.fair.users, 1))))
+}
+
 // At returns what Of does of a job with this weight and class.
 func (p *Priorities) At(w Weight, class uint64) uint32 {
 	if w.since == fixedWeight {

@@ -168,6 +168,15 @@ func (l *life) ruled() {
 	if l.IntN(2) == 0 {
 		s.Priority = core.PriorityRules{Age: 1000, FairShare: 1000, JobSize: 1000, Partition: 10, QOS: 100}
 	}
+	s.QOS[0].Limits.PerUser = pick(l, core.Bounds{}, core.Bounds{CPUs: bound(4)}, core.Bounds{Jobs: bound(2)})
+	s.Accounts, s.Users = nil, nil
+	if l.IntN(2) == 0 {
+		s.Accounts = []core.Account{{Name: "lab", Shares: 2}, {Name: "guests", Limits: core.Limits{Group: core.Bounds{CPUs: bound(12)}}}}
+		for _, name := range []string{"ada", "bob", "cy", "dee"} {
+			s.Users = append(s.Users, core.User{Name: name, Accounts: []core.Membership{{Account: pick(l, "lab", "guests")}}})
+		}
+		s.Normalize()
+	}
 	l.must(core.ReplaceSpec{Spec: s, Seen: seen, By: "root", Bills: true})
 }
 

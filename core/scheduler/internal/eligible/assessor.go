@@ -45,6 +45,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
 	a.Limits.classes = cluster.Classes{Unbounded: true, RoundUp: a.RoundUp}
+	a.Limits.stored.forget()
 	a.grounds = map[time.Duration]cluster.Ground{}
 }
 

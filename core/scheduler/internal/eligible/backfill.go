@@ -21,6 +21,7 @@ type Backfill struct {
 	Starts []core.ExpectedStart // in the plan's order
 	Firm   bool                 // no job is offered other nodes, until the next Load
 
+	lowBits uint64 // has bit ID%64 of each job in byJob, which spares most other jobs a search
 	byJob   map[core.JobID]*core.ExpectedStart
 	byPlace map[place]*core.ExpectedStart
 	failed  map[core.JobID]time.Time // when other nodes last did not help
@@ -35,11 +36,13 @@ type place struct {
 // Load sets the reservations for the next cycle.
 func (b *Backfill) Load(starts []core.ExpectedStart) {
 	b.Starts, b.Firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
+	b.lowBits = 0
 	b.byPlace = make(map[place]*core.ExpectedStart, len(starts))
 	for i := range starts {
 		first := &starts[i] // of an array only the first
 		if at := (place{first.Job, first.Partition}); b.byPlace[at] == nil && !first.At.IsZero() {
 			b.byPlace[at], b.byJob[first.Job] = first, cmp.Or(b.byJob[first.Job], first)
+			b.lowBits |= 1 << (first.Job % 64)
 		}
 	}
 	maps.DeleteFunc(b.failed, func(id core.JobID, _ time.Time) bool { return b.byJob[id] == nil })
@@ -50,6 +53,9 @@ func (b *Backfill) Of(id core.JobID) *core.ExpectedStart { return b.byJob[id] }
 
 // For is Of for a candidate. If the job has one for each partition, it is the reservation in that partition.
 func (b *Backfill) For(c *Candidate) *core.ExpectedStart {
+	if b.lowBits&(1<<(c.ID%64)) == 0 {
+		return nil
+	}
 	if c.Alternative == 0 {
 		return b.byJob[c.ID]
 	}

@@ -177,6 +177,7 @@ func (q *Queue) reassess(c *cohort) {
 		q.orderAlternatives(requests, q.availableAt)
 		requests = q.affordableOnly(requests)
 		c.others = append(c.others, requests[1:]...)
+		q.HasLists = true
 	}
 	next := &requests[0]
 	c.reserved, q.Timed = q.Timed, q.Timed || timed

@@ -73,9 +73,9 @@ func (g *Groups) of(r *Request, level cluster.Level) (footprint, bucket uint32) 
 
 // association is the jobs of one user in one account, partition and QOS.
 type association struct {
-	spec     *core.JobSpec // of one of them
-	priority uint64        // the part that they share
-	limits   []uint32      // the numbers of those that are watched for it
+	class    cluster.ClassWeight
+	priority uint64   // the part that they share
+	limits   []uint32 // the numbers of those that are watched for it
 }
 
 type associations struct {
@@ -91,7 +91,8 @@ func (as *associations) reset() { *as = associations{numbers: map[cluster.Key]ui
 func (as *associations) of(spec *core.JobSpec, priorities *cluster.Priorities) uint32 {
 	number, isNew := buffer.Number(as.numbers, cluster.KeyOf(spec))
 	if isNew {
-		as.all = append(as.all, association{spec: spec, priority: priorities.OfClass(spec)})
+		class := priorities.WeighClass(spec)
+		as.all = append(as.all, association{class: class, priority: priorities.ClassAt(&class)})
 		as.jobs, as.changed, as.shifted = append(as.jobs, 0), append(as.changed, false), append(as.shifted, false)
 	}
 	return number
@@ -103,7 +104,7 @@ func (as *associations) updatePriorities(priorities *cluster.Priorities) {
 		return
 	}
 	for i := range as.all {
-		if priority := priorities.OfClass(as.all[i].spec); priority != as.all[i].priority {
+		if priority := priorities.ClassAt(&as.all[i].class); priority != as.all[i].priority {
 			as.all[i].priority, as.shifted[i] = priority, true
 		}
 	}

@@ -17,6 +17,7 @@ type Limits struct {
 	source  Source
 	now     time.Time
 	classes cluster.Classes
+	stored  storedUsage
 	loaded  []bool             // by number of the limit: Usage is current
 	inUse   cluster.NodesInUse // nil until this cycle needs it
 	holders []licenseHolder    // likewise
@@ -29,7 +30,9 @@ const runMinutesInterval = 5 * time.Second
 func (l *Limits) update(source Source, now time.Time) {
 	if l.Rules != source.Rules() {
 		l.Rules, l.HasLevels = source.Rules(), source.Rules().Levelled()
+		l.stored.forget()
 	}
+	l.stored.follow(source)
 	l.source, l.now, l.inUse, l.holders, l.running = source, now, nil, nil, nil
 	clear(l.loaded)
 }
@@ -100,9 +103,14 @@ func (l *Limits) load(limit *cluster.Limit) {
 		l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
 	}
 	if !l.loaded[limit.Number] {
-		l.loaded[limit.Number], l.Usage[limit.Number] = true, l.used(&limit.Count)
-		if limit.Measure == cluster.Nodes && !l.classes.RoundUp {
+		l.loaded[limit.Number] = true
+		switch {
+		case limit.Measure == cluster.Nodes && !l.classes.RoundUp:
 			l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
+		case limit.Measure == cluster.Minutes:
+			l.Usage[limit.Number] = l.used(&limit.Count)
+		default:
+			l.Usage[limit.Number] = l.stored.used(l.source, limit)
 		}
 	}
 }

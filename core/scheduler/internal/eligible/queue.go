@@ -23,6 +23,7 @@ type Queue struct {
 	Updates  uint64       // counts calls of Update
 
 	HasComponents bool // a component of a heterogeneous job has been ready
+	HasLists      bool // a job has had requests in several partitions
 
 	// The cached assessments, and their conditions.
 	cohorts    cohorts

@@ -42,6 +42,10 @@ type Builder struct {
 type associationColumns struct {
 	known       bool
 	user, level uint32
+
+	// Of its last job so far.
+	takes takesAddress
+	list  uint32
 }
 
 // Build fills Picture.
@@ -126,7 +130,7 @@ func (b *Builder) addJobs(w *window.Window) {
 	for i, job := range w.Jobs {
 		shared := &b.associations[job.Association]
 		if !shared.known {
-			*shared = associationColumns{true, b.strings.add(job.Spec.User), b.levels.row(q.Limits.Level(job.Spec), false)}
+			*shared = associationColumns{known: true, user: b.strings.add(job.Spec.User), level: b.levels.row(q.Limits.Level(job.Spec), false)}
 		}
 		if b.sets[job.Set] == 0 {
 			p.Sets = append(p.Sets, q.Match.Sets.Nodes(job.Set)...)
@@ -140,7 +144,10 @@ func (b *Builder) addJobs(w *window.Window) {
 			c.Level[i] = b.levels.row(b.levels.all[shared.level].Level, true)
 		}
 		c.Demand[i] = b.demandOf(job)
-		c.Takes[i] = b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
+		if takes := addressOf(job.Takes); takes != shared.takes {
+			shared.takes, shared.list = takes, b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
+		}
+		c.Takes[i] = shared.list
 		if job.Missing != nil {
 			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
 		}
@@ -205,6 +212,9 @@ func (b *Builder) addComponents(w *window.Window) {
 func (b *Builder) addAlternatives(w *window.Window) {
 	c := &b.Picture.Alternatives
 	*c = abi.AlternativeColumns{}
+	if !w.HasAlternatives() {
+		return
+	}
 	for row, job := range w.Jobs {
 		rows := w.AlternativesOf(job)
 		if len(rows) < 2 || rows[0] != uint32(row) {

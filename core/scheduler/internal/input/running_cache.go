@@ -59,7 +59,7 @@ type runningShare struct {
 
 // runningClass is the part of the priority that jobs share, and that follows the fair share.
 type runningClass struct {
-	spec     *core.JobSpec
+	weight   cluster.ClassWeight
 	priority uint64
 }
 
@@ -75,7 +75,7 @@ func (c *runningCache) begin(q *eligible.Queue) {
 		c.levels.reset()
 	}
 	for i := range c.classes {
-		c.classes[i].priority = c.priorities.OfClass(c.classes[i].spec)
+		c.classes[i].priority = c.priorities.ClassAt(&c.classes[i].weight)
 	}
 }
 
@@ -104,7 +104,8 @@ func (c *runningCache) add(job *core.Job, values runningJob, shares []runningSha
 	}
 	number, isNew := buffer.Number(c.classNumbers, cluster.KeyOf(job.Spec))
 	if isNew {
-		c.classes = append(c.classes, runningClass{job.Spec, c.priorities.OfClass(job.Spec)})
+		weight := c.priorities.WeighClass(job.Spec)
+		c.classes = append(c.classes, runningClass{weight: weight, priority: c.priorities.ClassAt(&weight)})
 	}
 	if values.priority < math.MaxUint32 { // otherwise the sum was cut
 		values.record, values.class = job, number+1

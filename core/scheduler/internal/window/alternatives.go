@@ -13,7 +13,7 @@ const alternativesPerJob = 2
 func (w *Window) expand(size int) (reordered bool) {
 	q, chosen := w.Queue, w.selected.chosen
 	further, expanded := 0, 0
-	for ; expanded < len(chosen) && further < alternativesPerJob*size; expanded++ {
+	for ; q.HasLists && expanded < len(chosen) && further < alternativesPerJob*size; expanded++ {
 		further += q.Alternatives(&chosen[expanded])
 	}
 	clear(w.store[min(len(chosen)+further, len(w.store)):])
@@ -57,6 +57,9 @@ func (w *Window) assignRows() {
 		}
 	}
 }
+
+// HasAlternatives reports whether any job has several rows.
+func (w *Window) HasAlternatives() bool { return w.hasAlternatives }
 
 // AlternativesOf returns in ascending order all rows of a job that has one for each partition, and otherwise nil.
 func (w *Window) AlternativesOf(c *eligible.Candidate) []uint32 {
