@@ -44,8 +44,8 @@ func TestReferenceComparison(t *testing.T) {
 		return regexp.MustCompile(`(?s)<style>.*?</style>|@\d+\.\d+\.\d+|Rowel (dev|v?\d)\S*`).ReplaceAllString(text, "")
 	}
 	got := rowel(t, flags...)
-	_, tables, _ := strings.Cut(got.stdout, "\nMean waits")
-	testenv.Reference(t, "testdata/comparison/text.txt", stable(got.stderr+"Mean waits"+tables))
+	_, tables, _ := strings.Cut(got.stdout, "\nUnder ")
+	testenv.Reference(t, "testdata/comparison/text.txt", stable(got.stderr+"Under "+tables))
 	page, err := os.ReadFile(dir + "/page.html")
 	if err != nil {
 		t.Fatal(err)

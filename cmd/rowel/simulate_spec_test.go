@@ -33,6 +33,7 @@ type replayCase struct {
 	assessment string            // members of assessment.json
 	files      map[string]string // beside the specification
 	flags      []string
+	binds      bool // the specification is named, so no job is exempt from it
 
 	waits string // "ID:SECONDS" for each job whose wait counts; "-": it did not start
 	says  string // on standard error
@@ -98,6 +99,9 @@ func readWaits(t *testing.T, path string) string {
 func (c *replayCase) run(t *testing.T) {
 	dir := c.write(t)
 	words := []string{"simulate", "--trace", dir, "--waits", dir + "/waits"}
+	if c.binds {
+		words = append(words, "--spec", dir)
+	}
 	for _, flag := range c.flags {
 		words = append(words, withTimes(flag, "2006-01-02T15:04:05"))
 	}
@@ -143,7 +147,7 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 			jobs: "ann 0 100 -p one -n4\nann 1 50 -p one,two -n4\nann 2 50 -p two -n4", waits: "1:0 2:0 3:49",
 		},
 		{
-			name: "refusal", spec: "partition \"main\" {\n default = true\n max_time = \"1h\"\n}",
+			name: "refusal", binds: true, spec: "partition \"main\" {\n default = true\n max_time = \"1h\"\n}",
 			jobs: "ann 0 100 -t 61\nann 1 50 -t 60\nann 2 50 -p gone", waits: "1:- 2:0 3:-", says: "1 submission refused, such as job 3: ",
 		},
 		{
@@ -165,7 +169,7 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 			jobs: "ann 0 100 -n2 -q q\nann 1 50 -n2 -q q\nbob 2 50 -n2 -q q", waits: "1:0 2:99 3:0",
 		},
 		{
-			name: "closed partition", spec: `partition "off" { state = "down" }`, jobs: "ann 0 100 -p off\nann 1 50 -n1",
+			name: "closed partition", binds: true, spec: `partition "off" { state = "down" }`, jobs: "ann 0 100 -p off\nann 1 50 -n1",
 			waits: "1:- 2:0", says: "1 job never started: PartitionDown",
 		},
 		{name: "fair share", spec: fairShare, jobs: contest, waits: "1:0 2:109 3:8", says: "the usage before the first record is unknown"},
@@ -268,7 +272,7 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 				2+1|ann|q|@1|50|2|sbatch x`,
 		},
 		{
-			name: "refused component", spec: twoPartitions, waits: "2:- 4:0", says: "1 submission refused",
+			name: "refused component", binds: true, spec: twoPartitions, waits: "2:- 4:0", says: "1 submission refused",
 			jobs: `JobID|User|Partition|Submit|ElapsedRaw|NCPUS
 				2+0|ann|one|@1|50|1
 				2+1|ann|gone|@1|50|1
@@ -296,15 +300,15 @@ func TestReplayRunsThePluginsOfTheSpecification(t *testing.T) {
 		shipped(core.BudgetPlugin, `grants = ["action:allow"]`) + `priority { half_life = "87600h" }`
 	for _, c := range []replayCase{
 		{
-			name: "admission rule", spec: shipped("limits", "config = { max = { time_seconds = 600 } }"),
+			name: "admission rule", binds: true, spec: shipped("limits", "config = { max = { time_seconds = 600 } }"),
 			jobs: "ann 0 10 -t11\nann 1 10 -t10", waits: "1:- 2:0", says: "1 submission refused, such as job 1: ",
 		},
 		{
-			name: "budget", spec: budget, jobs: "ann 0 60 -n8 -t1\nann 200 10 -n4 -t1\nbob 200 10 -n4 -t1", waits: "1:0 2:- 3:0",
+			name: "budget", binds: true, spec: budget, jobs: "ann 0 60 -n8 -t1\nann 200 10 -n4 -t1\nbob 200 10 -n4 -t1", waits: "1:0 2:- 3:0",
 			says: "1 job never started: AssocGrpCPUMinutesLimit",
 		},
 		{
-			name: "budget that was spent earlier", spec: budget, jobs: "ann 0 10 -t1\nbob 0 10 -t1", waits: "1:- 2:0",
+			name: "budget that was spent earlier", binds: true, spec: budget, jobs: "ann 0 10 -t1\nbob 0 10 -t1", waits: "1:- 2:0",
 			assessment: `"usage_at": "@0", "budgets": {"account:lab": "cpu=700"}`,
 		},
 		{
@@ -357,7 +361,7 @@ func TestComparisonNamesWhoGainsAndWhoLoses(t *testing.T) {
 	r := comparisonOf(t, append(flags, "--report", dir+"/page.html", "--time-zone", "Asia/Tokyo")...)
 	outcomes := map[string]string{}
 	for _, g := range r.Accounts {
-		outcomes[g.Name] = g.Outcome()
+		outcomes[g.Name] = g.Outcome
 	}
 	if r.Runs != 5 || r.Accounts[0].Name != "guests" || outcomes["guests"] != "gains" || outcomes["lab"] != "loses" {
 		t.Errorf("%d runs with the outcomes %v", r.Runs, outcomes)
@@ -495,6 +499,6 @@ func TestExportsUsersAreThoseOfTheSpecification(t *testing.T) {
 func TestSimulationThatRefusesEveryJobFails(t *testing.T) {
 	lacking := (&replayCase{jobs: "ann 0 60 -p old"}).write(t)
 	having := (&replayCase{jobs: "ann 0 60 -p old", spec: `partition "old" {}`}).write(t)
-	rowel(t, "simulate", "--trace", lacking, "--json").fails(t, core.ExitBadInput, "no job ran under "+lacking)
+	rowel(t, "simulate", "--trace", lacking, "--spec", lacking, "--json").fails(t, core.ExitBadInput, "no job ran under "+lacking)
 	rowel(t, "simulate", "--trace", having, "--against-spec", lacking).fails(t, core.ExitBadInput, "no job ran under "+lacking)
 }

@@ -15,7 +15,8 @@ const slowdownBound = 10 * time.Second
 
 // account sums up while the simulation runs. Its times count from Workload.Start.
 type account struct {
-	outcomes   []time.Duration // see Replayed.Waits
+	lastStarts []time.Duration // see Replayed.Waits
+	outcomes   []Outcome
 	waits      []time.Duration // of the measured jobs that are over
 	hetWaits   []time.Duration // those of waits that are of heterogeneous jobs
 	slowdowns  float64
@@ -32,8 +33,10 @@ type account struct {
 	preemptions int
 	refused     int // measured jobs
 	refusals    map[int]string
-	examples    map[core.Code]string // the first message of each code in refusals
+	messages    firstMessages
 	notes       Tally
+
+	inconsistent error // a job has got two fates
 }
 
 // durationSum adds durations that are not negative. A Duration itself holds only 292 years.
@@ -60,7 +63,7 @@ type share struct {
 func (a *account) begin(s *simulation) {
 	a.gpus.begin(s)
 	a.users, a.userWaits = map[string]*User{}, map[string]durationSum{}
-	a.refusals, a.examples = map[int]string{}, map[core.Code]string{}
+	a.refusals, a.messages = map[int]string{}, firstMessages{}
 }
 
 // meanRun returns the mean run time of the measured jobs that are over.
@@ -68,13 +71,11 @@ func (a *account) meanRun() time.Duration { return a.runs.mean(max(len(a.waits),
 
 // refuse notes a request that admission has refused.
 func (a *account) refuse(of *arrival, why error) {
-	runs, code := of.request.Jobs(), core.CodeOf(why)
-	if code == "" || a.examples[code] == "" {
-		a.examples[code] = why.Error()
-	}
-	a.refusals[of.position] = a.examples[code]
-	for i := range runs {
-		if a.outcomes[of.first+i] = Refused; !runs[i].Background {
+	a.refusals[of.position] = a.messages.of(why)
+	a.setRequestFate(of, FateRefused)
+	for i, run := range of.request.Jobs() {
+		a.lastStarts[of.first+i] = Refused
+		if !run.Background {
 			a.refused++
 		}
 	}
@@ -83,6 +84,10 @@ func (a *account) refuse(of *arrival, why error) {
 // start notes a job that has its nodes.
 func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 	j.share = share{wait: wait, run: run, held: j.share.held}
+	j.attempts++
+	if j.attempts == 1 {
+		a.outcomes[j.number].Eligible = s.eligibility(j)
+	}
 	before := max(s.opens-s.elapsed(), 0)
 	for offset, record := range s.records(j.id) {
 		own := run
@@ -95,8 +100,21 @@ func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 	a.recount(s, j)
 }
 
+// eligibility returns how long after its submission a job that has just started could first have done so.
+func (s *simulation) eligibility(j *job) (after time.Duration) {
+	submitted, record := s.epoch.Add(j.arrival.at), s.store.View().Job(j.id)
+	for _, at := range []time.Time{record.Spec.On().Begin, record.Paused().Released} {
+		if at.After(submitted) {
+			after = max(after, at.Sub(submitted))
+		}
+	}
+	return min(after, s.now.Sub(submitted))
+}
+
 // recount notes how many CPUs a job holds after a change of its state.
 func (a *account) recount(s *simulation, j *job) {
+	j.spent += float64(j.share.held) * (s.elapsed() - j.counted).Seconds()
+	j.counted = s.elapsed()
 	a.busy -= j.share.held
 	j.share.held = 0
 	for _, record := range s.records(j.id) {
@@ -117,8 +135,16 @@ func heldCPUs(job *core.Job) (cpus uint64) {
 	return cpus
 }
 
-// drop notes a job that is over, and counts nothing of it.
-func (a *account) drop(s *simulation, j *job) {
+// drop notes a job that is over, and counts it in no total.
+func (a *account) drop(s *simulation, j *job, fate Fate) {
+	a.setFate(j.number, fate)
+	outcome := &a.outcomes[j.number]
+	outcome.End = s.elapsed() - j.arrival.at
+	if fate == FateKilled {
+		outcome.LostCPUSeconds = j.spent
+	} else if j.attempts > 1 {
+		outcome.LostCPUSeconds = max(j.spent-j.share.work, 0)
+	}
 	a.busy -= j.share.held
 	if j.share.cpus > 0 || !j.run.Background {
 		a.last = max(s.elapsed()-s.opens, 0)
@@ -126,11 +152,12 @@ func (a *account) drop(s *simulation, j *job) {
 }
 
 // end notes a job that is over.
-func (a *account) end(s *simulation, j *job) {
-	a.drop(s, j)
+func (a *account) end(s *simulation, j *job, fate Fate) {
+	a.drop(s, j, fate)
 	share := j.share
 	a.busyTotal += share.work
-	if a.outcomes[j.number] = share.wait; j.run.Background {
+	a.lastStarts[j.number] = share.wait
+	if j.run.Background {
 		return
 	}
 	slowdown := max((share.wait+share.run).Seconds()/max(share.run, slowdownBound).Seconds(), 1)
@@ -168,11 +195,12 @@ func (s *simulation) replayed(ctx context.Context) *Replayed {
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: s.policies.took, Fuel: s.policies.fuel, Curve: a.curve,
 		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last), Heterogeneous: len(a.hetWaits), HeterogeneousWait: spreadOf(a.hetWaits),
 	}}
-	for _, arrival := range s.arrivals.all {
-		if !arrival.request.injected {
-			r.Waits = append(r.Waits, a.outcomes[arrival.first:][:len(arrival.request.Jobs())]...)
-		}
+	s.closeOutcomes()
+	own := len(a.outcomes) // the injected jobs come last
+	if at := slices.IndexFunc(s.arrivals.all, func(of arrival) bool { return of.request.injected }); at >= 0 {
+		own = s.arrivals.all[at].first
 	}
+	r.Waits, r.Outcomes = a.lastStarts[:own], a.outcomes[:own]
 	r.Stuck = s.explainPending(ctx, &r.Unfit)
 	for _, nodes := range s.config.Nodes {
 		r.CPUs += uint64(nodes.Count) * uint64(nodes.Capacity.CPUs)

@@ -25,6 +25,10 @@ type arrival struct {
 	first    int           // the number of its first job
 	id       core.JobID    // 0: it is still to come, or was refused
 	awaited  bool          // another request waits for its start
+
+	exemption exemption
+	heldBack  *line // of the backlog; nil: it is in none
+	amended   bool  // an admission rule has changed something that the record has
 }
 
 // plan chooses the times, and sets the simulation's epoch.
@@ -48,14 +52,21 @@ func (a *arrivals) plan(s *simulation) {
 			}
 			latest[user] = at
 		}
+		if !r.Submit.Before(w.Start) {
+			at = max(s.nearestStep(at), w.Start.Sub(s.epoch))
+		}
 		a.all[i], a.left[i] = arrival{request: r, position: i, at: at, shift: at - r.Submit.Sub(s.epoch), first: jobs}, i
+		if w.exemptions != nil {
+			a.all[i].exemption = w.exemptions.granted[i]
+		}
 		jobs += len(r.Jobs())
 		for _, p := range r.After {
 			a.all[p.Request].awaited = a.all[p.Request].awaited || p.Kind == core.After
 		}
 	}
 	slices.SortStableFunc(a.left, func(i, k int) int { return cmp.Compare(a.all[i].at, a.all[k].at) })
-	s.account.outcomes = slices.Repeat([]time.Duration{NeverStarted}, jobs)
+	s.account.lastStarts = slices.Repeat([]time.Duration{NeverStarted}, jobs)
+	s.account.outcomes = make([]Outcome, jobs)
 }
 
 func (a *arrivals) next() time.Duration {

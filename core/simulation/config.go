@@ -50,6 +50,9 @@ type Config struct {
 	// Shift moves each submission by a random time of at most this, earlier or later. A user's submissions keep their order.
 	Shift     time.Duration
 	ShiftSeed uint64
+
+	// TimeStep moves submissions and ends to its multiples, which saves cycles; see Effort.TimeStep. 0: times are exact.
+	TimeStep time.Duration
 }
 
 func widestOf(nodes []Nodes) (cpus uint32) {

@@ -36,6 +36,7 @@ func (s *simulation) TakeGates() (gates []scheduler.Gate, done func()) {
 					s.account.notes.Add(fmt.Sprintf("rule %s fails in %s: %.200s", m.Name, e.Function, e.Reason), 1)
 				}
 			}
+			s.releaseExempt(m.Name, &answer)
 			return answer, err
 		}
 		gates = append(gates, scheduler.Gate{Name: m.Name, Inputs: m.Inputs, Deny: p.OnFailure() == abi.OnFailureDeny, Call: call})

@@ -37,7 +37,7 @@ func (o *operations) followHeld(j *job) error {
 		}
 	case core.JobCancelled:
 		o.totals.Cancelled++
-		s.drop(j)
+		s.drop(j, FateKilled)
 	default:
 		j.share.wait += o.now() - p.exited
 		s.finish(j)

@@ -57,6 +57,8 @@ type Record struct {
 	Complete bool   // Order lacks nothing that was submitted
 	MilliGPU uint32 // as in Job
 
+	Submitted *core.Submission // Request as its user gave it; nil: it was not seen whole
+
 	Unsupported string   // as in Request
 	Gaps        []string // what the source does not tell of the request
 
@@ -103,6 +105,9 @@ func (h *History) Add(job *core.Job, now time.Time) {
 		ID: job.WholeID(), OwnID: job.ID, Request: request, Order: order, Complete: job.Imported() == "", State: job.State,
 		Submit: job.SubmittedAt, Started: job.StartedAt, Ran: !job.StartedAt.IsZero(), Elapsed: job.Ran(now),
 		Partition: job.Spec.Partition, Held: job.StartedAt.IsZero() && job.Held != core.NotHeld,
+	}
+	if r.Complete {
+		r.Submitted = request
 	}
 	r.Eligible = slices.MaxFunc([]time.Time{job.SubmittedAt, job.Spec.On().Begin, job.Paused().Released}, time.Time.Compare)
 	if seconds, known := job.Imported().Get("EligibleRaw"); known {

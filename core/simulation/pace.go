@@ -20,6 +20,25 @@ type Pace struct {
 	Jobs, JobsPerUser uint32 // the first pending jobs, which alone the policies may start; 0: all
 
 	RequeueDelay time.Duration // before a job that was preempted or lost its node may start again
+
+	ReuseGap time.Duration // for which a job keeps its nodes after its end; see Workload.ReuseGap
+}
+
+// inSteps returns the pace with an interval that is a multiple of a time step.
+func (p *Pace) inSteps(step time.Duration) *Pace {
+	if p == nil || p.Interval <= 0 {
+		return p
+	}
+	stepped := *p
+	stepped.Interval = max(p.Interval.Round(step), step)
+	return &stepped
+}
+
+func (p *Pace) reuseGap() time.Duration {
+	if p == nil {
+		return 0
+	}
+	return p.ReuseGap
 }
 
 // nextTurn returns when the policies next decide, or none without a pace.

@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -106,7 +107,7 @@ func newPolicies(config *Config) *policies {
 
 // Take implements scheduler.Policies.
 func (p *policies) Take(partition string) (scheduler.Policy, func()) {
-	return cmp.Or(p.own[partition], p.observed), func() {}
+	return cmp.Or(p.own[partition], p.own[strings.TrimSuffix(partition, twinSuffix)], p.observed), func() {}
 }
 
 // Changed implements scheduler.Policies.

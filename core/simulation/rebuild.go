@@ -156,8 +156,10 @@ func (b *rebuilder) addRequest(group []*life) {
 	r := Request{Submit: group[0].submit, Array: group[0].Kind == OfElement, Runs: make([]Execution, len(group))}
 	slices.SortFunc(group, func(a, b *life) int { return cmp.Compare(a.Index, b.Index) })
 	for i, l := range group {
-		if r.Runs[i] = b.executionOf(l); i == 0 || !r.Array {
+		r.Runs[i] = b.executionOf(l)
+		if i == 0 || !r.Array {
 			r.Parts = append(r.Parts, l.first.Request)
+			r.Submitted = append(r.Submitted, l.first.Submitted)
 		}
 		if l.request = len(b.w.Requests); l.Kind != OfJob && l.OwnID != 0 && l.OwnID != l.ID {
 			b.elements[l.OwnID] = l
@@ -168,6 +170,9 @@ func (b *rebuilder) addRequest(group []*life) {
 			b.w.LeftOut++
 		}
 	}
+	if slices.Contains(r.Submitted, nil) {
+		r.Submitted = nil
+	}
 	r.Unsupported = group[0].first.Unsupported
 	b.setOrder(&r, group)
 	b.requests[group[0].ID] = append(b.requests[group[0].ID], len(b.w.Requests))
@@ -176,7 +181,8 @@ func (b *rebuilder) addRequest(group []*life) {
 
 func (b *rebuilder) executionOf(l *life) Execution {
 	run := Execution{
-		ID: l.ID, Index: l.Index, Time: l.Elapsed, MilliGPU: l.MilliGPU, Started: l.Started, Partition: l.Partition,
+		ID: l.ID, Index: l.Index, Time: l.Elapsed, MilliGPU: l.MilliGPU, Started: l.Started, Eligible: l.first.Eligible,
+		Partition: l.Partition, Nodes: l.Nodes,
 		Fails: l.State.Terminal() && l.State != core.JobCompleted, CPUs: l.CPUs, GPUs: uint64(l.Gres.Count(core.GresGPU)),
 	}
 	if run.CPUs == 0 {
@@ -198,7 +204,7 @@ func (b *rebuilder) executionOf(l *life) Execution {
 		run.Time = b.typical.of(l.Request)
 	}
 	if !l.Started.IsZero() && l.Started.Before(b.w.Start) {
-		run.Nodes, run.Time, run.Background = l.Nodes, max(run.Time, b.w.Start.Sub(l.Started)), true
+		run.Time, run.Background = max(run.Time, b.w.Start.Sub(l.Started)), true
 		gap = ranAtStart
 	}
 	if gap != "" {

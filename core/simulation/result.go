@@ -44,6 +44,8 @@ type Replayed struct {
 	// Workload.Jobs. With Operations.FailingJobs, those jobs are not among them.
 	Waits []time.Duration
 
+	Outcomes []Outcome // in the same order
+
 	// Refusals says why admission refused requests, by their positions. Those of one cause have the first one's message.
 	Refusals map[int]string
 

@@ -88,6 +88,10 @@ func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
 			s.account.notes.Add("the specification has no accounts, so those of the jobs have equal shares and no limits", 0)
 		}
 	}
+	s.workload.listRemovedNodes(&spec)
+	if x := s.workload.exemptions; x != nil {
+		spec, s.submitAs = x.addTwins(x.restore(spec))
+	}
 	s.addReservations(&spec)
 	return spec, s.config.Operations.addHighPartition(s, &spec)
 }
@@ -111,10 +115,7 @@ func (s *simulation) namesOf(field func(*core.JobSpec) []string) []string {
 			seen[name] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(name string) bool {
-		trial := core.ClusterSpec{Partitions: []core.Partition{{Name: name, Default: true}}}
-		return trial.Validate() != nil
-	})
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(name string) bool { return !isValidName(name) })
 }
 
 func (s *simulation) needsAccounts() bool {
@@ -151,7 +152,7 @@ func (s *simulation) addReservations(spec *core.ClusterSpec) {
 func (s *simulation) importUsage() error {
 	const batch = 500
 	var commands []core.ImportUsage
-	for bills := range slices.Chunk(s.workload.Usage.Bills, batch) {
+	for bills := range slices.Chunk(slices.Concat(s.workload.Usage.Bills, s.twinsBills()), batch) {
 		commands = append(commands, core.ImportUsage{Bills: bills})
 	}
 	needed := slices.DeleteFunc(slices.Clone(s.workload.Usage.Budgets), func(b core.ImportedBudget) bool { // an automation's state is small
@@ -168,7 +169,8 @@ func (s *simulation) importUsage() error {
 	return nil
 }
 
-// planOutages takes nodes out of service when the record has that. Jobs that run from before the start keep their nodes.
+// planOutages drains nodes when the record has them out of service. A node that was down is only drained too: the replay
+// has other jobs on it than the record, and those were not harmed.
 func (s *simulation) planOutages() {
 	open := map[string]int{}
 	for _, outage := range s.workload.Outages {
@@ -176,17 +178,19 @@ func (s *simulation) planOutages() {
 		if over || s.store.View().Node(outage.Node) == nil {
 			continue
 		}
-		begins := max(outage.Start.Sub(s.epoch), s.opens)
+		begins := max(s.nearestStep(outage.Start.Sub(s.epoch)), s.opens)
 		s.timeline.add(begins, func() error {
 			open[outage.Node]++
-			down := outage.Down && begins > s.opens
-			_, err := s.apply(core.DrainNode{Name: outage.Node, Drain: true, Down: down, Reason: "recorded outage", By: "simulation"})
+			_, err := s.apply(core.DrainNode{Name: outage.Node, Drain: true, Reason: "recorded outage", By: "simulation"})
 			return err
 		})
+		if x := s.workload.exemptions; x != nil && outage.End.IsZero() { // a job that ran earlier may need the node
+			outage.End = x.end
+		}
 		if outage.End.IsZero() {
 			continue
 		}
-		s.timeline.add(max(outage.End.Sub(s.epoch), begins), func() (err error) {
+		s.timeline.add(max(s.nearestStep(outage.End.Sub(s.epoch)), begins), func() (err error) {
 			if open[outage.Node]--; open[outage.Node] == 0 {
 				_, err = s.apply(core.DrainNode{Name: outage.Node})
 			}

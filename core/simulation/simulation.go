@@ -29,7 +29,10 @@ type simulation struct {
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
 
+	submitAs map[twinKey]cluster.Key // for the exempt requests
+
 	arrivals arrivals
+	backlog  backlog
 	tracker
 	timeline timeline
 	timers   timers
@@ -76,7 +79,11 @@ func Replay(ctx context.Context, workload *Workload, config Config) (*Replayed, 
 			return nil, fmt.Errorf("at %v of the trace: %w", s.elapsed(), err)
 		}
 	}
-	return s.replayed(ctx), nil
+	replayed := s.replayed(ctx)
+	if err := cmp.Or(s.account.inconsistent, replayed.Check(workload)); err != nil {
+		return nil, fmt.Errorf("the replay does not account for its jobs, which is a fault of Rowel: %w", err)
+	}
+	return replayed, nil
 }
 
 // begin makes the cluster and its scheduler.
@@ -85,6 +92,8 @@ func begin(workload *Workload, config Config) (*simulation, error) {
 		config: config, workload: config.Operations.withFailingJobs(workload), store: state.NewScratch(),
 		policies: newPolicies(&config), tracker: newTracker(),
 	}
+	s.addRemovedNodes()
+	s.config.Pace = config.Pace.inSteps(config.TimeStep)
 	s.arrivals.plan(s)
 	s.now, s.opens = s.epoch, workload.Start.Sub(s.epoch)
 	s.registry = activation.ForSimulation(s.store.View, s.clock, config.Admissions)
@@ -106,7 +115,7 @@ func (s *simulation) elapsed() time.Duration { return s.now.Sub(s.epoch) }
 // unfinished reports whether an event is left that matters.
 func (s *simulation) unfinished() bool {
 	switch {
-	case s.arrivals.next() != none, len(s.ends) > 0:
+	case s.arrivals.next() != none, len(s.ends) > 0, s.backlogIsDue():
 		return true
 	case s.waiting() == 0:
 		return false
@@ -117,6 +126,9 @@ func (s *simulation) unfinished() bool {
 
 // nextEvent returns its time, or none.
 func (s *simulation) nextEvent() time.Duration {
+	if s.backlogIsDue() {
+		return s.elapsed()
+	}
 	next := earlier(s.arrivals.next(), s.timeline.next())
 	next = earlier(next, earlier(s.ends.next(), s.componentEnds.next()))
 	if s.ops != nil {
@@ -130,6 +142,9 @@ func (s *simulation) advance(ctx context.Context, to time.Duration) error {
 	s.now = s.epoch.Add(to)
 	s.timers.advance(to)
 	if err := cmp.Or(s.endComponents(to), s.end(to)); err != nil {
+		return err
+	}
+	if err := s.submitBacklog(ctx); err != nil {
 		return err
 	}
 	for s.arrivals.next() == to {

@@ -31,6 +31,15 @@ func (s *simulation) explainPending(ctx context.Context, total *int) []Count {
 		s.storeReasons(ctx)
 	}
 	var stuck Tally
+	for i := range s.arrivals.all {
+		a := &s.arrivals.all[i]
+		for _, run := range a.request.Jobs() {
+			if a.heldBack != nil && !run.Background {
+				*total++
+				stuck.Add("a limit on submitted jobs never left room for them", 1)
+			}
+		}
+	}
 	examples := map[core.Reason]string{}
 	for n, id := range slices.Sorted(maps.Keys(left)) {
 		*total += left[id]

@@ -13,34 +13,26 @@ import (
 	"github.com/rowelhq/rowel/core/internal/admit"
 )
 
-// submit passes a request through admission and queues it, or counts its refusal.
-func (s *simulation) submit(ctx context.Context, a *arrival) error {
-	s.active = s.elapsed()
+// enqueue passes a request's submissions through admission and queues them, or returns their refusal.
+func (s *simulation) enqueue(ctx context.Context, a *arrival, jobs []core.Submission) (id core.JobID, refusal, err error) {
 	ctx, transaction := activation.Begin(ctx)
 	defer transaction.End()
-	command := core.SubmitJobs{RequestKey: strconv.Itoa(a.first), Jobs: s.submissionsOf(a)}
-	err := s.admit(ctx, command.Jobs)
+	err = s.admit(ctx, a, jobs)
 	var result core.Result
 	if err == nil {
-		command.State = transaction.Changes()
-		result, err = s.apply(command)
+		result, err = s.apply(core.SubmitJobs{RequestKey: strconv.Itoa(a.first), Jobs: jobs, State: transaction.Changes()})
 	}
-	if err != nil && core.CodeOf(err) == "" && core.KindOf(err) == core.Internal {
-		return err
+	switch {
+	case err == nil:
+		return result.(core.Submitted).Jobs[0], nil, nil
+	case core.CodeOf(err) == core.CodeOther && core.KindOf(err) == core.Internal:
+		return 0, nil, err
 	}
-	if err != nil {
-		s.account.refuse(a, err)
-		return nil
-	}
-	a.id = result.(core.Submitted).Jobs[0]
-	s.track(a)
-	s.planCancellations(a)
-	s.planEarlierStarts(a)
-	return nil
+	return 0, err, nil
 }
 
 // admit has the steps of the API's Submit, except for those that concern the caller.
-func (s *simulation) admit(ctx context.Context, jobs []core.Submission) error {
+func (s *simulation) admit(ctx context.Context, a *arrival, jobs []core.Submission) error {
 	view := s.store.View()
 	for i := range jobs {
 		admit.Normalize(view, &jobs[i])
@@ -50,9 +42,30 @@ func (s *simulation) admit(ctx context.Context, jobs []core.Submission) error {
 	}
 	admit.ShareLeadersPayload(jobs)
 	_, err := admit.Jobs(ctx, view, func(ctx context.Context, job *core.Submission) ([]string, error) {
-		return s.registry.Admit(ctx, job.Spec.User, job)
+		if a.exemption&fromAdmission != 0 {
+			return nil, nil
+		}
+		before := job.Spec
+		notes, err := s.registry.Admit(ctx, job.Spec.User, job)
+		a.amended = a.amended || contradicts(&job.Spec, &before)
+		return notes, err
 	}, jobs)
 	return err
+}
+
+// contradicts reports whether an amended request has other resources than a recorded one, or another of its names.
+func contradicts(amended, recorded *core.JobSpec) bool {
+	differs := func(own, given string) bool { return given != "" && own != given }
+	got, asked := cluster.Asked(amended, max(amended.Nodes, 1)), cluster.Asked(recorded, max(recorded.Nodes, 1))
+	switch {
+	case differs(amended.Partition, recorded.Partition), differs(amended.QOS, recorded.QOS), differs(amended.Account, recorded.Account):
+		return true
+	case recorded.TimeLimit != core.Unlimited && amended.TimeLimit != recorded.TimeLimit:
+		return true
+	case recorded.RequestsMemory() && got.MemoryMiB != asked.MemoryMiB:
+		return true
+	}
+	return got.Nodes != asked.Nodes || got.CPUs != asked.CPUs || got.Gres != asked.Gres
 }
 
 // submissionsOf returns copies of a request's parts, with what the request and the simulation add.
@@ -72,8 +85,13 @@ func (s *simulation) submissionsOf(a *arrival) []core.Submission {
 		if i == 0 {
 			terms.Dependencies, terms.AnyOf = s.dependenciesOf(r)
 		}
-		s.chooseReservation(&terms, len(r.Jobs()))
-		s.assumeGroups(spec, &terms, len(r.Jobs()))
+		s.applyExemption(a, i, spec, &terms)
+		noted := len(r.Jobs())
+		if a.heldBack != nil { // its first try has counted
+			noted = 0
+		}
+		s.chooseReservation(&terms, noted)
+		s.assumeGroups(spec, &terms, noted)
 		if spec.Terms = nil; part.Spec.Terms != nil || !terms.Empty() {
 			spec.Terms = new(terms)
 		}
@@ -115,6 +133,7 @@ func (s *simulation) dependenciesOf(r *Request) (list []core.Dependency, anyOf b
 				continue
 			}
 		}
+		p.Kind = s.workload.exemptions.dependencyKind(r, p.Kind)
 		list = append(list, p.Dependency)
 	}
 	return list, r.AnyOf && len(list) > 1
@@ -178,7 +197,7 @@ func (s *simulation) planCancellations(a *arrival) {
 		if run.Cancel.IsZero() {
 			continue
 		}
-		s.timeline.add(max(run.Cancel.Sub(s.epoch)+a.shift, s.elapsed()), func() error {
+		s.timeline.add(max(s.nearestStep(run.Cancel.Sub(s.epoch)+a.shift), s.elapsed()), func() error {
 			_, err := s.apply(core.CancelJobs{JobSelection: a.refOf(run), By: recordedUser})
 			return err
 		})

@@ -160,4 +160,5 @@ func (t *timers) plan(s *simulation) {
 			}
 		}
 	}
+	t.due, t.repeating = s.nextStep(t.due), s.nextStep(t.repeating)
 }

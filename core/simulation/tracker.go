@@ -38,6 +38,10 @@ type job struct {
 	left      time.Duration // of its run, while it is suspended
 	timesOut  bool
 	share     share
+
+	attempts int
+	spent    float64       // CPU seconds that it has held in all attempts
+	counted  time.Duration // up to when
 }
 
 type array struct {
@@ -86,6 +90,17 @@ func (t *tracker) jobOf(record *core.Job) *job {
 	return t.jobs[id]
 }
 
+// arrivalOf returns the request of a job or an array that is not over, or nil.
+func (t *tracker) arrivalOf(id core.JobID) *arrival {
+	if j := t.jobs[id]; j != nil {
+		return j.arrival
+	}
+	if all := t.arrays[id]; all != nil {
+		return all.arrival
+	}
+	return nil
+}
+
 // inGrace reports whether a preempted job still runs. The scheduler ends it.
 func (s *simulation) inGrace() bool {
 	s.victims = slices.DeleteFunc(s.victims, func(id core.JobID) bool {
@@ -97,20 +112,40 @@ func (s *simulation) inGrace() bool {
 
 // runTime returns for how long a record that has just started will run, and whether its time limit ends it.
 func (s *simulation) runTime(record *core.Job, run *Execution) (_ time.Duration, timesOut bool) {
-	left, limit := run.Time, record.Spec.TimeLimit
 	if s.ranAtStart(run) && record.Attempt <= 1 {
-		return max(run.Started.Add(left).Sub(s.now), 0), false
+		return max(run.Started.Add(run.Time).Sub(s.now), 0), false
 	}
-	if limit == core.Unlimited || left <= limit {
-		return left, false
+	if limit := record.Spec.TimeLimit; limit == core.Unlimited || run.Time <= limit {
+		return run.Time, false
 	}
-	limit += time.Duration(*s.store.View().Rules().JobRules(record.Spec.Partition).OverTimeLimit)
-	return min(left, limit), left > limit
+	allowed := s.allowedTime(record)
+	return min(run.Time, allowed), run.Time > allowed
+}
+
+// allowedTime returns after how long a job is ended, or 0.
+func (s *simulation) allowedTime(record *core.Job) time.Duration {
+	if record.Spec.TimeLimit == core.Unlimited {
+		return 0
+	}
+	return record.Spec.TimeLimit + time.Duration(*s.store.View().Rules().JobRules(record.Spec.Partition).OverTimeLimit)
+}
+
+// timeoutSlack is how long a job may have outlived its time limit in the record.
+const timeoutSlack = 2 * time.Minute
+
+// isCutShort reports whether an allowed time takes work from a job that its own time limit would have left it.
+func isCutShort(r *Request, run *Execution, allowed time.Duration) bool {
+	requested, slack := r.Parts[0].Spec.TimeLimit, time.Duration(0)
+	if run.Fails {
+		slack = timeoutSlack
+	}
+	return allowed > 0 && (requested == core.Unlimited || allowed < requested) && run.Time > allowed+slack
 }
 
 // start notes a job that has its nodes.
 func (s *simulation) start(j *job) {
 	run, timesOut := s.runTime(s.store.View().Job(j.id), j.run)
+	run = s.steppedRun(j, run+s.config.Pace.reuseGap())
 	at := s.elapsed() + run
 	if s.ops != nil {
 		at = s.ops.start(j.id, run)
@@ -165,17 +200,21 @@ func (s *simulation) report(id core.JobID, state core.JobState) core.JobReport {
 func (s *simulation) finish(j *job) {
 	if j.arrival.request.injected {
 		s.ops.totals.Failed++
-		s.drop(j)
+		s.drop(j, FateKilled)
 		return
 	}
+	fate := FateFinished
+	if j.timesOut && isCutShort(j.arrival.request, j.run, s.allowedTime(s.store.View().Job(j.id))) {
+		fate = FateKilled
+	}
 	s.ops.finish(j)
-	s.account.end(s, j)
+	s.account.end(s, j, fate)
 	s.untrack(j)
 }
 
 // drop forgets a job that has ended without useful work.
-func (s *simulation) drop(j *job) {
-	s.account.drop(s, j)
+func (s *simulation) drop(j *job, fate Fate) {
+	s.account.drop(s, j, fate)
 	s.untrack(j)
 }
 
@@ -211,6 +250,7 @@ func (s *simulation) follow() error {
 		for record := range view.JobsModifiedSince(s.followed) {
 			if all := s.arrays[record.ID]; all != nil && record.ArrayMaster() && record.State.Terminal() {
 				s.elements, s.over, s.stops = s.elements-all.left, s.over+all.left, s.stops+1
+				s.account.setElementsFate(all, FateCancelled)
 				delete(s.arrays, record.ID)
 			}
 			if j := s.jobOf(record); j != nil && j.differsFrom(record) {
@@ -284,12 +324,15 @@ func (s *simulation) endEarly(j *job, record *core.Job) {
 		s.account.busyTotal += float64(j.share.cpus) * record.Ran(s.now).Seconds()
 	case record.State == core.JobPreempted, record.State == core.JobNodeFail:
 		j.share.work = 0
-		s.account.end(s, j)
+		s.account.end(s, j, FateKilled)
 		s.untrack(j)
 		return
 	case s.ops != nil:
 		s.ops.totals.Cancelled++
 	}
-	s.account.outcomes[j.number] = NeverStarted
-	s.drop(j)
+	if j.attempts > 0 {
+		s.drop(j, FateKilled)
+	} else {
+		s.drop(j, FateCancelled)
+	}
 }

@@ -26,6 +26,9 @@ type Workload struct {
 
 	LeftOut int   // jobs that no figure counts: unusable records, and runs with Background
 	Gaps    Tally // what the input does not tell, with the number of jobs concerned
+
+	exemptions *exemptions   // nil: the configuration binds all jobs; see Exempt
+	removed    []removedNode // see RestoreNodes
 }
 
 // PastReservation returns the name for one of the periods of a reservation that are over. It stands for the plain name in
@@ -59,6 +62,9 @@ type Request struct {
 	// Unsupported says why Rowel's own command would have refused its command line. It is replayed all the same.
 	Unsupported string
 
+	// Submitted has the parts as their user gave them, without anything from the record. Nil: they were not seen whole.
+	Submitted []*core.Submission
+
 	injected bool // it is one of Operations.FailingJobs
 }
 
@@ -83,6 +89,7 @@ type Execution struct {
 
 	ID         core.JobID // as recorded; of an element or a component, that of the whole job
 	Started    time.Time  // the last start; zero: not recorded
+	Eligible   time.Time  // when no hold, begin time or dependency kept it any longer; zero: not recorded
 	Partition  string
 	Nodes      string // a host list
 	CPUs, GPUs uint64 // as allocated, or else as requested
@@ -103,6 +110,20 @@ func (w *Workload) Jobs() iter.Seq2[*Request, *Execution] {
 			r := &w.Requests[i]
 			for k := range r.Jobs() {
 				if !yield(r, &r.Runs[k]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// executions yields the runs of all jobs and components, each with its part.
+func (w *Workload) executions() iter.Seq2[*core.Submission, *Execution] {
+	return func(yield func(*core.Submission, *Execution) bool) {
+		for i := range w.Requests {
+			r := &w.Requests[i]
+			for k := range r.Runs {
+				if !yield(r.Parts[min(k, len(r.Parts)-1)], &r.Runs[k]) {
 					return
 				}
 			}

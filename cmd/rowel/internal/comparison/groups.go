@@ -5,106 +5,46 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 )
 
-// sum is the waits of a group in one run.
-type sum struct {
-	seconds, longest float64
-	started          int
+// Group is what some jobs get.
+type Group struct {
+	Name     string  `json:"name"`          // such as an account's; empty: the jobs have none
+	Jobs     int     `json:"jobs"`          // that ran to their end in the record
+	CPUHours float64 `json:"cpu_hours"`     // of those
+	Compared int     `json:"compared_jobs"` // those that start in every run of both sides
 
-	shared     float64 // the seconds of the jobs that also started in the other side's run
-	sharedJobs int
+	Recorded  *Waits  `json:"recorded"`          // null: the workload has no start times
+	Simulated Waits   `json:"simulated"`         // under the baseline
+	Changed   *Waits  `json:"changed,omitempty"` // under the change
+	Change    *Change `json:"change,omitempty"`  // absent if no job is compared
+
+	Outcome string `json:"outcome,omitempty"` // gains, loses, mixed or chance; absent if nothing changes, or after one run
 }
 
-func (s *sum) add(wait time.Duration, startedOnBothSides bool) {
-	if wait < 0 {
-		return
-	}
-	s.seconds, s.longest, s.started = s.seconds+wait.Seconds(), max(s.longest, wait.Seconds()), s.started+1
-	if startedOnBothSides {
-		s.shared, s.sharedJobs = s.shared+wait.Seconds(), s.sharedJobs+1
-	}
+// selectFrom returns the jobs that the record and some sides have in common.
+func (in *Input) selectFrom(jobs []job, sides ...*Side) selection {
+	compared := always(starts, jobs, append(sides, in.recorded)...)
+	return selection{all: jobs, compared: compared, completed: always(finishes, compared, sides...)}
 }
 
-// groupSums gathers a Group.
-type groupSums struct {
-	jobs               int
-	cpuHours           float64
-	recorded           sum
-	simulated, changed []sum // by run
-}
-
-func (g *groupSums) add(in *Input, j job) {
-	if g.simulated == nil {
-		g.simulated, g.changed = make([]sum, len(in.Simulated.Runs)), make([]sum, len(in.Simulated.Runs))
+func (in *Input) groupOf(name string, jobs []job) Group {
+	selected, inBaseline := in.selectFrom(jobs, &in.Simulated, in.Changed), always(starts, jobs, &in.Simulated)
+	g := Group{Name: name, Jobs: len(jobs), Compared: len(selected.compared), Simulated: in.Simulated.waitsOf(selected, inBaseline)}
+	for _, j := range jobs {
+		g.CPUHours += j.cpuHours()
 	}
-	cpus, _ := j.size()
-	g.jobs, g.cpuHours = g.jobs+1, g.cpuHours+float64(cpus)*j.run.Time.Hours()
-	if wait, known := j.recordedWait(); known {
-		g.recorded.add(wait, false)
+	if known := always(starts, jobs, in.recorded); in.recorded != nil && len(known) > 0 {
+		inRecord := selected
+		inRecord.all = known
+		g.Recorded = new(in.recorded.waitsOf(inRecord, always(starts, inBaseline, in.recorded)))
+		g.Recorded.Runs = nil
 	}
-	for i, run := range in.Simulated.Runs {
-		before, after := run.Waits[j.number], time.Duration(-1)
-		if in.Changed != nil {
-			after = in.Changed.Runs[i].Waits[j.number]
-		}
-		g.simulated[i].add(before, after >= 0)
-		g.changed[i].add(after, before >= 0)
+	if in.Changed != nil {
+		g.Changed = new(in.Changed.waitsOf(selected, always(starts, jobs, in.Changed)))
+		g.Change, g.Outcome = in.changeOf(selected), in.outcomeOf(selected)
 	}
-}
-
-func (g *groupSums) group(name string, changed bool) Group {
-	group := Group{Name: name, Jobs: g.jobs, CPUHours: g.cpuHours, Simulated: waitsOf(g.simulated, g.jobs)}
-	if g.recorded.started > 0 {
-		group.Recorded = new(waitsOf([]sum{g.recorded}, g.recorded.started))
-	}
-	if changed {
-		group.Changed, group.Change = new(waitsOf(g.changed, g.jobs)), changeOf(g.simulated, g.changed)
-	}
-	return group
-}
-
-func mean(values []float64) (total float64) {
-	for _, value := range values {
-		total += value
-	}
-	return total / float64(len(values))
-}
-
-func waitsOf(runs []sum, jobs int) Waits {
-	var means []float64
-	for _, run := range runs {
-		if run.started > 0 {
-			means = append(means, run.seconds/float64(run.started))
-		}
-	}
-	if len(means) == 0 {
-		return Waits{NotStarted: jobs}
-	}
-	return Waits{
-		MeanSeconds: mean(means), LeastSeconds: slices.Min(means), HighestSeconds: slices.Max(means), LongestSeconds: runs[0].longest,
-		NotStarted: jobs - runs[0].started,
-	}
-}
-
-// changeOf calls a change beyond chance if every run of one side has a lower mean than every run of the other. With five
-// runs each, chance alone does that for one group in 126.
-func changeOf(simulated, changed []sum) *Change {
-	var before, after []float64
-	for i := range simulated {
-		if jobs := float64(simulated[i].sharedJobs); jobs > 0 {
-			before, after = append(before, simulated[i].shared/jobs), append(after, changed[i].shared/jobs)
-		}
-	}
-	if len(before) == 0 {
-		return nil
-	}
-	c := &Change{Seconds: mean(after) - mean(before)}
-	if len(before) > 1 {
-		c.BeyondChance = new(slices.Max(after) < slices.Min(before) || slices.Min(after) > slices.Max(before))
-	}
-	return c
+	return g
 }
 
 // sizeClass names a range of sizes. Each is four times as large as the one before.
@@ -125,74 +65,63 @@ func sizeClass(j job) string {
 	return fmt.Sprintf("%d to %d %ss", top/4+1, top, unit)
 }
 
-func (r *Report) addGroups(in *Input) {
-	dimensions := []struct {
-		to   *[]Group
-		name func(job) string
-	}{
-		{to: &r.Accounts, name: func(j job) string { return j.request.Parts[0].Spec.Account }},
-		{to: &r.Users, name: func(j job) string { return j.request.Parts[0].Spec.User }},
-		{to: &r.Partitions, name: job.partition},
-		{to: &r.QOS, name: func(j job) string { return j.request.Parts[0].Spec.QOS }},
-		{to: &r.Sizes, name: sizeClass},
-	}
-	var all groupSums
-	sums := make([]map[string]*groupSums, len(dimensions))
-	for i := range sums {
-		sums[i] = map[string]*groupSums{}
-	}
-	for j := range in.jobs() {
-		all.add(in, j)
-		for i, d := range dimensions {
-			name := d.name(j)
-			if sums[i][name] == nil {
-				sums[i][name] = &groupSums{}
-			}
-			sums[i][name].add(in, j)
-		}
-	}
-	r.All = all.group("all jobs", in.Changed != nil)
-	for i, d := range dimensions {
-		*d.to = []Group{}
-		for name, g := range sums[i] {
-			*d.to = append(*d.to, g.group(name, in.Changed != nil))
-		}
-		slices.SortFunc(*d.to, compareGroups)
-	}
+func (r *Report) addGroups(in *Input, jobs []job) {
+	r.All = in.groupOf("all jobs", jobs)
+	r.Accounts = in.groupsBy(jobs, func(j job) string { return j.request.Parts[0].Spec.Account })
+	r.Users = in.groupsBy(jobs, func(j job) string { return j.request.Parts[0].Spec.User })
+	r.Partitions = in.groupsBy(jobs, job.partition)
+	r.QOS = in.groupsBy(jobs, func(j job) string { return j.request.Parts[0].Spec.QOS })
+	r.Sizes = in.groupsBy(jobs, sizeClass)
 }
 
-func (r *Report) addPaced(in *Input) {
-	if in.Paced == nil {
-		return
+func (in *Input) groupsBy(jobs []job, nameOf func(job) string) []Group {
+	members := map[string][]job{}
+	for _, j := range jobs {
+		name := nameOf(j)
+		members[name] = append(members[name], j)
 	}
-	sums := make([]sum, len(in.Paced.Runs))
-	for j := range in.jobs() {
-		for i, run := range in.Paced.Runs {
-			sums[i].add(run.Waits[j.number], false)
-		}
+	groups := []Group{}
+	for name, jobs := range members {
+		groups = append(groups, in.groupOf(name, jobs))
 	}
-	r.Paced = new(waitsOf(sums, r.All.Jobs))
+	slices.SortFunc(groups, compareGroups)
+	return groups
 }
 
-// compareGroups puts first the groups that lose or gain starts, then the changes beyond chance, each by size.
+// compareGroups puts first the changes beyond chance. Among those come first the groups that finish more or fewer jobs,
+// and then the largest changes.
 func compareGroups(a, b Group) int {
 	return cmp.Or(slices.Compare(b.weight(), a.weight()), cmp.Compare(a.Name, b.Name))
 }
 
 func (g *Group) weight() []float64 {
-	weight := []float64{0, 0, 0, g.CPUHours}
-	if g.Changed != nil {
-		weight[0] = math.Abs(float64(g.Changed.NotStarted - g.Simulated.NotStarted))
+	var beyondChance, delay float64
+	if g.Outcome != chance && g.Outcome != "" {
+		beyondChance = 1
 	}
 	if c := g.Change; c != nil {
-		if weight[2] = math.Abs(c.Seconds); !c.isChance() {
-			weight[1] = 1
-		}
+		delay = max(math.Abs(c.EligibleSeconds), math.Abs(c.CompletionSeconds))
 	}
-	return weight
+	return []float64{beyondChance, math.Abs(g.moreFinished()), delay, g.CPUHours}
 }
 
-func (c *Change) isChance() bool { return c.BeyondChance != nil && !*c.BeyondChance }
+// moreFinished returns how many more jobs finish under the change, on average.
+func (g *Group) moreFinished() float64 { return g.more(func(f Fates) int { return f.Finished }) }
+
+func (g *Group) more(count func(Fates) int) float64 {
+	if g.Changed == nil {
+		return 0
+	}
+	return g.Changed.meanCount(count) - g.Simulated.meanCount(count)
+}
+
+// moreLost returns how many more CPU hours are lost under the change, on average.
+func (g *Group) moreLost() float64 {
+	if g.Changed == nil {
+		return 0
+	}
+	return g.Changed.LostCPUHours - g.Simulated.LostCPUHours
+}
 
 // dimension is one way to group the jobs.
 type dimension struct {

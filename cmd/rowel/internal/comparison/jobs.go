@@ -11,6 +11,23 @@ import (
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
+// JobWaits is one job with its waits.
+type JobWaits struct {
+	ID        string    `json:"id"`        // as recorded, such as 12_3; of a trace without IDs, its position
+	User      string    `json:"user"`      // user name
+	Account   string    `json:"account"`   // account name
+	Partition string    `json:"partition"` // as recorded
+	CPUs      uint64    `json:"cpus"`      // as recorded
+	Submit    time.Time `json:"submit"`    // submission time
+
+	RecordedSeconds  *float64 `json:"recorded_seconds"`          // recorded wait; null: unknown
+	SimulatedSeconds *float64 `json:"simulated_seconds"`         // mean wait in the baseline's runs; null: it did not start
+	ChangedSeconds   *float64 `json:"changed_seconds,omitempty"` // likewise under the change
+
+	FinishedRuns        int  `json:"finished_runs"`                   // the baseline's runs in which it finished
+	ChangedFinishedRuns *int `json:"changed_finished_runs,omitempty"` // likewise under the change
+}
+
 // job is a job of the workload, with its position in the replays' waits.
 type job struct {
 	request *simulation.Request
@@ -50,6 +67,22 @@ func (j job) size() (cpus, gpus uint64) {
 	return cpus, gpus
 }
 
+func (j job) cpuHours() float64 {
+	cpus, _ := j.size()
+	return float64(cpus) * j.run.Time.Hours()
+}
+
+// finishedRuns returns in how many runs a job has finished, and its mean time to completion in those.
+func (s *Side) finishedRuns(j job) (runs int, seconds float64) {
+	for _, run := range s.Runs {
+		if finishes(run, j) {
+			runs++
+			seconds += timeToCompletion(run, j)
+		}
+	}
+	return runs, seconds / float64(max(runs, 1))
+}
+
 // meanWait returns a job's mean wait in the runs that started it, or nil.
 func (s *Side) meanWait(j job) *float64 {
 	sum, started := 0.0, 0
@@ -68,22 +101,39 @@ func (s *Side) meanWait(j job) *float64 {
 func (in *Input) Jobs() iter.Seq[JobWaits] {
 	return func(yield func(JobWaits) bool) {
 		for j := range in.jobs() {
-			spec := &j.request.Parts[0].Spec
-			shown := JobWaits{
-				ID: j.run.ID.String(), User: spec.User, Account: spec.Account, Partition: j.partition(), Submit: j.request.Submit.UTC(),
-				SimulatedSeconds: in.Simulated.meanWait(j), ChangedSeconds: in.Changed.meanWait(j),
-			}
-			if shown.CPUs, _ = j.size(); j.request.Array {
-				shown.ID += fmt.Sprint("_", j.run.Index)
-			}
-			if wait, known := j.recordedWait(); known {
-				shown.RecordedSeconds = new(wait.Seconds())
-			}
-			if !yield(shown) {
+			if !yield(in.jobWaitsOf(j)) {
 				return
 			}
 		}
 	}
+}
+
+func (in *Input) jobWaitsOf(j job) JobWaits {
+	spec := &j.request.Parts[0].Spec
+	shown := JobWaits{
+		ID: j.run.ID.String(), User: spec.User, Account: spec.Account, Partition: j.partition(), Submit: j.request.Submit.UTC(),
+		SimulatedSeconds: in.Simulated.meanWait(j), ChangedSeconds: in.Changed.meanWait(j),
+	}
+	shown.CPUs, _ = j.size()
+	if j.request.Array {
+		shown.ID += fmt.Sprint("_", j.run.Index)
+	}
+	if wait, known := j.recordedWait(); known {
+		shown.RecordedSeconds = new(wait.Seconds())
+	}
+	shown.FinishedRuns, _ = in.Simulated.finishedRuns(j)
+	if in.Changed != nil {
+		finished, _ := in.Changed.finishedRuns(j)
+		shown.ChangedFinishedRuns = &finished
+	}
+	return shown
+}
+
+// endsWorse reports whether a job finishes later under the change, or in fewer runs.
+func (in *Input) endsWorse(j job) bool {
+	runs, end := in.Simulated.finishedRuns(j)
+	changedRuns, changedEnd := in.Changed.finishedRuns(j)
+	return changedRuns < runs || changedEnd > end
 }
 
 // shownJobs is the length of Report.Gains and Report.Losses.
@@ -102,9 +152,12 @@ func (r *Report) addExtremes(in *Input) {
 	if in.Changed == nil {
 		return
 	}
-	for j := range in.Jobs() {
-		list := &r.Losses
+	for own := range in.jobs() {
+		j, list := in.jobWaitsOf(own), &r.Losses
 		if j.change() < 0 {
+			if in.endsWorse(own) {
+				continue
+			}
 			list = &r.Gains
 		}
 		at := slices.IndexFunc(*list, func(other JobWaits) bool { return math.Abs(other.change()) < math.Abs(j.change()) })

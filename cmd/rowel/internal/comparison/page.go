@@ -33,6 +33,8 @@ type page struct {
 	Dimensions []pageDimension
 	Plots      []plot
 	Sections   []settingSection
+
+	PredictExplanation string // empty: the change is another
 }
 
 // pageDimension is a dimension whose smaller changes are folded.
@@ -89,9 +91,16 @@ func (p page) DiffLines() (lines []diffLine) {
 	return lines
 }
 
-// HTML returns the report as a page that loads nothing and has no script. workload names the source of the jobs.
+// HTML returns the report as a page that loads nothing and has no script. workload names the source of the jobs. The
+// page of BeforeReplay says that it is not complete.
 func (r *Report) HTML(workload string) ([]byte, error) {
-	p := page{Report: r, Workload: workload, Styles: template.CSS(string(console.Styles()) + pageStyles), Plots: r.plots()}
+	p := page{Report: r, Workload: workload, Styles: template.CSS(string(console.Styles()) + pageStyles)}
+	if r.Runs > 0 {
+		p.Plots = r.plots()
+	}
+	if r.Optional || strings.HasSuffix(r.Changed, " with predict") {
+		p.PredictExplanation = predictExplanation
+	}
 	for _, d := range r.dimensions() {
 		groups := withBars(d.Groups)
 		split := min(len(groups), shownGroups)
@@ -104,23 +113,8 @@ func (r *Report) HTML(workload string) ([]byte, error) {
 	}
 	t, err := template.New("page").Funcs(template.FuncMap{
 		"duration": shortDuration, "signed": signedDuration, "counted": counted, "base": filepath.Base,
-		"hours": func(hours float64) string {
-			if hours < 10 {
-				return fmt.Sprintf("%.1f", hours)
-			}
-			return fmt.Sprintf("%.0f", hours)
-		},
-		"local": r.local,
-		"list":  func(values ...any) []any { return values },
-		"wait": func(seconds *float64) string {
-			if seconds == nil {
-				return "-"
-			}
-			return shortDuration(*seconds)
-		},
-		"tone": func(outcome string) string {
-			return map[string]string{gains: "good", loses: "bad", chance: "plain"}[outcome]
-		},
+		"amount": amount, "wait": optionalDuration, "local": r.local, "tone": toneOf, "totals": r.totalsRows,
+		"list": func(values ...any) []any { return values },
 	}).Parse(pageText)
 	var out bytes.Buffer
 	if err == nil {
@@ -129,28 +123,49 @@ func (r *Report) HTML(workload string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
+// toneOf returns the class that colours an outcome.
+func toneOf(outcome string) string {
+	switch outcome {
+	case gains:
+		return "good"
+	case loses:
+		return "bad"
+	case mixed:
+		return "warn"
+	}
+	return "plain"
+}
+
 func (r *Report) local(at time.Time) time.Time { return at.In(core.ZoneRule(r.TimeZone).Location()) }
 
 func withBars(groups []Group) (all []pageGroup) {
 	largest := 0.0
 	for _, g := range groups {
 		if g.Change != nil {
-			largest = max(largest, math.Abs(g.Change.Seconds))
+			largest = max(largest, math.Abs(g.Change.EligibleSeconds))
 		}
 	}
 	for _, g := range groups {
 		if all = append(all, pageGroup{Group: g}); g.Change != nil && largest > 0 {
-			all[len(all)-1].Bar = math.Round(100 * g.Change.Seconds / largest)
+			all[len(all)-1].Bar = math.Round(100 * g.Change.EligibleSeconds / largest)
 		}
 	}
 	return all
 }
 
-// Baseline returns the simulated waits as MeanOf takes them.
+// Baseline returns the simulated waits with their methods.
 func (g pageGroup) Baseline() *Waits { return &g.Simulated }
 
-// Baseline returns the simulated waits of all jobs.
-func (p page) Baseline() *Waits { return &p.All.Simulated }
+// Overall returns the group of all jobs.
+func (p page) Overall() pageGroup { return pageGroup{Group: p.All} }
+
+// Replayed returns the least number of jobs that a run of the baseline has started.
+func (p page) Replayed() int { return p.All.Jobs - p.Missing() }
+
+// SettingsToReview returns the number of settings that need the site's attention.
+func (p page) SettingsToReview() int {
+	return p.countSettings(slurmimport.Restriction) + p.countSettings(slurmimport.Changed) + p.countSettings(slurmimport.Unsupported)
+}
 
 // AcceptanceChanges reports whether other submissions are refused, or other jobs never start, under the change.
 func (p page) AcceptanceChanges() bool { return !reflect.DeepEqual(&p.Acceptance, p.ChangedAcceptance) }
@@ -182,6 +197,9 @@ func (r *Report) plots() []plot {
 // plot scales to the capacity or, without one, to a round number.
 func (r *Report) plot(title string, capacity float64, format func(float64) string, values func(*Course) []float64) plot {
 	courses, peak := []*Course{r.Series.Recorded, &r.Series.Simulated, r.Series.Changed}, 1.0
+	if r.Optional {
+		courses[2] = nil
+	}
 	for _, c := range courses {
 		if c != nil {
 			peak = max(peak, slices.Max(values(c)))

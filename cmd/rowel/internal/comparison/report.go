@@ -1,9 +1,8 @@
-// Package comparison sets the recorded, the simulated and the changed waits of a workload side by side, as data, as text
-// and as an HTML page.
+// Package comparison sets the record, the baseline and the change of a workload side by side, as data, as text and as an
+// HTML page. Means that stand beside each other have the same jobs.
 package comparison
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -19,33 +18,45 @@ type Input struct {
 	Assessment  *sitedir.Assessment // nil: the workload is from elsewhere
 	Differences []string            // known reasons why the record's scheduler decides otherwise
 	Shift       time.Duration       // of the submissions in each run but the first
+	TimeStep    time.Duration       // of all runs
 
 	Simulated Side
 	Changed   *Side // nil: there is no change
 	Paced     *Side // the baseline with Slurm's timing; nil: that is unknown
 
-	SpecDiff string // from the baseline's specification to the changed one
+	SpecDiff string   // from the baseline's specification to the changed one
+	Changes  []string // what else the change has changed
+	Optional bool     // the change is an assessment's default, which its user has not asked about
+
+	recorded *Side // as one run; nil: the workload has no start times
 }
 
 // Side is the runs under one configuration. The first has the recorded submission times.
 type Side struct {
-	Name string
-	Runs []*simulation.Replayed
+	Name     string
+	Runs     []*simulation.Replayed
+	Refusals map[int]string // see simulation.Refusals; nil: only those of the runs count
 }
 
 // Report is the comparison.
 type Report struct {
-	Cluster string     `json:"cluster,omitempty"` // name of the assessed Slurm cluster
-	Start   *time.Time `json:"start"`             // of the replay; null: the workload has no dates
-	End     *time.Time `json:"end"`               // the last submission
+	Conclusion []string `json:"conclusion"` // a few sentences, beginning with the reasons to distrust the waits
+
+	Assessed bool       `json:"assessed"`          // the workload is that of rowel assess
+	Cluster  string     `json:"cluster,omitempty"` // name of the assessed Slurm cluster
+	Start    *time.Time `json:"start"`             // of the replay; null: the workload has no dates
+	End      *time.Time `json:"end"`               // the last submission
 
 	TimeZone string `json:"time_zone"` // of the site, as a POSIX TZ rule; empty: UTC
 
-	Simulated    string  `json:"simulated"`           // the configuration of the baseline
-	Changed      string  `json:"changed,omitempty"`   // that of the change
-	SpecDiff     string  `json:"spec_diff,omitempty"` // the blocks that the change has changed, as apply shows them
-	Runs         int     `json:"runs"`                // of each configuration
-	ShiftSeconds float64 `json:"shift_seconds"`       // the most by which a run but the first moves a submission
+	Simulated       string   `json:"simulated"`           // the configuration of the baseline
+	Changed         string   `json:"changed,omitempty"`   // that of the change
+	SpecDiff        string   `json:"spec_diff,omitempty"` // the blocks that the change has changed, as apply shows them
+	Changes         []string `json:"changes,omitempty"`   // the plugins, nodes and feeds that it has changed
+	Optional        bool     `json:"optional,omitempty"`  // the change is the default of assess, and no part of a move to Rowel
+	Runs            int      `json:"runs"`                // of each configuration
+	ShiftSeconds    float64  `json:"shift_seconds"`       // the most by which a run but the first moves a submission
+	TimeStepSeconds float64  `json:"time_step_seconds"`   // events were moved to its multiples; 0: times are exact
 
 	All        Group   `json:"all"`        // all jobs
 	Accounts   []Group `json:"accounts"`   // by account, the largest changes first
@@ -54,7 +65,11 @@ type Report struct {
 	QOS        []Group `json:"qos"`        // by QOS
 	Sizes      []Group `json:"sizes"`      // by GPUs, or else by CPUs
 
-	Paced *Waits `json:"paced,omitempty"` // the baseline's waits with the backfill interval and limits and the requeue delay of Slurm
+	Totals        Totals  `json:"totals"`                   // of the whole cluster, under the baseline
+	ChangedTotals *Totals `json:"changed_totals,omitempty"` // likewise under the change
+
+	Fidelity *Fidelity `json:"fidelity"`        // the baseline beside the record; null: there is no record
+	Paced    *Waits    `json:"paced,omitempty"` // the baseline's waits with Slurm's backfill, its requeue delay and its reuse of nodes
 
 	Gains  []JobWaits `json:"gains"`  // the jobs whose waits the change shortens most
 	Losses []JobWaits `json:"losses"` // those whose waits it lengthens most
@@ -63,68 +78,12 @@ type Report struct {
 
 	Acceptance        Acceptance  `json:"acceptance"`                   // of the submissions, under the baseline
 	ChangedAcceptance *Acceptance `json:"changed_acceptance,omitempty"` // likewise under the change
+	Exempt            []Count     `json:"exempt"`                       // jobs that run on both sides although the baseline would not let them, by cause
 
 	Assumptions []Count            `json:"assumptions"`           // what the input cannot tell
 	Differences []string           `json:"differences,omitempty"` // known reasons why the baseline differs from the record
 	Hidden      []string           `json:"hidden,omitempty"`      // what the assessment could not read
 	Settings    []slurmimport.Note `json:"settings,omitempty"`    // Slurm's settings that do not carry over unchanged
-}
-
-// Group is the waits of some jobs.
-type Group struct {
-	Name     string  `json:"name"`      // such as an account's; empty: the jobs have none
-	Jobs     int     `json:"jobs"`      // that ran to their end in the record
-	CPUHours float64 `json:"cpu_hours"` // of those
-
-	Recorded  *Waits  `json:"recorded"`          // null: the workload has no start times
-	Simulated Waits   `json:"simulated"`         // under the baseline
-	Changed   *Waits  `json:"changed,omitempty"` // under the change
-	Change    *Change `json:"change,omitempty"`  // absent if no job started under both
-}
-
-// Waits sums up the waits of the jobs that started.
-type Waits struct {
-	MeanSeconds    float64 `json:"mean_seconds"`         // mean wait, averaged over the runs
-	LeastSeconds   float64 `json:"least_mean_seconds"`   // the lowest mean wait of a run
-	HighestSeconds float64 `json:"highest_mean_seconds"` // the highest
-	LongestSeconds float64 `json:"longest_seconds"`      // longest wait of the first run
-	NotStarted     int     `json:"not_started"`          // jobs that were refused or never started in the first run
-}
-
-// Change compares the jobs that started under both configurations.
-type Change struct {
-	Seconds      float64 `json:"seconds"`       // of the mean wait; negative: the jobs gain
-	BeyondChance *bool   `json:"beyond_chance"` // the ranges of both sides' runs do not overlap; null: there was one run
-}
-
-// JobWaits is one job with its waits.
-type JobWaits struct {
-	ID        string    `json:"id"`        // as recorded, such as 12_3; of a trace without IDs, its position
-	User      string    `json:"user"`      // user name
-	Account   string    `json:"account"`   // account name
-	Partition string    `json:"partition"` // as recorded
-	CPUs      uint64    `json:"cpus"`      // as recorded
-	Submit    time.Time `json:"submit"`    // submission time
-
-	RecordedSeconds  *float64 `json:"recorded_seconds"`          // recorded wait; null: unknown
-	SimulatedSeconds *float64 `json:"simulated_seconds"`         // mean wait in the baseline's runs; null: it did not start
-	ChangedSeconds   *float64 `json:"changed_seconds,omitempty"` // likewise under the change
-}
-
-// Acceptance says which submissions Rowel would accept.
-type Acceptance struct {
-	Submissions  int       `json:"submissions"`   // an array or a heterogeneous job is one
-	Accepted     int       `json:"accepted"`      // by the command and the controller
-	Refusals     []Refusal `json:"refusals"`      // the others, by cause
-	NeverStarted []Count   `json:"never_started"` // accepted jobs that were still pending at the end, by reason
-}
-
-// Refusal is a cause for which submissions are refused.
-type Refusal struct {
-	Message     string `json:"message"`     // for the first of them
-	Submissions int    `json:"submissions"` // how many
-	FirstJob    string `json:"first_job"`   // recorded ID of the first
-	Replayed    bool   `json:"replayed"`    // only an option is refused, so they were replayed without it
 }
 
 // Count is a statement about some jobs.
@@ -133,35 +92,63 @@ type Count struct {
 	Jobs int    `json:"jobs"` // how many it concerns; 0: no particular ones
 }
 
+// BeforeReplay returns the parts of the report that need no run: the settings and the acceptance.
+func BeforeReplay(in *Input) *Report {
+	w := in.Workload
+	r := &Report{
+		Simulated: in.Simulated.Name, TimeZone: string(w.Zone),
+		Acceptance: acceptanceOf(w, &in.Simulated), Exempt: countsOf(w.Exempted()),
+	}
+	if a := in.Assessment; a != nil {
+		r.Cluster, r.Hidden, r.Settings, r.Assessed = a.Cluster, a.Hidden, a.Settings, true
+	}
+	if w.Dated {
+		r.Start, r.End = new(w.Start.UTC()), new(lastSubmission(w).UTC())
+	}
+	return r
+}
+
+func lastSubmission(w *simulation.Workload) time.Time {
+	if len(w.Requests) == 0 {
+		return w.Start
+	}
+	return w.Requests[len(w.Requests)-1].Submit
+}
+
 // New compares the replays.
 func New(in *Input) *Report {
-	w := in.Workload
-	r := &Report{Simulated: in.Simulated.Name, Runs: len(in.Simulated.Runs), Acceptance: acceptanceOf(w, in.Simulated.Runs[0])}
-	end := w.Start
-	if len(w.Requests) > 0 {
-		end = w.Requests[len(w.Requests)-1].Submit
-	}
+	r, jobs := BeforeReplay(in), slices.Collect(in.jobs())
+	in.readRecord(jobs)
+	r.Runs, r.TimeStepSeconds, r.Totals = len(in.Simulated.Runs), in.TimeStep.Seconds(), in.Simulated.totals()
 	if r.Runs > 1 {
 		r.ShiftSeconds = in.Shift.Seconds()
 	}
 	if in.Changed != nil {
-		r.Changed, r.SpecDiff = in.Changed.Name, in.SpecDiff
-		r.ChangedAcceptance = new(acceptanceOf(w, in.Changed.Runs[0]))
+		r.Changed, r.SpecDiff, r.Changes, r.Optional = in.Changed.Name, in.SpecDiff, in.Changes, in.Optional
+		r.ChangedAcceptance, r.ChangedTotals = new(acceptanceOf(in.Workload, in.Changed)), new(in.Changed.totals())
 	}
-	if a := in.Assessment; a != nil {
-		r.Cluster, r.Hidden, r.Settings = a.Cluster, a.Hidden, a.Settings
+	r.addGroups(in, jobs)
+	r.Fidelity = fidelityOf(in, jobs)
+	if in.Paced != nil {
+		selected := in.selectFrom(jobs, &in.Simulated, in.Paced)
+		r.Paced = new(in.Paced.waitsOf(selected, selected.compared))
 	}
-	if r.TimeZone = string(w.Zone); w.Dated {
-		r.Start, r.End = new(w.Start.UTC()), new(end.UTC())
-	}
-	r.addGroups(in)
-	r.addPaced(in)
 	r.addExtremes(in)
-	r.Series, r.Assumptions, r.Differences = seriesOf(in, end), assumptionsOf(in), slices.Clone(in.Differences)
+	r.Series, r.Assumptions, r.Differences = seriesOf(in, lastSubmission(in.Workload)), assumptionsOf(in), slices.Clone(in.Differences)
 	if delay := startDelayOf(in); delay != "" {
 		r.Differences = append(r.Differences, delay)
 	}
+	r.Conclusion = slices.Concat(r.Doubts(), r.Findings())
 	return r
+}
+
+// readRecord makes the record a side, if it has the start of any of the jobs.
+func (in *Input) readRecord(jobs []job) {
+	run := &simulation.Replayed{}
+	run.Waits, run.Outcomes = in.Workload.RecordedOutcomes()
+	if slices.ContainsFunc(jobs, func(j job) bool { return starts(run, j) }) {
+		in.recorded = &Side{Runs: []*simulation.Replayed{run}}
+	}
 }
 
 func countsOf(list []simulation.Count) []Count {
@@ -181,26 +168,11 @@ func assumptionsOf(in *Input) []Count {
 			}
 		}
 	}
-	return counts
-}
-
-func acceptanceOf(w *simulation.Workload, run *simulation.Replayed) Acceptance {
-	a := Acceptance{Submissions: len(w.Requests), Accepted: len(w.Requests), Refusals: []Refusal{}, NeverStarted: countsOf(run.Stuck)}
-	at := map[string]int{}
-	for i := range w.Requests {
-		message := cmp.Or(run.Refusals[i], w.Requests[i].Unsupported)
-		if message == "" {
-			continue
-		}
-		if _, known := at[message]; !known {
-			at[message] = len(a.Refusals)
-			a.Refusals = append(a.Refusals, Refusal{Message: message, FirstJob: w.Requests[i].Runs[0].ID.String(), Replayed: run.Refusals[i] == ""})
-		}
-		a.Refusals[at[message]].Submissions++
-		a.Accepted--
+	if in.TimeStep > 0 {
+		counts = append(counts, Count{Text: fmt.Sprintf("to save time, submissions and ends are moved to multiples of %s, which keeps "+
+			"the mean run time; --time-step 0 gives exact times", shortDuration(in.TimeStep.Seconds()))})
 	}
-	slices.SortStableFunc(a.Refusals, func(a, b Refusal) int { return cmp.Compare(b.Submissions, a.Submissions) })
-	return a
+	return counts
 }
 
 // startDelayOf says how long the record's scheduler took for jobs that the baseline starts at once, if that matters.
@@ -211,7 +183,8 @@ func startDelayOf(in *Input) string {
 			delays = append(delays, recorded)
 		}
 	}
-	if slices.Sort(delays); len(delays) == 0 || delays[len(delays)/2] < 2*time.Second {
+	slices.Sort(delays)
+	if len(delays) == 0 || delays[len(delays)/2] < 2*time.Second {
 		return ""
 	}
 	return fmt.Sprintf("Of the %d jobs that start at once in the replay, half waited %s or more in the record.",

@@ -70,7 +70,7 @@ func runAssessment(c *cli.Context, simulator Simulator) error {
 	if err != nil {
 		return err
 	}
-	for _, flag := range []string{"against", "against-config", "against-spec", "runs"} {
+	for _, flag := range []string{"against", "against-config", "against-spec", "runs", "parallel", "time-step"} {
 		if c.Bool("no-replay") && c.IsSet(flag) {
 			return command.UsageErrorf("%s: --%s conflicts with --no-replay", command.Name(c), flag)
 		}

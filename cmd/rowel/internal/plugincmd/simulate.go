@@ -1,9 +1,6 @@
 package plugincmd
 
 import (
-	"bytes"
-	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,11 +9,8 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/comparison"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/sitedir"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
+	"github.com/rowelhq/rowel/core/simulation"
 )
 
 // Simulate returns the command "rowel simulate".
@@ -29,7 +23,8 @@ func Simulate() *cli.Command {
 utilisation and fairness. --trace reads a directory of "rowel assess", the output of Slurm's sacct, the Standard Workload Format or a pod list,
 and --from-history takes the jobs, the nodes and the specification of a Rowel cluster. Without either, the workload is synthetic.
 --spec gives the partitions, QOS, accounts, limits and plugins. --against and --against-spec replay the same jobs under a change, and show
-who gains and who loses. --automation and --faults add automations and node faults, and report useful work and powered node-hours.
+who gains and who loses. A job that ran is exempt from what the unchanged configuration would refuse, unless --spec or --rule is given
+without a comparison. --automation and --faults add automations and node faults, and report useful work and powered node-hours.
 --fill runs a GPU packing test instead: jobs arrive in random order, none ends, and those that do not start are dropped.`,
 			`rowel simulate --trace rowel-assessment --against-spec new.hcl --report new.html
 			rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
@@ -89,7 +84,7 @@ who gains and who loses. --automation and --faults add automations and node faul
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`N` random seed of a synthetic workload, of --heterogeneous, of outages and failing jobs, or of the first run (default: 1)"},
 			&cli.StringFlag{Name: "inventory", Usage: "`FILE.csv` take the nodes, with their GPUs, from this node list (default: none)"},
 			&cli.Float64Flag{Name: "fill", Usage: "`PART` run a packing test with jobs that request this multiple of the GPUs, such as 1.3 (default: none)"},
-			runsFlag(),
+			runsFlag(), parallelFlag(), timeStepFlag(),
 			&cli.StringFlag{Name: "report", Usage: "`FILE.html` write the comparison as a page that loads nothing (default: none)"},
 			&cli.StringFlag{Name: "waits", Usage: "`FILE.jsonl` write each job's recorded, simulated and changed wait, one JSON object a line (default: none)"},
 			&cli.StringFlag{Name: "plot", Usage: "`FILE.svg` write a plot of utilisation and queue length over time (default: none)"},
@@ -97,17 +92,6 @@ who gains and who loses. --automation and --faults add automations and node faul
 		}, operationsFlags()...)...),
 		Before: command.Args(0, 0),
 		Action: simulate,
-	}
-}
-
-// AssessmentFlags returns the flags that ReplayAssessment reads.
-func AssessmentFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{
-			Name: "against", Value: "predict",
-			Usage: "`POLICY` shipped policy, or .lua or .wasm file of a policy or rule, to compare (default: predict, unless --against-spec is given)",
-		},
-		againstConfigFlag(), againstSpecFlag(), runsFlag(), timeZoneFlag(), command.JSONFlag(),
 	}
 }
 
@@ -146,10 +130,6 @@ func simulate(c *cli.Context) error {
 		return s.pack(c)
 	}
 	replays, err := s.replay(c)
-	onlySlurmConf := s.baseline.converted && !c.IsSet("against-spec")
-	if err == nil && onlySlurmConf && s.moveUnmatchedJobs(replays.Simulated.Runs[0]) {
-		replays, err = s.replay(c)
-	}
 	if err != nil {
 		return err
 	}
@@ -168,31 +148,18 @@ func simulate(c *cli.Context) error {
 	return command.Printf(c, s.output(replays, report), "%s", text)
 }
 
-// ReplayAssessment replays the directory that "rowel assess" has filled, adds the reports to it, and prints their summary.
-func ReplayAssessment(c *cli.Context, dir string) error {
-	defer favourSpeed()()
-	s, err := openWorkload(c, dir, true)
+// replay makes all runs of all sides.
+func (s *workload) replay(c *cli.Context) (*comparison.Input, error) {
+	r, err := s.prepareReplay(c)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := s.addChange(c, c.IsSet("against") || !c.IsSet("against-spec")); err != nil {
-		return err
+	defer r.close()
+	defer r.announce()()
+	if err := r.checkAcceptance(); err != nil {
+		return nil, err
 	}
-	replays, err := s.replay(c)
-	if err != nil {
-		return err
-	}
-	report, page := comparison.New(replays), filepath.Join(dir, sitedir.HTMLFile)
-	command.WarnAll(c.App.ErrWriter, report.Warnings())
-	var data bytes.Buffer
-	if err := cmp.Or(s.writePage(page, report), view.WriteJSON(&data, s.output(replays, report))); err != nil {
-		return err
-	}
-	if err := command.ReplaceFile(filepath.Join(dir, sitedir.JSONFile), data.Bytes(), 0o644); err != nil {
-		return err
-	}
-	return command.Printf(c, s.output(replays, report), "%s%s\nThe report is %s. To try a change, edit a copy of spec.hcl, and run:\n"+
-		"  rowel simulate --trace %s --against-spec COPY --report FILE.html\n", report.Summary(), report.Text(), page, shellwords.Quote(dir))
+	return r.in, r.replay()
 }
 
 // checkSimulateFlags refuses the flags that exclude each other, or would have no effect.
@@ -201,7 +168,7 @@ func checkSimulateFlags(c *cli.Context) error {
 		return slices.DeleteFunc(strings.Fields(names), func(name string) bool { return !c.IsSet(name) })
 	}
 	exclusive := []string{"nodes slurm-conf inventory", "trace from-history"}
-	for name := range strings.FieldsSeq("plot report waits spec against-spec since until") {
+	for name := range strings.FieldsSeq("plot report waits spec against-spec since until parallel time-step") {
 		exclusive = append(exclusive, "fill "+name)
 	}
 	for _, names := range exclusive {
@@ -218,24 +185,16 @@ func checkSimulateFlags(c *cli.Context) error {
 	return checkRuns(c)
 }
 
-// CheckAssessment refuses invalid AssessmentFlags before Slurm is read, and returns the site's time zone.
-func CheckAssessment(c *cli.Context) (core.ZoneRule, error) {
-	if err := checkRuns(c); err != nil {
-		return "", err
-	}
-	if c.IsSet("against") {
-		if _, err := findModule(c, c.String("against")); err != nil {
-			return "", err
-		}
-	}
-	return siteZone(c)
-}
-
+// checkRuns refuses invalid values of the flags that say how the runs are made.
 func checkRuns(c *cli.Context) error {
 	if runs := c.Int("runs"); runs < 1 || runs > 1000 {
 		return command.UsageErrorf("%s: --runs must be from 1 to 1000", command.Name(c))
 	}
-	return nil
+	if parallelRuns(c) < 1 {
+		return command.UsageErrorf("%s: --parallel must be at least 1", command.Name(c))
+	}
+	_, err := timeStep(c, simulation.Effort{})
+	return err
 }
 
 // gateFlag is an earlier name of --rule.

@@ -137,7 +137,6 @@ func (s *workload) importSlurmConf(c *cli.Context, withSpec bool) {
 		return
 	}
 	s.baseline.Spec, s.baseline.Feeds, s.baseline.specName = cluster.Spec, cluster.Feeds, path
-	s.baseline.converted = true
 	// slurm.conf names only the QOS of its partitions, without their limits.
 	cluster.Spec.QOS, cluster.Spec.FallbackQOS = nil, ""
 	for i := range cluster.Spec.Partitions { // without the accounts, Slurm's acceptance stands for their access

@@ -50,7 +50,7 @@ func operationsFlags() []cli.Flag {
 // loadOperations reads operationsFlags, and loads the automations. It returns nil if no flag is set.
 func (l *policyLoader) loadOperations() (ops *simulation.Operations, err error) {
 	c := l.c
-	if !slices.ContainsFunc(operationsFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
+	if !hasOperations(c) {
 		return nil, nil
 	}
 	if ops, err = parseOperations(c); err != nil {

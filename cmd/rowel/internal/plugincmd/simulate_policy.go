@@ -3,6 +3,7 @@ package plugincmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -19,13 +20,16 @@ import (
 // policyLoader loads the plugins of one run.
 type policyLoader struct {
 	*modules
-	loaded []*plugin.Plugin
+	loaded  []*plugin.Plugin
+	details map[*plugin.Plugin]loadedPlugin
 }
 
 // simulationLimits leave it to the fuel to end a call, so that a busy machine changes no result.
 var simulationLimits = plugin.Limits{Deadline: time.Minute}
 
-func (m *modules) newLoader() *policyLoader { return &policyLoader{modules: m} }
+func (m *modules) newLoader() *policyLoader {
+	return &policyLoader{modules: m, details: map[*plugin.Plugin]loadedPlugin{}}
+}
 
 func (l *policyLoader) close() {
 	for _, p := range l.loaded {
@@ -72,10 +76,36 @@ func (l *policyLoader) configOf(of *side) (config simulation.Config, err error) 
 		config.Fallback, err = l.loadDefault(of, "")
 	}
 	if err == nil && of.pace != nil {
-		config.Pace = new(*of.pace)
-		config.Pace.Between, err = l.loadDefault(of, `{"backfill": "none"}`)
+		err = l.addPace(&config, of)
 	}
 	return config, err
+}
+
+// addPace gives a configuration Slurm's timing. Slurm's backfill also reserves nodes for each job that it considers.
+func (l *policyLoader) addPace(config *simulation.Config, of *side) (err error) {
+	config.Pace = new(*of.pace)
+	if config.Pace.Between, err = l.loadDefault(of, `{"backfill": "none"}`); err != nil {
+		return err
+	}
+	if of.pace.Interval == 0 || !plugin.HasDirect(config.Policy.Manifest().Name) {
+		return nil
+	}
+	settings, keys := l.details[config.Policy].settings, map[string]any{}
+	if len(settings.Config) > 0 {
+		if err := json.Unmarshal(settings.Config, &keys); err != nil {
+			return err
+		}
+	}
+	keys["backfill"] = "conservative"
+	if settings.Config, err = json.Marshal(keys); err != nil {
+		return err
+	}
+	return l.configure(config.Policy, settings)
+}
+
+func (l *policyLoader) configure(p *plugin.Plugin, settings plugin.Settings) error {
+	l.details[p] = loadedPlugin{checksum: l.details[p].checksum, settings: settings}
+	return p.Configure(l.c.Context, settings)
 }
 
 // loadDefault loads the default policy with the given configuration.
@@ -88,7 +118,7 @@ func (l *policyLoader) loadDefault(of *side, config string) (p *plugin.Plugin, e
 	if err != nil {
 		return nil, err
 	}
-	return p, p.Configure(l.c.Context, plugin.Settings{Config: []byte(config)})
+	return p, l.configure(p, plugin.Settings{Config: []byte(config)})
 }
 
 // addUsed loads the plugins of a specification that decide starts, unless the flags have replaced them.
@@ -155,7 +185,7 @@ func (l *policyLoader) loadUsed(use *core.PluginUse, of *side, config *simulatio
 		return nil, nil
 	}
 	settings := plugin.Settings{Config: []byte(given), Grants: use.Grants, OnFailure: use.OnFailure}
-	if err := p.Configure(l.c.Context, settings); err != nil {
+	if err := l.configure(p, settings); err != nil {
 		return nil, core.Errorf(core.Invalid, "%s: %w", of.specName, err)
 	}
 	return p, nil
@@ -192,7 +222,7 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 			return nil, err
 		}
 	}
-	if err := p.Configure(l.c.Context, plugin.Settings{Config: []byte(settings), Grants: grants}); err != nil {
+	if err := l.configure(p, plugin.Settings{Config: []byte(settings), Grants: grants}); err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}
 	return p, nil
@@ -220,6 +250,7 @@ func (l *policyLoader) load(name string, module []byte) (*plugin.Plugin, error) 
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}
 	l.keep(p)
+	l.details[p] = loadedPlugin{checksum: checksumOf(module)}
 	return p, nil
 }
 

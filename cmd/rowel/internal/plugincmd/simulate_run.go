@@ -4,14 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"os"
-	"runtime"
-	"runtime/debug"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -48,8 +43,7 @@ func (s *workload) sides() []*side {
 
 // runs returns how often each side is replayed.
 func (s *workload) runs(c *cli.Context) int {
-	fromTrace := s.offline || c.IsSet("trace") || c.Bool("from-history")
-	if !c.IsSet("runs") && fromTrace && (s.changed != nil || c.IsSet("report")) {
+	if !c.IsSet("runs") && s.isRecorded(c) && (s.changed != nil || c.IsSet("report")) {
 		return comparisonRuns
 	}
 	return c.Int("runs")
@@ -65,88 +59,223 @@ func (s *workload) shift() time.Duration {
 	return time.Duration(min(max(mean/50, 1), 60)) * time.Second
 }
 
-// replay simulates all runs of all sides, as many at a time as there are cores.
-func (s *workload) replay(c *cli.Context) (*comparison.Input, error) {
+// replayer makes all runs of all sides.
+type replayer struct {
+	*workload
+	c       *cli.Context
+	modules *modules
+	close   func()
+
+	in     *comparison.Input
+	effort simulation.Effort
+	work   []*sideWork // the baseline's first
+	kept   *keptRuns   // nil: runs are not kept
+}
+
+// sideWork is a side with its results.
+type sideWork struct {
+	*side
+	result *comparison.Side
+	parts  sideParts
+	native bool // no policy or rule of it is WebAssembly
+}
+
+// task is one run of a side.
+type task struct {
+	*sideWork
+	run int
+}
+
+// prepareReplay loads each side's plugins once, so that a bad one fails at once. The caller must call close.
+func (s *workload) prepareReplay(c *cli.Context) (*replayer, error) {
 	host, remove, err := openSimulationHost(c)
 	if err != nil {
 		return nil, err
 	}
-	defer remove()
-	modules := newModules(c, host, s.offline)
-	s.addPacedSide(c)
-	in, runs, sides := &comparison.Input{Workload: s.Workload, Assessment: s.assessment, Shift: s.shift()}, s.runs(c), s.sides()
-	if s.slurm != nil {
-		in.Differences = s.slurm.Differences
-	}
-	results := make([]comparison.Side, len(sides))
-	for i, side := range sides { // first, so that a bad plugin fails at once
-		loader := modules.newLoader()
-		config, err := loader.configOf(side)
-		if loader.close(); err != nil {
-			return nil, err
-		}
-		results[i] = comparison.Side{Name: side.name(&config), Runs: make([]*simulation.Replayed, runs)}
-	}
-	if err := modules.checkFeeds(); err != nil {
+	r := &replayer{workload: s, c: c, modules: newModules(c, host, s.offline), close: remove, effort: s.Effort(s.baseline.Nodes)}
+	r.in = &comparison.Input{Workload: s.Workload, Assessment: s.assessment, Shift: s.shift(), Optional: s.optionalChange}
+	if err := r.prepare(); err != nil {
+		remove()
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(modules.skipped)) {
-		s.Gaps.Add("the automation "+name+" is not replayed, unless --automation names it", 0)
+	return r, nil
+}
+
+func (r *replayer) prepare() (err error) {
+	in := r.in
+	if in.TimeStep, err = timeStep(r.c, r.effort); err != nil {
+		return err
 	}
-	progress := newRunProgress(c.App.ErrWriter, runs*len(sides), s.Measured())
-	defer progress.bar.Finish()
-	group, ctx := errgroup.WithContext(c.Context)
-	group.SetLimit(runtime.GOMAXPROCS(0))
-	for run := range runs {
-		for i, side := range sides {
-			group.Go(func() (err error) {
-				results[i].Runs[run], err = s.replayOnce(ctx, modules.newLoader(), side, func(config *simulation.Config) {
-					if config.Progress = progress.of(run*len(sides) + i); run > 0 {
-						config.Shift, config.ShiftSeed = in.Shift, c.Uint64("seed")+uint64(run)
-					}
-				})
-				return err
-			})
+	if r.slurm != nil {
+		in.Differences = r.slurm.Differences
+	}
+	r.addPacedSide()
+	if err := r.addSides(); err != nil {
+		return err
+	}
+	if err := r.modules.checkFeeds(); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.modules.skipped)) {
+		r.Gaps.Add("the automation "+name+" is not replayed, unless --automation names it", 0)
+	}
+	if r.changed != nil {
+		in.Changes = r.work[0].parts.changesTo(r.work[1].parts)
+	}
+	if r.changed != nil && r.changed.Spec != r.baseline.Spec {
+		in.SpecDiff = config.DiffSpecs(r.baseline.Spec, r.changed.Spec).Text
+	}
+	r.kept = r.openKeptRuns()
+	return nil
+}
+
+func (r *replayer) addSides() error {
+	for _, of := range r.sides() {
+		work, runs := &sideWork{side: of, result: &comparison.Side{}}, r.runs(r.c)
+		switch of {
+		case r.baseline:
+			work.result = &r.in.Simulated
+		case r.changed:
+			r.in.Changed = work.result
+		default:
+			r.in.Paced = work.result
+			if r.in.TimeStep > 0 { // the replay is long
+				runs = 1
+			}
 		}
+		err := r.withConfig(of, func(loader *policyLoader, config simulation.Config) error {
+			work.result.Name, work.parts, work.native = of.name(&config), loader.partsOf(&config), loader.isNative(&config)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		work.result.Runs = make([]*simulation.Replayed, 0, runs)
+		r.work = append(r.work, work)
 	}
-	if in.Simulated = results[0]; s.changed != nil {
-		in.Changed = &results[1]
-	}
-	if s.changed != nil && s.changed.Spec != s.baseline.Spec {
-		in.SpecDiff = config.DiffSpecs(s.baseline.Spec, s.changed.Spec).Text
-	}
-	if s.paced != nil {
-		in.Paced = &results[len(results)-1]
-	}
-	return in, group.Wait()
+	return nil
 }
 
-// addPacedSide adds the baseline with the timing of the record's Slurm, if a report is to explain the distance from it.
-func (s *workload) addPacedSide(c *cli.Context) {
-	slurm := s.slurm
-	known := slurm != nil && slurm.BackfillSeconds+slurm.RequeueDelaySeconds > 0
-	if !known || (!s.offline && !c.IsSet("report")) {
-		return
-	}
-	s.paced = new(*s.baseline)
-	s.paced.pace = &simulation.Pace{
-		Interval: time.Duration(slurm.BackfillSeconds) * time.Second, RequeueDelay: time.Duration(slurm.RequeueDelaySeconds) * time.Second,
-		Jobs: slurm.BackfillJobs, JobsPerUser: slurm.BackfillJobsPerUser,
-	}
-}
-
-// replayOnce has its own instances of the plugins, so that none remembers another run.
-func (s *workload) replayOnce(ctx context.Context, loader *policyLoader, of *side, adjust func(*simulation.Config)) (*simulation.Replayed, error) {
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
+// withConfig gives use its own instances of a side's plugins, so that none remembers another run.
+func (r *replayer) withConfig(of *side, use func(*policyLoader, simulation.Config) error) error {
+	loader := r.modules.newLoader()
 	defer loader.close()
 	config, err := loader.configOf(of)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	adjust(&config)
-	return simulation.Replay(ctx, s.Workload, config)
+	return use(loader, config)
+}
+
+// addPacedSide adds the baseline with the timing of the record's Slurm, if a report is to explain the distance from it.
+func (r *replayer) addPacedSide() {
+	slurm := r.slurm
+	known := slurm != nil && slurm.BackfillSeconds+slurm.RequeueDelaySeconds > 0
+	if !known || (!r.offline && !r.c.IsSet("report")) {
+		return
+	}
+	r.paced = new(*r.baseline)
+	r.paced.pace = &simulation.Pace{
+		Interval: time.Duration(slurm.BackfillSeconds) * time.Second, RequeueDelay: time.Duration(slurm.RequeueDelaySeconds) * time.Second,
+		Jobs: slurm.BackfillJobs, JobsPerUser: slurm.BackfillJobsPerUser, ReuseGap: r.ReuseGap(),
+	}
+	if gap := r.paced.pace.ReuseGap; gap > 0 {
+		r.in.Differences = append(slices.Clip(r.in.Differences),
+			fmt.Sprintf("In the record, a waiting job gets its nodes %v after the job before it has ended. In the baseline, it gets them at once.", gap))
+	}
+}
+
+// checkAcceptance asks an idle cluster of each side which submissions it would refuse. Otherwise the runs show that.
+func (r *replayer) checkAcceptance() error {
+	for _, work := range r.work {
+		if !r.exempts || work.side == r.paced {
+			continue
+		}
+		err := r.withConfig(work.side, func(_ *policyLoader, config simulation.Config) (err error) {
+			work.result.Refusals, err = simulation.Refusals(r.c.Context, r.Workload, config)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if !r.exempts {
+		return nil
+	}
+	return r.withConfig(r.baseline, func(_ *policyLoader, config simulation.Config) error { return r.Exempt(r.c.Context, config) })
+}
+
+// maxRepeats bounds how often the baseline starts again with wider exemptions.
+const maxRepeats = 3
+
+// replay fills the comparison's input. The baseline comes first, because a job that it loses changes the exemptions.
+func (r *replayer) replay() error {
+	var baseline, others []task
+	for i, work := range r.work {
+		work.result.Runs = work.result.Runs[:cap(work.result.Runs)]
+		for run := range work.result.Runs {
+			if i == 0 {
+				baseline = append(baseline, task{sideWork: work, run: run})
+			} else {
+				others = append(others, task{sideWork: work, run: run})
+			}
+		}
+	}
+	progress := newRunProgress(r.c.App.ErrWriter, len(baseline)+len(others), r.Measured())
+	defer progress.bar.Finish()
+	for done, repeats := 0, 0; done < len(baseline); {
+		batch := baseline[done:min(done+parallelRuns(r.c), len(baseline))]
+		if err := r.runAll(batch, progress); err != nil {
+			return err
+		}
+		done += len(batch)
+		if repeats < maxRepeats && r.exemptsLostJobs(r.c) && r.ExemptLost(r.in.Simulated.Runs[:done]...) {
+			done = 0
+			repeats++
+		}
+	}
+	return r.runAll(others, progress)
+}
+
+func (r *replayer) runAll(tasks []task, progress *runProgress) error {
+	group, ctx := errgroup.WithContext(r.c.Context)
+	group.SetLimit(parallelRuns(r.c))
+	for _, t := range tasks {
+		group.Go(func() (err error) {
+			t.result.Runs[t.run], err = r.runOnce(ctx, t, progress)
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+func (r *replayer) runOnce(ctx context.Context, t task, progress *runProgress) (replayed *simulation.Replayed, err error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	name := r.kept.nameOf(r, t)
+	if replayed = r.kept.read(name, r.Workload); replayed != nil {
+		progress.skip(t)
+		return replayed, nil
+	}
+	err = r.withConfig(t.side, func(_ *policyLoader, config simulation.Config) error {
+		config.Progress, config.TimeStep = progress.of(t), r.in.TimeStep
+		config.Shift, config.ShiftSeed = r.shiftOf(t)
+		replayed, err = simulation.Replay(ctx, r.Workload, config)
+		return err
+	})
+	if err == nil {
+		r.kept.write(name, replayed)
+	}
+	return replayed, err
+}
+
+// shiftOf returns zeros for the first run, which has the recorded times.
+func (r *replayer) shiftOf(t task) (shift time.Duration, seed uint64) {
+	if t.run == 0 {
+		return 0, 0
+	}
+	return r.in.Shift, r.c.Uint64("seed") + uint64(t.run)
 }
 
 // name describes a side whose plugins are loaded.
@@ -164,54 +293,17 @@ func (s *side) name(config *simulation.Config) string {
 	return s.specName + " with " + policy
 }
 
-// simulationHeap is the size up to which a simulation collects garbage seldom.
-const simulationHeap = 3 << 30
-
-// favourSpeed trades memory for time, unless the user has set the collector. The result undoes it.
-func favourSpeed() (undo func()) {
-	runtime.MemProfileRate = 0 // only a controller serves a heap profile
-	if strings.TrimSpace(os.Getenv("GOGC")+os.Getenv("GOMEMLIMIT")) != "" {
-		return func() {}
-	}
-	percent, limit := debug.SetGCPercent(400), debug.SetMemoryLimit(simulationHeap)
-	return func() {
-		debug.SetGCPercent(percent)
-		debug.SetMemoryLimit(limit)
-	}
-}
-
-// progressInterval is how often a long simulation reports to a standard error that is no terminal.
-const progressInterval = 30 * time.Second
-
-// runProgress shows how many jobs of all runs are over.
-type runProgress struct {
-	bar   *view.Progress
-	log   io.Writer // nil: the bar is shown
-	total int
-
-	mu     sync.Mutex
-	done   []int // guarded by mu; by run
-	sum    int   // guarded by mu
-	logged time.Time
-}
-
-func newRunProgress(stderr io.Writer, runs, jobs int) *runProgress {
-	p := &runProgress{bar: view.NewItemProgress(stderr, runs*jobs), total: runs * jobs, done: make([]int, runs), logged: time.Now()}
-	if !view.IsTerminal(stderr) {
-		p.log = stderr
-	}
-	return p
-}
-
-// of returns the Progress of one run.
-func (p *runProgress) of(run int) func(jobs int) {
-	return func(jobs int) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.sum, p.done[run] = p.sum+jobs-p.done[run], jobs
-		if p.bar.Update(p.sum); p.log != nil && time.Since(p.logged) >= progressInterval {
-			p.logged = time.Now()
-			command.Warn(p.log, fmt.Sprintf("simulated %d%% of the jobs", 100*p.sum/p.total))
+// checkSomeJobRan fails if refusals have left a side without jobs, whose waits would all read 0.
+func checkSomeJobRan(replays *comparison.Input) error {
+	for _, side := range []*comparison.Side{&replays.Simulated, replays.Changed} {
+		if side == nil {
+			continue
+		}
+		if run := side.Runs[0]; run.Jobs == 0 && len(run.Refusals) > 0 {
+			first := slices.Min(slices.Collect(maps.Keys(run.Refusals)))
+			return core.Errorf(core.Invalid, "no job ran under %s: give nodes and a specification that fit the jobs; the first refusal: %s",
+				side.Name, view.Printable(run.Refusals[first]))
 		}
 	}
+	return nil
 }

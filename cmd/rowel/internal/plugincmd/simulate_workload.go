@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -37,6 +38,9 @@ type workload struct {
 	paced    *side // likewise
 	offline  bool  // the command is "rowel assess", which asks no controller for plugins
 
+	exempts        bool // the jobs that ran are exempt from what the baseline would refuse
+	optionalChange bool // the change is an assessment's default
+
 	zone         core.ZoneRule
 	since, until time.Time // zero: not given
 }
@@ -46,7 +50,6 @@ type side struct {
 	sitedir.Cluster
 	specName       string // for the reader; empty: there is no specification
 	installed      bool   // the specification is the cluster's own, whose plugins it has
-	converted      bool   // the specification is that of --slurm-conf
 	direct         bool   // the specification's shipped policies run as native code, which counts no fuel
 	policy, config string // of the flags; empty: the specification's policy
 
@@ -83,7 +86,37 @@ func openWorkload(c *cli.Context, path string, offline bool) (s *workload, err e
 	if err != nil {
 		return nil, err
 	}
+	s.exempts = s.baseline.Spec != nil && s.recordOutranks(c)
 	return s, s.baseline.labelNodes(c)
+}
+
+// isRecorded reports whether the jobs have run on a real cluster.
+func (s *workload) isRecorded(c *cli.Context) bool {
+	return s.offline || c.IsSet("trace") || c.Bool("from-history")
+}
+
+func (s *workload) compares(c *cli.Context) bool {
+	return s.offline || c.IsSet("against") || c.IsSet("against-spec")
+}
+
+// recordOutranks reports whether the baseline stands for the cluster of the record. A specification that is named without a
+// comparison is one to be tried, and binds.
+func (s *workload) recordOutranks(c *cli.Context) bool {
+	return s.isRecorded(c) && !c.IsSet("fill") && (s.compares(c) || !c.IsSet("spec"))
+}
+
+// exemptsLostJobs reports whether the jobs that a run of the baseline has not started become exempt too. A rule, a policy
+// or a fault that the user has named to try it may keep them pending.
+func (s *workload) exemptsLostJobs(c *cli.Context) bool {
+	tries := !s.compares(c) && slices.ContainsFunc([]string{"rule", "gate", "policy", "config"}, c.IsSet)
+	return s.exempts && !tries && !hasOperations(c)
+}
+
+// restoresNodes reports whether nodes that only the record has are added. The nodes that a user gives to try them are not
+// extended.
+func (s *workload) restoresNodes(c *cli.Context) bool {
+	tries := c.IsSet("nodes") || c.IsSet("inventory") || (c.IsSet("slurm-conf") && !s.compares(c))
+	return s.baseline.Spec != nil && s.recordOutranks(c) && !tries
 }
 
 // siteZone returns the time zone of --time-zone, or else this machine's.
@@ -206,7 +239,11 @@ func (s *workload) readSacct(c *cli.Context, from io.Reader, start []byte) (*sim
 			return nil, err
 		}
 	}
-	history, err := sacctfile.Read(from, sacctfile.Site{Zone: s.zone, Nodes: b.Nodes, Spec: b.Spec})
+	site := sacctfile.Site{Zone: s.zone, Nodes: b.Nodes, Spec: b.Spec}
+	if s.assessment != nil {
+		site.Directives = s.assessment.Directives
+	}
+	history, err := sacctfile.Read(from, site)
 	if err == nil && b.Nodes == nil {
 		err = errors.New("sacct does not describe the nodes: give --slurm-conf or --nodes")
 	}
@@ -243,7 +280,16 @@ func (s *workload) useHistory(c *cli.Context, h *simulation.History) error {
 		s.Gaps.Add("--heterogeneous keeps only the sizes, users and accounts of the jobs", 0)
 		return nil
 	}
-	if s.AdaptGres(s.baseline.Nodes); s.baseline.Spec == nil {
+	var restored []simulation.Nodes
+	if s.restoresNodes(c) {
+		restored = s.RestoreNodes(s.baseline.Nodes, s.baseline.Identities)
+	}
+	if len(restored) > 0 {
+		s.Gaps.Add(fmt.Sprintf("the record has nodes that the cluster lacks, so all sides get these %d, with sizes that follow from their jobs",
+			len(restored)), 0)
+	}
+	s.AdaptGres(slices.Concat(s.baseline.Nodes, restored))
+	if s.baseline.Spec == nil {
 		s.DropSiteNames()
 		s.Gaps.Add("there is no specification, so each partition has all nodes, and no weights or limits apply: give --spec", 0)
 	}

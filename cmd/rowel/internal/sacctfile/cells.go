@@ -211,7 +211,7 @@ func readTime(to *int64, cell string, zone *time.Location) error {
 		cell = strings.Replace(strings.ReplaceAll(strings.ToUpper(cell), "/", "-"), " ", "T", 1)
 		for _, layout := range []string{
 			"2006-01-02T15:04:05", time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05 Z0700",
-			"2006-01-02T15:04", "2006-01-02-15:04:05",
+			"2006-01-02T15:04:05Z07", "2006-01-02T15:04", "2006-01-02-15:04:05",
 		} {
 			var t time.Time
 			if t, err = time.ParseInLocation(layout, cell, zone); err == nil {
@@ -269,17 +269,6 @@ func readNodes(to *uint64, cell string) error {
 		cell = least
 	}
 	return readAmount(to, cell, "node")
-}
-
-// readMemory reads ReqMem. Before 21.08 it ends in c or n; a question mark stands for an unknown unit.
-func readMemory(r *row, cell string) error {
-	if strings.HasSuffix(cell, "?") {
-		return nil
-	}
-	if lower := strings.ToLower(cell); !isUnset(cell) && (strings.HasSuffix(lower, "c") || strings.HasSuffix(lower, "n")) {
-		cell, r.memoryPer = cell[:len(cell)-1], lower[len(lower)-1]
-	}
-	return readAmount(&r.memory, cell, "mem")
 }
 
 // read reads a list such as billing=4,cpu=4,gres/gpu=2,gres/gpu:a100=2,mem=8G,node=1.

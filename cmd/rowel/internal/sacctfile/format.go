@@ -17,6 +17,22 @@ type format struct {
 // headerStart matches two titles and the separator between them.
 var headerStart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\s*"?\w+"? *([^\w" ]+) *"?\w+`) })
 
+// hasJobID reports whether a line has the title that every header has.
+func hasJobID(line string) bool {
+	line = strings.ToLower(line)
+	return strings.Contains(line, "jobid") || strings.Contains(line, "job_id")
+}
+
+// columnName returns sacct's name of a column in lower case, also for a title such as job_id or submit_time.
+func columnName(title string) string {
+	switch name := strings.ToLower(strings.ReplaceAll(title, "_", "")); name {
+	case "submittime", "eligibletime", "starttime", "endtime":
+		return strings.TrimSuffix(name, "time")
+	default:
+		return name
+	}
+}
+
 // formatOf returns the format of a header or of the dashes below one, and nothing for other lines.
 func formatOf(line string) (f format) {
 	if dashes := strings.Fields(line); len(dashes) > 1 && strings.Trim(line, "- \r") == "" {
@@ -25,7 +41,8 @@ func formatOf(line string) (f format) {
 		}
 		return f
 	}
-	if match := headerStart().FindStringSubmatch(line); match != nil && strings.Contains(strings.ToLower(line), "jobid") {
+	titles := strings.TrimPrefix(line, ",") // pandas leaves its first column without one
+	if match := headerStart().FindStringSubmatch(titles); match != nil && hasJobID(line) {
 		f.separator = match[1]
 	} else if strings.Contains(line, "|") {
 		f.separator = "|"

@@ -10,6 +10,7 @@ import (
 	"io"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -28,12 +29,16 @@ const (
 	maxJobs     = 20_000_000
 )
 
-// Recognize reports whether the start of a file looks like the output of sacct, parsable or not.
+// Recognize reports whether the start of a file looks like the output of sacct, parsable or not, or like another table
+// with titles, of which Read can name what it lacks.
 func Recognize(start []byte) bool {
 	for line := range bytes.Lines(inputfile.TrimBOM(start)) {
-		line = bytes.ToLower(bytes.TrimSpace(line))
-		if !bytes.HasPrefix(line, []byte(";")) &&
-			(bytes.Contains(line, []byte("|")) || bytes.Contains(line, []byte("jobid"))) {
+		line = bytes.TrimSpace(line)
+		if bytes.HasPrefix(line, []byte(";")) {
+			continue
+		}
+		hasTitles := bytes.Count(line, []byte(",")) > 2 && bytes.ContainsFunc(line, unicode.IsLetter)
+		if hasTitles || bytes.Contains(line, []byte("|")) || hasJobID(string(line)) {
 			return true
 		}
 	}
@@ -56,6 +61,8 @@ type Site struct {
 	Zone  core.ZoneRule // of the times that have none
 	Nodes []simulation.Nodes
 	Spec  *core.ClusterSpec
+
+	Directives map[core.JobID]string // the #SBATCH options of some jobs, as a command line
 }
 
 type reader struct {
@@ -97,7 +104,7 @@ func Read(from io.Reader, site Site) (*simulation.History, error) {
 	case err != nil:
 		return nil, fmt.Errorf("line %d: %w", first, err)
 	case r.columns == nil:
-		return nil, errors.New("no header with columns separated by |: create the trace with: " + Command)
+		return nil, errors.New("no header with the column JobID: name the columns as sacct does, or create the trace with: " + Command)
 	case r.finished == 0:
 		return nil, errors.New("the trace has no finished job that ran")
 	}
@@ -113,6 +120,7 @@ func (r *reader) noteMissingColumns(specified bool) {
 		matters       bool
 	}{
 		{"Timelimit TimelimitRaw", "jobs have the default time limit, or none, which prevents backfill", true},
+		{"NCPUS AllocCPUS ReqCPUS AllocTRES ReqTRES", "all jobs take whole nodes", true},
 		{"Partition", "all jobs are in the default partition", specified},
 		{"QOS", "all jobs have their default QOS", specified},
 		{"Account", "all jobs have their default account", specified},
@@ -133,7 +141,13 @@ func (r *reader) line(row, line string) (string, error) {
 		if problem := inputfile.CheckLines([]byte(line)); problem != nil {
 			return "", errors.New(problem.Text)
 		}
-		return "", r.findHeader(line)
+		if err := r.findHeader(line); err != nil || r.columns == nil {
+			return "", err
+		}
+		r.requests.lacksCPUs, r.requests.hasConstraints = !r.has(cpuColumns...), r.has("constraints")
+		if !r.headerless {
+			return "", nil
+		}
 	}
 	switch {
 	case row == "" && r.isFiller(line):
@@ -173,6 +187,10 @@ func (r *reader) add(row *row) error {
 		return nil
 	}
 	record.Request, record.Order, record.Complete = request.Submission, request.order, request.complete
+	record.Submitted = request.submitted
+	if r.requests.lacksCPUs {
+		record.CPUs = r.requests.wholeNodesCPUs(request.Spec.Nodes)
+	}
 	record.MilliGPU, record.Unsupported, record.Gaps = request.milliGPU, request.unsupported, request.gaps
 	if record.Ran && record.State.Terminal() {
 		r.finished++

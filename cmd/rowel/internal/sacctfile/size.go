@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/simulation"
 )
 
 func (r *request) gives(options ...string) bool {
@@ -18,10 +19,13 @@ func (r *row) allocatedNodes() uint64 { return cmp.Or(r.allocated.nodes, r.nodes
 
 func share(total, parts uint64) uint64 { return (total + parts - 1) / parts }
 
-// addSize gives a request the nodes, CPUs, memory and generic resources that its command line lacks. It reports whether
-// the row has a size.
+// addSize gives a request the nodes, CPUs and generic resources that its command line lacks. It reports whether the row has
+// a size.
 func (r *requests) addSize(made *request, row *row) bool {
 	cpus := r.cpusOf(made, row)
+	if r.lacksCPUs {
+		cpus, made.Spec.Exclusive = cmp.Or(row.requested.nodes, row.allocatedNodes()), true
+	}
 	if cpus == 0 || cpus > core.MaxTasksPerJob {
 		return false
 	}
@@ -34,10 +38,7 @@ func (r *requests) addSize(made *request, row *row) bool {
 	if spec.MaxNodes = min(spec.MaxNodes, spec.Tasks); spec.MaxNodes <= spec.Nodes {
 		spec.MaxNodes = 0
 	}
-	if !made.gives("mem", "mem-per-cpu", "mem-per-gpu") {
-		made.addMemory(row, cpus)
-	}
-	if !made.gives("gres", "gpus", "gpus-per-node", "gpus-per-task", "gpus-per-socket", "tres-per-task") {
+	if !made.gives(gresOptions...) {
 		r.addGres(made, row)
 	}
 	return true
@@ -73,13 +74,27 @@ func (r *requests) areWholeNodes(cpus, nodes uint64) bool {
 }
 
 func (r *requests) givesWholeNodes(partition string) bool {
-	if r.site.Spec == nil {
-		return false
+	rules, known := r.jobRules(partition)
+	return known && rules.GivesWholeNodes()
+}
+
+// jobRules returns those of one of the specification's partitions. An empty name is the default's.
+func (r *requests) jobRules(partition string) (_ core.JobRules, known bool) {
+	for i := 0; r.site.Spec != nil && i < len(r.site.Spec.Partitions); i++ {
+		if p := &r.site.Spec.Partitions[i]; p.Name == partition || (partition == "" && p.Default) {
+			return r.site.Spec.JobRulesOf(p), true
+		}
 	}
-	return slices.ContainsFunc(r.site.Spec.Partitions, func(p core.Partition) bool {
-		rules := r.site.Spec.JobRulesOf(&p)
-		return p.Name == partition && rules.GivesWholeNodes()
-	})
+	return core.JobRules{}, false
+}
+
+// wholeNodesCPUs estimates the CPUs of so many nodes from the most frequent kind.
+func (r *requests) wholeNodesCPUs(nodes uint32) uint64 {
+	if len(r.nodeKinds) == 0 {
+		return uint64(nodes)
+	}
+	usual := slices.MaxFunc(r.nodeKinds, func(a, b simulation.Nodes) int { return cmp.Compare(a.Count, b.Count) })
+	return uint64(nodes) * uint64(usual.Capacity.CPUs)
 }
 
 // addNodes sets the least number of nodes, and reports whether the job may use more. Slurm records only the least.
@@ -116,25 +131,5 @@ func (r *request) addCPUs(cpus uint64) {
 	}
 	if spec.Terms.CPUsPerGPU == 0 && !r.gives("cpus-per-task") {
 		r.Options = append(r.Options, "cpus-per-task") // the total has the partition's CPUs for each GPU
-	}
-}
-
-// addMemory turns Slurm's total into an amount for each CPU if the allocation shows that, and otherwise for each node.
-func (r *request) addMemory(row *row, cpus uint64) {
-	spec, asked, got := &r.Spec, row.requested.memory, row.allocated.memory
-	total := cmp.Or(asked, got, row.memory)
-	grewWithCPUs := got > asked && asked > 0 && got*row.requested.cpus == asked*row.allocatedCPUs()
-	grewWithNodes := got > asked && asked > 0 && got*row.requested.nodes == asked*row.allocatedNodes()
-	switch {
-	case row.memoryPer == 'c':
-		spec.MemPerCPU = row.memory
-	case row.memoryPer == 'n':
-		spec.MemoryMiB = row.memory
-	case grewWithCPUs && !grewWithNodes:
-		spec.MemPerCPU = share(asked, row.requested.cpus)
-	case spec.MaxNodes > 0 && !grewWithNodes:
-		spec.MemPerCPU = share(total, cpus)
-	default:
-		spec.MemoryMiB = share(total, uint64(spec.Nodes))
 	}
 }

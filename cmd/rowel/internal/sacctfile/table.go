@@ -18,7 +18,8 @@ type table struct {
 	columns []column
 	format
 
-	previous string // the last line before the header
+	previous   string // the last line before the header
+	headerless bool   // the columns are known from the first row
 }
 
 type column struct {
@@ -33,6 +34,10 @@ func (t *table) has(names ...string) bool {
 
 // findHeader reads the header, if a line is that or the dashes below it. It skips titles, and the command itself.
 func (t *table) findHeader(line string) error {
+	if header := xdmodHeader(line); header != "" {
+		t.format, t.zone, t.headerless = format{separator: "|"}, time.UTC, true
+		return t.readHeader(header)
+	}
 	previous := t.previous
 	if t.previous = line; strings.Contains(line, "sacct ") {
 		return nil
@@ -42,7 +47,7 @@ func (t *table) findHeader(line string) error {
 	} else if t.separator == "" {
 		return nil
 	}
-	if isTitle := !strings.Contains(strings.ToLower(line), "jobid"); isTitle && !isRow(line, t.separator) {
+	if isTitle := !hasJobID(line); isTitle && !isRow(line, t.separator) {
 		return nil
 	}
 	return t.readHeader(line)
@@ -62,7 +67,7 @@ func (t *table) readHeader(line string) error {
 	t.header = strings.TrimSpace(line)
 	for _, title := range t.split(strings.TrimRight(line, " \r")) {
 		title = strings.TrimSpace(title)
-		name := strings.ToLower(title)
+		name := columnName(title)
 		t.columns = append(t.columns, column{title: title, name: name, read: cellReader(name, t.zone), freeText: isFreeText(name)})
 	}
 	var missing []string
@@ -73,18 +78,21 @@ func (t *table) readHeader(line string) error {
 		{"JobID", t.has("jobid", "jobidraw")},
 		{"Submit", t.has("submit")},
 		{"Elapsed (or Start and End)", t.has("elapsed", "elapsedraw") || t.has("start") && t.has("end")},
-		{"NCPUS (or AllocTRES)", t.has("ncpus", "alloccpus", "reqcpus", "alloctres", "reqtres")},
+		{"NCPUS (or AllocTRES, or NNodes for whole nodes)", t.has(cpuColumns...) || t.has("nnodes", "allocnodes", "reqnodes")},
 	} {
 		if !need.found {
 			missing = append(missing, need.name)
 		}
 	}
 	if missing != nil {
-		return fmt.Errorf("missing columns: %s; create the trace, with its header, by: %s",
+		return fmt.Errorf("missing columns: %s; give the header these names, or create the trace with: %s",
 			strings.Join(missing, ", "), Command)
 	}
 	return nil
 }
+
+// cpuColumns are those that can give a job's CPUs.
+var cpuColumns = []string{"ncpus", "alloccpus", "reqcpus", "alloctres", "reqtres"}
 
 func isFreeText(name string) bool {
 	switch name {

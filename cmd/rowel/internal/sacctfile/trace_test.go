@@ -106,9 +106,9 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 	const header = "JobID|Submit|Elapsed|NCPUS\n"
 	for text, want := range map[string]string{
 		"JobID|JobName|AllocCPUS\n1|a|1": "line 1: missing columns: Submit, Elapsed (or Start and End); " +
-			"create the trace, with its header, by: sacct -a -X -P",
+			"give the header these names, or create the trace with: sacct -a -X -P",
 		"JobID    JobName\n-----    ------": "line 2: missing columns",
-		"JobID JobName":                     "no header with columns separated by |",
+		"JobID JobName":                     "no header with the column JobID",
 		header:                              "no finished job",
 		header + "1|Ystday 10:00|60|1":      `line 2: invalid Submit "Ystday 10:00"`,
 		header + "1|9|soon|1":               `line 2: invalid Elapsed "soon"`,

@@ -18,6 +18,7 @@ const (
 	JobsFile       = "jobs.tsv.gz" // an export of sacct
 	HTMLFile       = "report.html"
 	JSONFile       = "report.json"
+	RunsDir        = "runs" // finished runs, which may be removed
 )
 
 // AssessmentVersion is the format of AssessmentFile.
@@ -37,6 +38,9 @@ type Assessment struct {
 	Budgets      map[string]string  `json:"budgets"` // spent seconds by holder, such as cpu=3600
 	Outages      []Outage           `json:"outages"`
 	Reservations []core.Reservation `json:"reservations"` // those that the specification lacks, because they are over
+
+	// Directives has the #SBATCH options of a sample of the scripts, as a command line, by the ID of the whole job.
+	Directives map[core.JobID]string `json:"directives,omitempty"`
 
 	Settings []slurmimport.Note `json:"settings"` // that do not carry over unchanged
 	Hidden   []string           `json:"hidden"`   // what PrivateData or a failing command kept from the reader

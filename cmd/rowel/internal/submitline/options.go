@@ -14,6 +14,7 @@ type Options struct {
 	Program    string // sbatch, srun or salloc; empty: another, and nothing is read
 	Components [][]batch.Setting
 	Whole      bool  // no script can have added options, and the line is not ambiguous
+	Clear      bool  // it has a script, and would be Whole with that script's options
 	Refused    error // of the first option that Rowel does not accept
 }
 
@@ -32,6 +33,8 @@ func ReadOptions(line, jobName string, site batch.Site) (o Options) {
 		o.Whole = o.Refused == nil && !strings.Contains(" "+rest, " -")
 	} else {
 		o.Whole = o.Program != "sbatch" && o.Refused == nil && !slices.Contains(freeText, last)
+		mayHideOptions := slices.Contains(freeText, last) && strings.Contains(" "+rest, " -")
+		o.Clear = o.Program == "sbatch" && o.Refused == nil && !mayHideOptions
 	}
 	return o
 }

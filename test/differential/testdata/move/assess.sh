@@ -10,6 +10,12 @@ has() { # DIRECTORY FILE CONDITION, in jq
 	jq -e "$3" "work/$1/$2" >/dev/null || { echo "not true of $1/$2: $3" >&2 && cat "work/$1/$2" >&2 && false; }
 }
 
+echo AccountingStoreFlags=job_script >>slurm.conf
+slurm scontrol reconfigure
+eventually slurm sinfo >/dev/null
+slurm sacctmgr -iQ modify cluster site set QOS=normal,fast
+printf '#!/bin/sh\n#SBATCH -t1 --export=TOKEN=hidden1 # hidden2\n#SBATCH -q fast\necho hidden3\n' >work/job.sh
+
 sleep 1 # slurmdbd keeps only one of the events of a node that begin in one second
 slurm scontrol update NodeName=n3 State=drain Reason=fan
 slurm scontrol -Q create reservation ReservationName=course Nodes=n2 Users=cy StartTime=now Duration=5 >/dev/null
@@ -18,21 +24,23 @@ submit bob -N2 --exclusive -t1 -J 'a|b' --wrap true >/dev/null
 submit ann -t1 --array=1-2%1 --dependency=afterok:"$first" --wrap true >/dev/null
 submit cy -t1 --reservation=course --wrap 'sleep 2' >/dev/null
 submit bob -t1 --bb=capacity=1G --wrap true >/dev/null
+for user in ann bob; do submit $user job.sh >/dev/null; done
 eventually empty
 slurm scontrol delete ReservationName=course
 slurm scontrol update NodeName=n3 State=resume
-eventually recorded 6
+eventually recorded 8
 
 mkdir logged # Slurm's commands, which note how they are called
 for command in sacct sacctmgr scontrol sinfo squeue sshare sprio sbatch scancel; do
 	printf '#!/bin/sh\necho "%s $*" >>%s/work/calls\nexec /usr/bin/%s "$@"\n' $command "$site" $command | install /dev/stdin logged/$command
 done
 as ann rowel assess --slurm-bin "$site/logged" --since now-2days --against fifo --runs 2 >assess.log
-grep -q 'Rowel would accept 4 of 5 submissions' assess.log
+grep -q 'Rowel would accept at most 6 of 7 submissions, and 5 of the 5 that were seen' assess.log # ann cannot read bob's script
+has rowel-assessment assessment.json '[.directives[]] == ["-t1 --export=ALL -q fast"]'
 exits 1 grep -Ev '^(sacct|sinfo|squeue|sshare|(scontrol|sacctmgr)( -[^ ]+)* (show|list|dump)|(scontrol|sacctmgr) (-V|--version))( |$)' work/calls
 prints 700 stat -c %a work/rowel-assessment
 has rowel-assessment assessment.json '(.hidden | length) == 0 and .outages[0].node == "n3" and .outages[0].end != null'
-has rowel-assessment report.json '.comparison | .all.jobs == 6 and .all.simulated.not_started == 0 and (.changed | endswith("fifo"))'
+has rowel-assessment report.json '.comparison | .all.jobs == 8 and .all.simulated.not_started == 0 and (.changed | endswith("fifo"))'
 has rowel-assessment report.json '.comparison.acceptance.refusals[0].message | contains("--bb")'
 has rowel-assessment report.json '.comparison.users[] | select(.name == "bob") | .simulated.longest_seconds >= 1'
 has rowel-assessment report.json '[.comparison.assumptions[].text | select(contains("reservation"))] == []'
@@ -55,5 +63,6 @@ eventually hides
 eventually slurm sinfo >/dev/null
 as ann rowel assess --output private --since now-1hours --against fifo --runs 1 >private.log
 grep -q 'Not read: PrivateData=jobs hides' private.log
+has private report.json '.comparison | .acceptance.refusals == [] and .exempt == []' # the QOS of a hidden parent
 has private report.json '.comparison | (.hidden | length) == 8 and [.users[].name] == ["ann"] and .all.simulated.not_started == 0'
 grep -q 'This report is incomplete' work/private/report.html

@@ -36,6 +36,8 @@ type Reader struct {
 
 	settings slurmlive.Settings
 	hidden   map[string]bool // the values of PrivateData that apply to the caller
+	user     string          // the caller; empty: unknown
+	operator bool            // the caller is one of Slurm, or has more rights
 }
 
 // Read writes the jobs, compressed, and returns the files of the import.
@@ -65,6 +67,7 @@ func (r *Reader) Read(ctx context.Context, jobs io.Writer) (files []slurmimport.
 		return nil, core.Errorf(core.NotFound, "sacct shows no job since %s: give an earlier --since. %s",
 			r.Since.Format(time.DateTime), strings.Join(r.Hidden, " "))
 	}
+	r.readScripts(ctx, export.Scripts)
 	if r.hidden["users"] || r.hidden["accounts"] {
 		addAssociations(converted, export.Associations)
 	}
@@ -91,7 +94,8 @@ func (r *Reader) readPrivateData(ctx context.Context) {
 		level, _ := r.Run.Slurm.Output(ctx, "sacctmgr", "-nP", "show", "user", me.Name, "format=AdminLevel") // unknown: none
 		slurmUser, _, _ := strings.Cut(r.settings["slurmuser"], "(")
 		level = strings.TrimSpace(level)
-		if me.UID == 0 || me.Name == slurmUser || (level != "" && level != "None") {
+		r.user, r.operator = me.Name, me.UID == 0 || me.Name == slurmUser || (level != "" && level != "None")
+		if r.operator {
 			return
 		}
 	}

@@ -36,13 +36,16 @@ var associationKeys = strings.Fields(`Partition Fairshare QOS DefaultQOS Priorit
 
 // association is a row of "sacctmgr show association".
 type association struct {
-	account, parent, user string
-	settings              string // as in a dump
+	account, parent, user, partition string
+	settings                         string // as in a dump
 }
 
 func listedDump(ctx context.Context, slurm *slurmlive.Slurm, cluster string) (string, error) {
-	rows, err := slurm.Output(ctx, "sacctmgr", "-nP", "show", "association", "cluster="+cluster, "WOPLimits", "WithRawQOSLevel",
-		"format=Account,ParentName,User,"+strings.Join(associationKeys, ","))
+	own, err := listAssociations(ctx, slurm, cluster, "WOPLimits", "WithRawQOSLevel")
+	if err != nil {
+		return "", err
+	}
+	inherited, err := listAssociations(ctx, slurm, cluster)
 	if err != nil {
 		return "", err
 	}
@@ -50,8 +53,40 @@ func listedDump(ctx context.Context, slurm *slurmlive.Slurm, cluster string) (st
 	if err != nil {
 		return "", err
 	}
-	associations, err := parseAssociations(rows)
-	return formatDump(cluster, associations, parseUsers(users)), err
+	return formatDump(cluster, inheritFromHidden(own, inherited), parseUsers(users)), nil
+}
+
+func listAssociations(ctx context.Context, slurm *slurmlive.Slurm, cluster string, options ...string) ([]association, error) {
+	format := "format=Account,ParentName,User," + strings.Join(associationKeys, ",")
+	rows, err := slurm.Output(ctx, "sacctmgr", slices.Concat([]string{"-nP", "show", "association", "cluster=" + cluster, format}, options)...)
+	if err != nil {
+		return nil, err
+	}
+	return parseAssociations(rows)
+}
+
+// inheritFromHidden gives each association whose parent PrivateData hides the settings that it inherits.
+func inheritFromHidden(own, inherited []association) []association {
+	visible, settings := map[string]bool{"": true}, map[association]string{}
+	for _, a := range inherited {
+		visible[a.account] = visible[a.account] || a.user == ""
+		settings[a.withoutSettings()] = a.settings
+	}
+	for i, a := range own {
+		parent := a.parent
+		if a.user != "" {
+			parent = a.account
+		}
+		if !visible[parent] {
+			own[i].settings = cmp.Or(settings[a.withoutSettings()], a.settings)
+		}
+	}
+	return own
+}
+
+func (a association) withoutSettings() association {
+	a.settings = ""
+	return a
 }
 
 func dumpSettings(keys, cells []string) string {
@@ -70,7 +105,9 @@ func parseAssociations(rows string) (all []association, _ error) {
 		if len(cells) != 3+len(associationKeys) {
 			return nil, fmt.Errorf("unexpected line from sacctmgr show association: %.80q", line)
 		}
-		all = append(all, association{account: cells[0], parent: cells[1], user: cells[2], settings: dumpSettings(associationKeys, cells[3:])})
+		all = append(all, association{
+			account: cells[0], parent: cells[1], user: cells[2], partition: cells[3], settings: dumpSettings(associationKeys, cells[3:]),
+		})
 	}
 	return all, nil
 }

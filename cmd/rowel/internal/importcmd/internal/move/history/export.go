@@ -5,12 +5,14 @@ import (
 	"context"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sacctfile"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
+	"github.com/rowelhq/rowel/core"
 )
 
 // maxExportedCell bounds a cell, such as a command line with a long --wrap.
@@ -23,7 +25,8 @@ type Export struct {
 	Progress     func(read float64) // hears which part of the period is read
 
 	Rows         int
-	Associations map[Association]bool // of the jobs
+	Associations map[Association]bool  // of the jobs
+	Scripts      map[core.JobID]Script // of the submissions that have one, by the ID of the whole job
 
 	fields *layout
 	users  username.Names
@@ -31,6 +34,9 @@ type Export struct {
 
 // Association is a user in an account.
 type Association struct{ User, Account string }
+
+// Script says for which job sacct prints a submission's script.
+type Script struct{ Job, User string }
 
 // Write writes the jobs that were pending or running in the period. Each query covers at most a day, and less where
 // jobs are many.
@@ -41,6 +47,7 @@ func (e *Export) Write(ctx context.Context, to io.Writer) error {
 	}
 	names := slices.DeleteFunc(strings.Split(sacctfile.Columns, ","), func(name string) bool { return !slices.Contains(strings.Fields(help), name) })
 	e.fields, e.Associations = newLayout(names...), map[Association]bool{}
+	e.Scripts = map[core.JobID]Script{}
 	if _, err := io.WriteString(to, strings.Join(names, "\t")+"\n"); err != nil {
 		return err
 	}
@@ -75,6 +82,19 @@ func (e *Export) Write(ctx context.Context, to io.Writer) error {
 	return err
 }
 
+func (e *Export) noteScript(r row) {
+	program, rest, _ := strings.Cut(r.get("SubmitLine"), " ")
+	if !strings.HasSuffix(program, "sbatch") || strings.Contains(" "+rest, " --wrap") {
+		return
+	}
+	job, _, _ := strings.Cut(r.get("JobID"), "_[") // unstarted elements
+	whole, _, _ := strings.Cut(strings.Replace(job, "+", "_", 1), "_")
+	id, err := strconv.ParseUint(whole, 10, 32)
+	if _, known := e.Scripts[core.JobID(id)]; err == nil && !known {
+		e.Scripts[core.JobID(id)] = Script{Job: strings.Clone(job), User: strings.Clone(r.get("User"))}
+	}
+}
+
 // read returns the rows of one query.
 func (e *Export) read(ctx context.Context, options []string) ([]byte, error) {
 	var text bytes.Buffer
@@ -100,6 +120,7 @@ func (e *Export) read(ctx context.Context, options []string) ([]byte, error) {
 		if a := (Association{User: r.get("User"), Account: r.get("Account")}); !e.Associations[a] {
 			e.Associations[Association{User: strings.Clone(a.User), Account: strings.Clone(a.Account)}] = true
 		}
+		e.noteScript(r)
 		rows++
 		return nil
 	})

@@ -1,0 +1,235 @@
+package comparison
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+)
+
+// Fidelity compares the baseline with the record, whatever the change is. All three spreads have the same jobs.
+type Fidelity struct {
+	Jobs      int     `json:"jobs"`            // that started in the record, and in every run of these sides
+	Recorded  Spread  `json:"recorded"`        // their waits in the record
+	Simulated Spread  `json:"simulated"`       // in the baseline
+	Paced     *Spread `json:"paced,omitempty"` // with Slurm's timing
+	Far       bool    `json:"far"`             // the mean waits differ by more than 15% and 10 seconds
+}
+
+// The distance between two mean waits from which a replay is far from the record. Both must be exceeded.
+const (
+	farPart    = 0.15
+	farSeconds = 10
+)
+
+func isFar(replayed, recorded *Spread) bool {
+	return math.Abs(replayed.MeanSeconds-recorded.MeanSeconds) > max(farPart*recorded.MeanSeconds, farSeconds)
+}
+
+// fidelityOf returns nil without a record.
+func fidelityOf(in *Input, jobs []job) *Fidelity {
+	compared := in.selectFrom(jobs, &in.Simulated, in.Paced).compared
+	if in.recorded == nil || len(compared) == 0 {
+		return nil
+	}
+	f := &Fidelity{Jobs: len(compared), Recorded: *in.recorded.spreadOf(compared), Simulated: *in.Simulated.spreadOf(compared)}
+	f.Far = isFar(&f.Simulated, &f.Recorded)
+	if in.Paced != nil {
+		f.Paced = in.Paced.spreadOf(compared)
+	}
+	return f
+}
+
+// Distance says how far the baseline's mean wait is from the recorded one.
+func (f *Fidelity) Distance() string {
+	difference := math.Abs(f.Simulated.MeanSeconds - f.Recorded.MeanSeconds)
+	if difference <= farSeconds || f.Recorded.MeanSeconds < 1 {
+		return shortDuration(difference)
+	}
+	return fmt.Sprintf("%.0f%%", 100*difference/f.Recorded.MeanSeconds)
+}
+
+func (f *Fidelity) sentence() string {
+	means := fmt.Sprintf("the mean wait was %s, and is %s in the replay.", shortDuration(f.Recorded.MeanSeconds), shortDuration(f.Simulated.MeanSeconds))
+	if !f.Far {
+		return "The replay is close to the record: " + means
+	}
+	text := "The replay is far from the record: " + means + " That distance is no forecast of Rowel's waits, so treat all waits here as rough."
+	if f.Paced != nil && !isFar(f.Paced, &f.Recorded) {
+		text += fmt.Sprintf(" Slurm's timing may explain it: with that, the replay gives %s.", shortDuration(f.Paced.MeanSeconds))
+	}
+	return text
+}
+
+// Missing returns the most jobs that a run of the baseline has not started.
+func (r *Report) Missing() (jobs int) {
+	for _, run := range r.All.Simulated.Runs {
+		jobs = max(jobs, run.Refused+run.Cancelled+run.Waiting)
+	}
+	return jobs
+}
+
+// Doubts returns the reasons to distrust the waits, which come before all else.
+func (r *Report) Doubts() (sentences []string) {
+	if r.Fidelity != nil && r.Fidelity.Far {
+		sentences = append(sentences, r.Fidelity.sentence())
+	}
+	if missing := r.Missing(); missing > 0 {
+		sentences = append(sentences, fmt.Sprintf("The baseline does not start %d of the %s. Their load is missing, and the means leave them out.",
+			missing, counted(r.All.Jobs, "job")))
+	}
+	return sentences
+}
+
+// Findings returns the rest of the conclusion.
+func (r *Report) Findings() []string { return r.findings(r.Assessed) }
+
+func (r *Report) findings(withSummary bool) (sentences []string) {
+	if r.Changed != "" && !r.Optional {
+		sentences = append(sentences, r.Verdict())
+	}
+	if withSummary {
+		sentences = append(sentences, r.SettingsSentence(), r.AcceptanceSentence())
+	}
+	switch {
+	case r.Fidelity == nil && r.All.Recorded == nil:
+		sentences = append(sentences, "The workload has no recorded waits, so nothing shows how close the replay is to a real cluster.")
+	case r.Fidelity != nil && !r.Fidelity.Far:
+		sentences = append(sentences, r.Fidelity.sentence())
+	}
+	if exempt := r.ExemptJobs(); exempt > 0 {
+		sentences = append(sentences, fmt.Sprintf("The replay exempts %s from limits and rules that would not let them run as recorded.",
+			counted(exempt, "job")))
+	}
+	return sentences
+}
+
+// ExemptJobs returns the total of Exempt.
+func (r *Report) ExemptJobs() (jobs int) {
+	for _, c := range r.Exempt {
+		jobs += c.Jobs
+	}
+	return jobs
+}
+
+func (r *Report) countSettings(kind slurmimport.Kind) (count int) {
+	for _, note := range r.Settings {
+		if note.Kind == kind {
+			count++
+		}
+	}
+	return count
+}
+
+// SettingsSentence counts Slurm's settings that do not carry over unchanged.
+func (r *Report) SettingsSentence() string {
+	return fmt.Sprintf("Settings: %d access rules and limits to review, %d with a different meaning, %d not supported.",
+		r.countSettings(slurmimport.Restriction), r.countSettings(slurmimport.Changed), r.countSettings(slurmimport.Unsupported))
+}
+
+// AcceptanceSentence says which submissions the baseline accepts.
+func (r *Report) AcceptanceSentence() string {
+	text := r.Acceptance.Sentence()
+	if slices.ContainsFunc(r.Settings, func(note slurmimport.Note) bool { return strings.EqualFold(note.Key, "JobSubmitPlugins") }) {
+		text += " Slurm's job_submit plugins count only if the specification has them as admission rules."
+	}
+	return text
+}
+
+// Verdict says what the change does, beginning with the work that it costs.
+func (r *Report) Verdict() string {
+	all, effects := &r.All, r.All.workEffects()
+	if c := all.Change; c != nil {
+		effects = append(effects, "the mean wait changes by "+signedDuration(c.EligibleSeconds))
+	}
+	if all.completionDiffers() {
+		effects = append(effects, "the mean time to completion by "+signedDuration(all.Change.CompletionSeconds))
+	}
+	if len(effects) == 0 {
+		return fmt.Sprintf("No job starts both in the baseline and under %s.", r.Changed)
+	}
+	text := fmt.Sprintf("Under %s, %s", r.Changed, enumerate(effects))
+	switch {
+	case r.Runs == 1:
+		return text + "; one run cannot tell that from chance."
+	case all.Outcome == chance:
+		text += ", which may be chance."
+	case all.Outcome == "":
+		text += "."
+	default:
+		text += ", which is beyond chance."
+	}
+	return text + " " + r.winnersAndLosers()
+}
+
+// namedGroups is how many groups a sentence names.
+const namedGroups = 3
+
+// winnersAndLosers speaks of accounts or, if there are not several, of users.
+func (r *Report) winnersAndLosers() string {
+	noun, groups := "account", r.Accounts
+	if len(groups) < 2 {
+		noun, groups = "user", r.Users
+	}
+	var parts []string
+	for _, kind := range []struct{ outcome, words string }{
+		{outcome: loses, words: "is worse for"},
+		{outcome: mixed, words: "is both better and worse for"},
+		{outcome: gains, words: "is better for"},
+	} {
+		var names []string
+		for _, g := range groups {
+			if g.Outcome == kind.outcome {
+				names = append(names, g.Title())
+			}
+		}
+		if len(names) == 0 {
+			continue
+		}
+		listed := strings.Join(names[:min(len(names), namedGroups)], ", ")
+		if len(names) > namedGroups {
+			listed += " and others"
+		}
+		parts = append(parts, fmt.Sprintf("%s %s (%s)", kind.words, counted(len(names), noun), listed))
+	}
+	return "It " + cmp.Or(enumerate(parts), "changes nothing for any "+noun+" beyond chance") + "."
+}
+
+func enumerate(parts []string) string {
+	if len(parts) < 2 {
+		return strings.Join(parts, "")
+	}
+	return strings.Join(parts[:len(parts)-1], ", ") + " and " + parts[len(parts)-1]
+}
+
+// workEffects says how the change alters a group's finished jobs and lost work.
+func (g *Group) workEffects() (effects []string) {
+	if more := g.moreFinished(); math.Abs(more) == 1 {
+		effects = append(effects, moreOrFewer(more)+" job finishes")
+	} else if math.Abs(more) >= 0.05 {
+		effects = append(effects, moreOrFewer(more)+" jobs finish")
+	}
+	if more := g.moreLost(); math.Abs(more) >= 0.05 {
+		effects = append(effects, moreOrFewer(more)+" CPU hours are lost")
+	}
+	return effects
+}
+
+func moreOrFewer(more float64) string {
+	if more < 0 {
+		return amount(-more) + " fewer"
+	}
+	return amount(more) + " more"
+}
+
+// completionDiffers reports whether the change of the time to completion says more than that of the wait.
+func (g *Group) completionDiffers() bool {
+	c := g.Change
+	if c == nil || g.Simulated.CompletionSeconds == nil {
+		return false
+	}
+	return math.Abs(c.CompletionSeconds-c.EligibleSeconds) > max(math.Abs(c.EligibleSeconds)/4, 1)
+}
