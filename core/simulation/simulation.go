@@ -35,9 +35,12 @@ type simulation struct {
 	backlog  backlog
 	tracker
 	timeline timeline
-	timers   timers
-	account  account
-	ops      *operations // nil: there are neither Config.Operations nor automations
+
+	cancellations map[time.Duration][]core.JobRef // that are on the timeline
+
+	timers  timers
+	account account
+	ops     *operations // nil: there are neither Config.Operations nor automations
 
 	again        bool            // the last plan has effects that only another cycle finds
 	classes      cluster.Classes // of the jobs that have started
@@ -90,7 +93,7 @@ func Replay(ctx context.Context, workload *Workload, config Config) (*Replayed, 
 func begin(workload *Workload, config Config) (*simulation, error) {
 	s := &simulation{
 		config: config, workload: config.Operations.withFailingJobs(workload), store: state.NewScratch(),
-		policies: newPolicies(&config), tracker: newTracker(),
+		policies: newPolicies(&config), tracker: newTracker(), cancellations: map[time.Duration][]core.JobRef{},
 	}
 	s.addRemovedNodes()
 	s.config.Pace = config.Pace.inSteps(config.TimeStep)
@@ -217,7 +220,7 @@ func (s *simulation) startMatters(j *job) bool {
 // which normalizes it.
 func (s *simulation) apply(command core.Command) (core.Result, error) {
 	switch command.(type) {
-	case core.ApplyPlan, core.ReportJobs:
+	case core.ApplyPlan, core.ReportJobs, core.CancelJobs:
 	default:
 		data, err := wire.EncodeCommand(command)
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
@@ -191,17 +192,26 @@ func (a *arrival) refOf(run *Execution) core.JobSelection {
 // recordedUser is who cancels the jobs that were cancelled in the record.
 const recordedUser = "its user"
 
+// planCancellations makes one command of those of an instant, which are often thousands.
 func (s *simulation) planCancellations(a *arrival) {
 	for i := range a.request.Jobs() {
 		run := &a.request.Runs[i]
 		if run.Cancel.IsZero() {
 			continue
 		}
-		s.timeline.add(max(s.nearestStep(run.Cancel.Sub(s.epoch)+a.shift), s.elapsed()), func() error {
-			_, err := s.apply(core.CancelJobs{JobSelection: a.refOf(run), By: recordedUser})
-			return err
-		})
+		at := max(s.nearestStep(run.Cancel.Sub(s.epoch)+a.shift), s.elapsed())
+		if s.cancellations[at] == nil {
+			s.timeline.add(at, func() error { return s.cancelDue(at) })
+		}
+		s.cancellations[at] = append(s.cancellations[at], a.refOf(run).Refs...)
 	}
+}
+
+func (s *simulation) cancelDue(at time.Duration) error {
+	due := core.JobSelection{Refs: s.cancellations[at]}
+	delete(s.cancellations, at)
+	_, err := s.apply(core.CancelJobs{JobSelection: due, By: recordedUser})
+	return err
 }
 
 // planEarlierStarts starts the jobs that already ran at Workload.Start, at their recorded times and on their nodes.
