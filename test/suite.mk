@@ -129,7 +129,7 @@ test-planted: plugins ## plant faults in the lines changed SINCE=COMMIT, or in P
 test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; requires root
 	$(WITH_SLURM) go test -count=1 -parallel 3 -timeout 30m -run '^TestMove$$' ./test/differential -move '*' $(TESTFLAGS)
 
-test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compare each record with its replay; 20 minutes; requires root
+test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compare each record with its replay; 17 minutes; requires root
 	$(WITH_SLURM) go test -count=1 -v -parallel 6 -timeout 60m -run '^TestFidelity$$' ./test/differential -fidelity $(TESTFLAGS)
 
 test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root

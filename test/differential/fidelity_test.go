@@ -14,16 +14,18 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-var fidelity = flag.Bool("fidelity", false, "run TestFidelity, which takes 20 minutes")
+var fidelity = flag.Bool("fidelity", false, "run TestFidelity, which takes 17 minutes")
 
 type meanWait struct {
 	Seconds float64 `json:"mean_seconds"`
+	Least   float64 `json:"least_mean_seconds"`
+	Highest float64 `json:"highest_mean_seconds"`
 }
 
 type replayedGroup struct {
-	Name                string
-	Recorded, Simulated meanWait
-	Change              struct {
+	Name     string
+	Recorded meanWait
+	Change   struct {
 		Seconds      float64
 		BeyondChance bool `json:"beyond_chance"`
 	}
@@ -31,9 +33,8 @@ type replayedGroup struct {
 
 type replayOutput struct {
 	Comparison struct {
-		All      replayedGroup
 		Accounts []replayedGroup
-		Paced    meanWait
+		Fidelity struct{ Recorded, Simulated, Paced meanWait }
 	}
 }
 
@@ -78,31 +79,30 @@ func TestFidelity(t *testing.T) {
 		testenv.Optional(t, "-fidelity: run make test-fidelity")
 	}
 	dirs := recordWorkloads(t, "rowel", "fast-1", "fast-2", "default-1", "default-2", "changed")
-	near := func(system string, replayed, recorded meanWait, part, spread float64) {
-		off := replayed.Seconds - recorded.Seconds
-		t.Logf("%s: recorded %.1f s, replayed %.1f s (%+.0f%%)", system, recorded.Seconds, replayed.Seconds, 100*off/recorded.Seconds)
-		if math.Abs(off) > max(part*recorded.Seconds, spread) {
-			t.Errorf("%s: that is off by more than %.0f%% and %.1f s", system, 100*part, spread)
-		}
-	}
 	var own replayOutput
 	must(t, readJSON(dirs["rowel"]+"/replay.json", &own))
-	near("rowel", own.Comparison.All.Simulated, own.Comparison.All.Recorded, 0.05, 0)
+	checkMeanWait(t, "rowel", own.Comparison.Fidelity.Simulated, own.Comparison.Fidelity.Recorded, 0.05)
 
-	for _, mode := range []string{"fast", "default"} {
-		runs := []replayOutput{replayAssessment(t, dirs[mode+"-1"]), replayAssessment(t, dirs[mode+"-2"])}
-		spread := math.Abs(runs[0].Comparison.All.Recorded.Seconds - runs[1].Comparison.All.Recorded.Seconds)
-		for _, run := range runs {
-			all := run.Comparison.All
-			if mode == "fast" {
-				near(mode, all.Simulated, all.Recorded, 0.15, spread)
-				continue
-			}
-			t.Logf("%s: at Rowel's pace %.1f s", mode, all.Simulated.Seconds) // Slurm's backfill interval is over half of a job's run
-			near(mode+", at Slurm's pace", run.Comparison.Paced, all.Recorded, 0.15, spread)
+	for _, system := range []string{"fast-1", "fast-2", "default-1", "default-2"} {
+		f := replayAssessment(t, dirs[system]).Comparison.Fidelity
+		t.Logf("%s: at Rowel's pace %.1f s", system, f.Simulated.Seconds)
+		checkMeanWait(t, system+", at Slurm's pace", f.Paced, f.Recorded, 0.15)
+		if spread := (f.Paced.Highest - f.Paced.Least) / 2; spread > 0.05*f.Paced.Seconds {
+			t.Errorf("%s: chance moves the mean wait by %.1f s, more than a third of the bound: choose a steadier workload", system, spread)
 		}
 	}
 	checkPrediction(t, dirs)
+}
+
+// checkMeanWait compares waits from eligibility.
+func checkMeanWait(t *testing.T, system string, replayed, recorded meanWait, part float64) {
+	t.Helper()
+	off := (replayed.Seconds - recorded.Seconds) / recorded.Seconds
+	t.Logf("%s: recorded %.1f s, replayed %.1f s (%+.1f%%), in runs from %.1f to %.1f s",
+		system, recorded.Seconds, replayed.Seconds, 100*off, replayed.Least, replayed.Highest)
+	if math.Abs(off) > part {
+		t.Errorf("%s: that is off by more than %.0f%%", system, 100*part)
+	}
 }
 
 // checkPrediction compares the predicted change of each account's wait with the real one.

@@ -1,5 +1,6 @@
 #!/bin/bash
-# A seeded workload of about 320 jobs in 13 minutes, which offers the site a third more work than it can do.
+# A seeded workload of about 190 jobs, which arrive in 80 seconds and take the site 14 minutes. Most of them wait, and few
+# can be preempted, so chance moves the mean wait by only a few percent.
 
 add_accounts() {
 	local line words
@@ -22,13 +23,13 @@ workload() {
 	local sizes=(-n1 -n1 -n2 '-N1 -n4' '-N1 -n4' '-n1 -c3' '-n1 --mem=4000' '-N1 -n6' -n10 '-N2 -n16' '-N1 --exclusive' '-n2 -C fast')
 	local at=0 i owner size seconds options
 	RANDOM=1
-	for ((i = 0; i < 280; i++)); do
-		at=$((at + RANDOM % 6 + (i % 4 == 0)))
-		owner=${owners[RANDOM % ${#owners[@]}]} size=${sizes[RANDOM % ${#sizes[@]}]} seconds=$((15 + RANDOM % 70))
+	for ((i = 0; i < 160; i++)); do
+		at=$((at + RANDOM % 2))
+		owner=${owners[RANDOM % ${#owners[@]}]} size=${sizes[RANDOM % ${#sizes[@]}]} seconds=$((30 + RANDOM % 75))
 		options="-t $((seconds / 55 + 1 + RANDOM % 2))"
 		case $((RANDOM % 20)) in
 		0 | 1 | 2) size=-n2 seconds=$((10 + RANDOM % 30)) options='-t 1 -p short' ;;
-		3 | 4) size='-N1 -n4' options+=' -p spare' ;;
+		3) size='-N1 -n4' options+=' -p spare' ;;
 		5 | 6) size='-N1 -n4' options+=' -q fast' ;;
 		7) size=-n1 options+=' --array=1-4%2' ;;
 		8) options+=' --dependency=afterany:PREVIOUS' ;;
