@@ -42,6 +42,7 @@ func ReadOptions(line, jobName string, site batch.Site) (o Options) {
 // read takes the options at the start of a text, up to a word that is none, or may belong to a value or a command:
 // such a word may be a secret. It returns the rest, and the name of the last option.
 func (o *Options) read(text, jobName string, site batch.Site) (rest, last string) {
+	valueMayContinue := false
 	for text != "" {
 		word, after, _ := strings.Cut(text, " ")
 		if word == ":" {
@@ -52,10 +53,14 @@ func (o *Options) read(text, jobName string, site batch.Site) (rest, last string
 			break
 		}
 		setting, length, err := readOption(text, map[string]string{"job-name": jobName})
-		if err != nil {
-			text = o.skipUnknown(text, err, site)
+		if err != nil && valueMayContinue && !isOption(text, site) {
+			break
+		} else if err != nil {
+			text, valueMayContinue = o.skipUnknown(text, err, site), false
 			continue
 		}
+		isWholeName := setting.Option.Name == "job-name" && setting.Value == jobName
+		valueMayContinue = slices.Contains(freeText, setting.Option.Name) && !isWholeName
 		settings := &o.Components[len(o.Components)-1]
 		*settings, last = append(*settings, setting), setting.Option.Name
 		var separate bool
@@ -67,6 +72,16 @@ func (o *Options) read(text, jobName string, site batch.Site) (rest, last string
 		}
 	}
 	return text, last
+}
+
+// isOption reports whether the first word of a text is an option of Slurm or of the site.
+func isOption(text string, site batch.Site) bool {
+	words := strings.Split(text, " ")
+	_, _, err := batch.ReadOption(words[0])
+	if err != nil {
+		_, err = site.Expand(words, err)
+	}
+	return err == nil
 }
 
 // skipUnknown returns a text whose first option has been replaced by what the site means by it, or else removed.

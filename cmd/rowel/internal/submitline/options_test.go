@@ -17,6 +17,8 @@ var recordedLines = map[string]string{
 	"sbatch -n1 --comment=a --name=b job.sh":  "ntasks=1 comment=a, partly",
 	"sbatch --export=ARGS=-v -w 100 job.sh":   "export=ARGS=-v, partly",
 	"sbatch --export=ALL -n2 job.sh":          "export=ALL ntasks=2, partly",
+	"srun -o out --secret.txt -n2 hostname":   "output=out, partly",
+	"srun -J my job --secret -n2 hostname":    "job-name=my job ntasks=2, partly, refused",
 	"python submit.py -n2":                    ", partly",
 	"salloc --comment two words -n2 hostname": "comment=two, partly",
 }
