@@ -77,6 +77,20 @@ func TestShorterDefaultTimeKillsJobs(t *testing.T) {
 	}
 }
 
+func TestJobThatOutlivedItsTimeLimit(t *testing.T) {
+	const jobs = "JobID|User|Submit|ElapsedRaw|TimelimitRaw|NCPUS|State\n1|ann|@0|3600|10|8|COMPLETED\n2|ann|@0|630|10|8|COMPLETED\n"
+	const overTime = intactSite + "jobs { over_time_limit = \"1h\" }\n"
+	r := compareSpecs(t, replayCase{spec: overTime, jobs: jobs}, intactSite)
+	if got := fatesOf(r.All.Changed); !strings.HasPrefix(got, "1 finished, 1 killed") || r.All.Outcome != "loses" || r.ExemptJobs() != 0 {
+		t.Errorf("without the time over the limit: %s, the outcome %s, exempt: %v", got, r.All.Outcome, r.Exempt)
+	}
+	r = compareSpecs(t, replayCase{spec: intactSite, jobs: jobs}, intactSite+"priority { age = 1 }\n", "--runs=1")
+	secondWaits := r.All.Simulated.MeanSeconds * 2
+	if got := fatesOf(r.All.Changed); !strings.HasPrefix(got, "2 finished") || secondWaits != hour || r.ExemptJobs() != 1 {
+		t.Errorf("if no side allows it: %s, a wait of %v s, exempt: %v", got, secondWaits, r.Exempt)
+	}
+}
+
 func submitLimit(submitted, running int) string {
 	return fmt.Sprintf("qos \"q\" {\n limits {\n per_user {\n submitted = %d\n jobs = %d\n }\n }\n}\n", submitted, running)
 }

@@ -155,7 +155,7 @@ func TestReplayHonoursTheSpecification(t *testing.T) {
 			jobs: "JobID|Submit|ElapsedRaw|NCPUS|SubmitLine\n1|@0|100|8|srun -n8 --no-such-option=1 x\n2|@1|50|1|srun x",
 		},
 		{
-			name: "time limit", jobs: "ann 0 500 -n8 -t1\nann 1 50 -n8", waits: "1:0 2:59",
+			name: "time limit", spec: intactSite, binds: true, jobs: "ann 0 500 -n8 -t1\nann 1 50 -n8", waits: "1:0 2:59",
 		},
 		{
 			name: "backfill", jobs: "ann 0 600 -n4 -t10\nann 1 50 -n8 -t10\nann 2 50 -n4 -t20\nann 3 50 -n4 -t5", waits: "1:0 2:599 3:648 4:0",

@@ -92,7 +92,7 @@ func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 	for offset, record := range s.records(j.id) {
 		own := run
 		if offset > 0 {
-			own, _ = s.runTime(record, &j.arrival.request.Runs[offset])
+			own, _ = s.runTime(record, j.arrival, &j.arrival.request.Runs[offset])
 		}
 		j.share.cpus += heldCPUs(record)
 		j.share.work += float64(heldCPUs(record)) * max(min(run, own)-before, 0).Seconds()

@@ -82,7 +82,7 @@ func (s *simulation) leaders(ids []core.JobID) (all []core.JobID) {
 func (s *simulation) planComponentEnds(j *job, run, at time.Duration) {
 	for offset := 1; offset < len(j.arrival.request.Parts) && at != hanging; offset++ {
 		id := j.id + core.JobID(offset)
-		if own, _ := s.runTime(s.store.View().Job(id), &j.arrival.request.Runs[offset]); own < run {
+		if own, _ := s.runTime(s.store.View().Job(id), j.arrival, &j.arrival.request.Runs[offset]); own < run {
 			heap.Push(&s.componentEnds, end{at: max(at-(run-own), s.elapsed()), job: id})
 		}
 	}

@@ -24,6 +24,7 @@ const (
 	fromAccount                         // the limits and budgets of its account and its user
 	fromNodes                           // its partition's nodes, constraints, node lists, licenses and reservation
 	fromRules                           // the baseline's scheduling rules, and its deadline
+	fromTimeLimit                       // its time limit, which the scheduler still plans with
 
 	fromLimits = fromPartition | fromQOS | fromAccount
 )
@@ -35,6 +36,9 @@ func exemptionLadder(hasAdmissionRules bool) (ladder []exemption) {
 		if hasAdmissionRules {
 			ladder = append(ladder, e|fromAdmission)
 		}
+	}
+	for _, e := range ladder {
+		ladder = append(ladder, e|fromTimeLimit)
 	}
 	return ladder
 }

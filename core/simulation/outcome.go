@@ -13,7 +13,7 @@ type Fate uint8
 // The fates.
 const (
 	FateFinished  Fate = iota + 1 // it ran as long as in the record
-	FateKilled                    // by preemption, a node's failure, an automation, or a time limit that it had not requested
+	FateKilled                    // by preemption, a node's failure, an automation, or a time limit
 	FateRefused                   // at its submission
 	FateCancelled                 // before it started: by its user, its deadline, a failed dependency or an automation
 	FateWaiting                   // it was not over when the replay ended

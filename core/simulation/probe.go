@@ -93,7 +93,9 @@ func (p *probe) query(ctx context.Context, a *arrival) (v verdict, err error) {
 	if err != nil || refusal != nil {
 		return verdict{refusal: refusal}, err
 	}
-	v.timeLimit = p.allowedTime(p.store.View().Job(id))
+	if a.exemption&fromTimeLimit == 0 {
+		v.timeLimit = p.allowedTime(p.store.View().Job(id))
+	}
 	for _, record := range p.records(id) {
 		if v.obstacle == (cluster.Verdict{}) {
 			v.obstacle = p.obstacleOf(record.Spec)

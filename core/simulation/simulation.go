@@ -3,6 +3,7 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -83,7 +84,7 @@ func Replay(ctx context.Context, workload *Workload, config Config) (*Replayed, 
 		}
 	}
 	replayed := s.replayed(ctx)
-	if err := cmp.Or(s.account.inconsistent, replayed.Check(workload)); err != nil {
+	if err := errors.Join(s.account.inconsistent, replayed.Check(workload)); err != nil {
 		return nil, fmt.Errorf("the replay does not account for its jobs, which is a fault of Rowel: %w", err)
 	}
 	return replayed, nil

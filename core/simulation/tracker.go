@@ -111,11 +111,12 @@ func (s *simulation) inGrace() bool {
 }
 
 // runTime returns for how long a record that has just started will run, and whether its time limit ends it.
-func (s *simulation) runTime(record *core.Job, run *Execution) (_ time.Duration, timesOut bool) {
+func (s *simulation) runTime(record *core.Job, of *arrival, run *Execution) (_ time.Duration, timesOut bool) {
 	if s.ranAtStart(run) && record.Attempt <= 1 {
 		return max(run.Started.Add(run.Time).Sub(s.now), 0), false
 	}
-	if limit := record.Spec.TimeLimit; limit == core.Unlimited || run.Time <= limit {
+	unlimited := record.Spec.TimeLimit == core.Unlimited || of.exemption&fromTimeLimit != 0
+	if unlimited || run.Time <= record.Spec.TimeLimit {
 		return run.Time, false
 	}
 	allowed := s.allowedTime(record)
@@ -133,18 +134,19 @@ func (s *simulation) allowedTime(record *core.Job) time.Duration {
 // timeoutSlack is how long a job may have outlived its time limit in the record.
 const timeoutSlack = 2 * time.Minute
 
-// isCutShort reports whether an allowed time takes work from a job that its own time limit would have left it.
+// isCutShort reports whether an allowed time takes work from a job.
 func isCutShort(r *Request, run *Execution, allowed time.Duration) bool {
 	requested, slack := r.Parts[0].Spec.TimeLimit, time.Duration(0)
-	if run.Fails {
+	isOwnLimit := requested != core.Unlimited && allowed >= requested
+	if run.Fails || isOwnLimit {
 		slack = timeoutSlack
 	}
-	return allowed > 0 && (requested == core.Unlimited || allowed < requested) && run.Time > allowed+slack
+	return allowed > 0 && run.Time > allowed+slack
 }
 
 // start notes a job that has its nodes.
 func (s *simulation) start(j *job) {
-	run, timesOut := s.runTime(s.store.View().Job(j.id), j.run)
+	run, timesOut := s.runTime(s.store.View().Job(j.id), j.arrival, j.run)
 	run = s.steppedRun(j, run+s.config.Pace.reuseGap())
 	at := s.elapsed() + run
 	if s.ops != nil {
