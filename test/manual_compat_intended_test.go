@@ -26,6 +26,11 @@ var intendedDifferences = []intendedDifference{
 		reason: "the jobs of a partition that slurm.conf lacks are replayed, as in 0.5.0",
 	},
 	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate `,
+		status: "0", prints: "Mean waits from eligibility",
+		reason: "a comparison's text begins with its conclusion, and ends with a table of finished and lost work",
+	},
+	{
 		release: "0.6.0", shell: oldCommands, command: `^rowel (backup|snapshot) save`,
 		status: "1", prints: "upgrade rowel",
 		reason: "the command would discard a newer state as corrupt, so the cluster refuses it",

@@ -208,6 +208,9 @@ func (m *jsonManual) writeFields(b *strings.Builder, o *outputType, prefix strin
 			}
 			continue
 		}
+		if !field.Names[0].IsExported() {
+			continue
+		}
 		text := oneLine(field.Comment)
 		if field.Tag == nil || text == "" {
 			m.t.Errorf("%s.%s.%s needs a JSON tag, and a line comment that describes it", o.pkg, o.name, field.Names[0])

@@ -31,6 +31,46 @@ type difference struct {
 	meanAbove, meanBelow bool
 }
 
+// DefaultRuns is the runs of each side from which a difference is seldom marked by chance.
+const DefaultRuns = 5
+
+// falseMarkOdds returns of how many differences by chance one is above or below: two of all orders of the runs are.
+func falseMarkOdds(runs int) int {
+	orders := 1
+	for i := 1; i <= runs; i++ {
+		orders = orders * (runs + i) / i
+	}
+	return orders / 2
+}
+
+// certainty is the clause that follows a difference. It is empty if there is none, or after one run.
+type certainty string
+
+// certainties has that of each figure of a group.
+type certainties struct{ finished, lost, wait, completion certainty }
+
+func (d difference) certainty() certainty {
+	switch {
+	case d.above, d.below:
+		return ", which is beyond chance"
+	case d.mean != 0:
+		return ", which may be chance"
+	}
+	return ""
+}
+
+func (in *Input) certaintiesOf(jobs selection) certainties {
+	if len(in.Simulated.Runs) == 1 {
+		return certainties{}
+	}
+	return certainties{
+		finished:   in.differenceOfSums(finishedJobs, jobs.all).certainty(),
+		lost:       in.differenceOfSums(lostCPUHours, jobs.all).certainty(),
+		wait:       in.differenceOfMeans(waitFromEligibility, jobs.compared).certainty(),
+		completion: in.differenceOfMeans(timeToCompletion, jobs.completed).certainty(),
+	}
+}
+
 // rounding is the part by which a mean of equal values may differ from them.
 const rounding = 1e-12
 

@@ -78,7 +78,7 @@ func sideOf(name, runs string) *Side {
 
 func expect[T any](t *testing.T, what string, got, want T) {
 	t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.EquateApprox(1e-9, 0)); diff != "" {
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Group{}, certainties{}), cmpopts.EquateApprox(1e-9, 0)); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }
@@ -98,6 +98,7 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 	}
 	expect(t, "all jobs", r.All, Group{
 		Name: "all jobs", Jobs: 5, CPUHours: 480, Compared: 3, Outcome: chance,
+		sure: certainties{finished: mayBe, lost: mayBe, wait: mayBe, completion: mayBe},
 		Recorded: &Waits{
 			MeanSeconds: hours(76), LeastSeconds: hours(76), HighestSeconds: hours(76), LongestSeconds: hours(501),
 			FromEligibility: spread(20, 20, 30, 20, 20), CompletionSeconds: new(hours(45)), FinishedCPUHours: 480,
@@ -121,6 +122,7 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 		"The replay is far from the record: the mean wait was 3.1 d, and is 43.2 h in the replay. " +
 			"That distance is no forecast of Rowel's waits, so treat all waits here as rough.",
 		"The baseline does not start 1 of the 5 jobs. Their load is missing, and the means leave them out.",
+		"With only 2 runs of each side, one chance difference in 3 is marked as beyond chance. Use --runs 5 before you decide.",
 		"Under new, 1 fewer job finishes, 7 more CPU hours are lost and the mean wait changes by -2.0 h, which may be chance. " +
 			"It changes nothing for any user beyond chance.",
 	})
@@ -136,6 +138,12 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 		{Title: "CPU hours finished", Simulated: "432", Changed: "336"},
 		{Title: "CPU hours lost", Simulated: "0", Changed: "7"},
 	})
+}
+
+const mayBe = ", which may be chance"
+
+func TestOddsOfAFalseMark(t *testing.T) {
+	expect(t, "with 2 to 5 runs", []int{falseMarkOdds(2), falseMarkOdds(3), falseMarkOdds(4), falseMarkOdds(5)}, []int{3, 10, 35, 126})
 }
 
 func TestOutcomes(t *testing.T) {
@@ -184,7 +192,7 @@ func TestVerdictNamesAccountsAndListsTheLargestChangesFirst(t *testing.T) {
 	_, names, _ := strings.Cut(r.Verdict(), "chance. ")
 	expect(t, "the verdict", names,
 		"It is worse for 1 account (of-f), is both better and worse for 1 account (of-e) and is better for 4 accounts (of-d, of-c, of-b and others).")
-	expect(t, "without a record", r.Conclusion[1], "The workload has no recorded waits, so nothing shows how close the replay is to a real cluster.")
+	expect(t, "without a record", r.Conclusion[2], "The workload has no recorded waits, so nothing shows how close the replay is to a real cluster.")
 }
 
 func TestVerdictSaysHowCertainItIs(t *testing.T) {
@@ -194,7 +202,12 @@ func TestVerdictSaysHowCertainItIs(t *testing.T) {
 		{before: "5, 9", after: "7, 13", want: "Under new, the mean wait changes by +3.0 h, which may be chance. It changes nothing for any user beyond chance."},
 		{
 			before: "5, 5", after: "5+3, 5+3",
-			want: "Under new, the mean wait changes by 0 s and the mean time to completion by +3.0 h, which is beyond chance. It is worse for 1 user (ann).",
+			want: "Under new, the mean wait changes by 0 s; the mean time to completion changes by +3.0 h, which is beyond chance. It is worse for 1 user (ann).",
+		},
+		{
+			before: "5-9, 9-9", after: "7, 13",
+			want: "Under new, 9 fewer CPU hours are lost, which is beyond chance; the mean wait changes by +3.0 h, which may be chance. " +
+				"It is better for 1 user (ann).",
 		},
 		{before: "w", after: "r", want: "No job starts both in the baseline and under new."},
 	} {
@@ -264,6 +277,7 @@ func assessed() *Input {
 func TestOptionalPolicyStaysOutOfTheConclusion(t *testing.T) {
 	r := New(assessed())
 	expect(t, "the conclusion", r.Conclusion, []string{
+		"With only 2 runs of each side, one chance difference in 3 is marked as beyond chance. Use --runs 5 before you decide.",
 		"Settings: 0 access rules and limits to review, 2 with a different meaning, 1 not supported.",
 		"Rowel would accept at most 2 of 2 submissions. None was seen with all its options, so no admission rule has checked them. " +
 			"Slurm's job_submit plugins count only if the specification has them as admission rules.",

@@ -81,6 +81,10 @@ func (r *Report) Doubts() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("The baseline does not start %d of the %s. Their load is missing, and the means leave them out.",
 			missing, counted(r.All.Jobs, "job")))
 	}
+	if r.Changed != "" && r.Runs > 1 && r.Runs < DefaultRuns {
+		sentences = append(sentences, fmt.Sprintf("With only %d runs of each side, one chance difference in %d is marked as beyond chance. "+
+			"Use --runs %d before you decide.", r.Runs, falseMarkOdds(r.Runs), DefaultRuns))
+	}
 	return sentences
 }
 
@@ -133,36 +137,35 @@ func (r *Report) SettingsSentence() string {
 // AcceptanceSentence says which submissions the baseline accepts.
 func (r *Report) AcceptanceSentence() string {
 	text := r.Acceptance.Sentence()
+	if changed := r.ChangedAcceptance; changed != nil && changed.Accepted != r.Acceptance.Accepted {
+		text += fmt.Sprintf(" That is the baseline; under %s, it would accept %s.", r.Changed, moreOrFewer(float64(changed.Accepted-r.Acceptance.Accepted)))
+	}
 	if slices.ContainsFunc(r.Settings, func(note slurmimport.Note) bool { return strings.EqualFold(note.Key, "JobSubmitPlugins") }) {
 		text += " Slurm's job_submit plugins count only if the specification has them as admission rules."
 	}
 	return text
 }
 
-// Verdict says what the change does, beginning with the work that it costs.
+// Verdict says what the change does, beginning with the work that it costs. Each figure has its own certainty.
 func (r *Report) Verdict() string {
-	all, effects := &r.All, r.All.workEffects()
-	if c := all.Change; c != nil {
-		effects = append(effects, "the mean wait changes by "+signedDuration(c.EligibleSeconds))
-	}
-	if all.completionDiffers() {
-		effects = append(effects, "the mean time to completion by "+signedDuration(all.Change.CompletionSeconds))
-	}
+	effects := r.All.effects()
 	if len(effects) == 0 {
 		return fmt.Sprintf("No job starts both in the baseline and under %s.", r.Changed)
 	}
-	text := fmt.Sprintf("Under %s, %s", r.Changed, enumerate(effects))
-	switch {
-	case r.Runs == 1:
-		return text + "; one run cannot tell that from chance."
-	case all.Outcome == chance:
-		text += ", which may be chance."
-	case all.Outcome == "":
-		text += "."
-	default:
-		text += ", which is beyond chance."
+	var clauses, texts []string
+	for i, e := range effects {
+		texts = append(texts, e.text)
+		if i+1 < len(effects) && effects[i+1].certainty == e.certainty {
+			continue
+		}
+		clauses = append(clauses, enumerate(texts)+string(e.certainty))
+		texts = nil
 	}
-	return text + " " + r.winnersAndLosers()
+	text := fmt.Sprintf("Under %s, %s", r.Changed, strings.Join(clauses, "; "))
+	if r.Runs == 1 {
+		return text + "; one run cannot tell that from chance."
+	}
+	return text + ". " + r.winnersAndLosers()
 }
 
 // namedGroups is how many groups a sentence names.
@@ -205,15 +208,34 @@ func enumerate(parts []string) string {
 	return strings.Join(parts[:len(parts)-1], ", ") + " and " + parts[len(parts)-1]
 }
 
+// effect is the change of one figure, in words.
+type effect struct {
+	text      string
+	certainty certainty
+}
+
+// effects says how the change alters a group's work and its times.
+func (g *Group) effects() []effect {
+	effects := g.workEffects()
+	if g.Change != nil {
+		effects = append(effects, effect{text: "the mean wait changes by " + signedDuration(g.Change.EligibleSeconds), certainty: g.sure.wait})
+	}
+	if g.completionDiffers() {
+		text := "the mean time to completion changes by " + signedDuration(g.Change.CompletionSeconds)
+		effects = append(effects, effect{text: text, certainty: g.sure.completion})
+	}
+	return effects
+}
+
 // workEffects says how the change alters a group's finished jobs and lost work.
-func (g *Group) workEffects() (effects []string) {
+func (g *Group) workEffects() (effects []effect) {
 	if more := g.moreFinished(); math.Abs(more) == 1 {
-		effects = append(effects, moreOrFewer(more)+" job finishes")
+		effects = append(effects, effect{text: moreOrFewer(more) + " job finishes", certainty: g.sure.finished})
 	} else if math.Abs(more) >= 0.05 {
-		effects = append(effects, moreOrFewer(more)+" jobs finish")
+		effects = append(effects, effect{text: moreOrFewer(more) + " jobs finish", certainty: g.sure.finished})
 	}
 	if more := g.moreLost(); math.Abs(more) >= 0.05 {
-		effects = append(effects, moreOrFewer(more)+" CPU hours are lost")
+		effects = append(effects, effect{text: moreOrFewer(more) + " CPU hours are lost", certainty: g.sure.lost})
 	}
 	return effects
 }

@@ -20,6 +20,8 @@ type Group struct {
 	Change    *Change `json:"change,omitempty"`  // absent if no job is compared
 
 	Outcome string `json:"outcome,omitempty"` // gains, loses, mixed or chance; absent if nothing changes, or after one run
+
+	sure certainties
 }
 
 // selectFrom returns the jobs that the record and some sides have in common.
@@ -43,6 +45,7 @@ func (in *Input) groupOf(name string, jobs []job) Group {
 	if in.Changed != nil {
 		g.Changed = new(in.Changed.waitsOf(selected, always(starts, jobs, in.Changed)))
 		g.Change, g.Outcome = in.changeOf(selected), in.outcomeOf(selected)
+		g.sure = in.certaintiesOf(selected)
 	}
 	return g
 }

@@ -163,7 +163,10 @@ func (g Group) ChangeText() string {
 
 // Notes says what the change does to the group apart from its waits.
 func (g Group) Notes() []string {
-	notes := g.workEffects()
+	var notes []string
+	for _, e := range g.workEffects() {
+		notes = append(notes, e.text)
+	}
 	if g.completionDiffers() {
 		notes = append(notes, "completion "+signedDuration(g.Change.CompletionSeconds))
 	}

@@ -64,7 +64,7 @@ func parallelRuns(c *cli.Context) int {
 
 // The CPU time of a run, as on the machine of docs/benchmarks.md.
 const (
-	timePerJob       = 100 * time.Microsecond
+	timePerJob       = 180 * time.Microsecond
 	timePerNativeRow = 250 * time.Nanosecond // of a cycle's input
 	timePerWasmRow   = 1000 * time.Nanosecond
 

@@ -21,9 +21,6 @@ import (
 	"github.com/rowelhq/rowel/core/simulation"
 )
 
-// comparisonRuns is the default of --runs for a comparison; see comparison.Change.
-const comparisonRuns = 5
-
 // openSimulationHost returns a plugin host with a temporary code cache, so that each module is compiled once.
 func openSimulationHost(c *cli.Context) (host *plugin.Host, remove func(), err error) {
 	cache, err := os.MkdirTemp("", "rowel-simulate-")
@@ -44,7 +41,7 @@ func (s *workload) sides() []*side {
 // runs returns how often each side is replayed.
 func (s *workload) runs(c *cli.Context) int {
 	if !c.IsSet("runs") && s.isRecorded(c) && (s.changed != nil || c.IsSet("report")) {
-		return comparisonRuns
+		return comparison.DefaultRuns
 	}
 	return c.Int("runs")
 }
@@ -254,7 +251,8 @@ func (r *replayer) runOnce(ctx context.Context, t task, progress *runProgress) (
 		return nil, context.Cause(ctx)
 	}
 	name := r.kept.nameOf(r, t)
-	if replayed = r.kept.read(name, r.Workload); replayed != nil {
+	replayed = r.kept.read(name, r.Workload)
+	if replayed != nil {
 		progress.skip(t)
 		return replayed, nil
 	}
