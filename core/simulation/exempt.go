@@ -236,7 +236,8 @@ func (w *Workload) Exemptions() (encoded []uint64) {
 // dependencyKind returns the kind that a recorded dependency has in the replay. A job that ran had its dependencies met, so
 // it also runs after a prerequisite that only the replay has killed.
 func (x *exemptions) dependencyKind(r *Request, kind string) string {
-	if x != nil && (kind == core.AfterOK || kind == core.AfterNotOK) && !r.AnyOf && r.ran() {
+	dependsOnExitStatus := kind == core.AfterOK || kind == core.AfterNotOK
+	if x != nil && dependsOnExitStatus && !r.AnyOf && r.ran() {
 		return core.AfterAny
 	}
 	return kind

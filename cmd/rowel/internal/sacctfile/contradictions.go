@@ -26,7 +26,8 @@ func (r *request) dropContradictedSize(row *row) (contradicted bool) {
 		r.forget("nodes")
 		contradicted = true
 	}
-	knowsGPUs := r.complete || r.gives("gpus") || recorded.nodes == asked.Nodes && recorded.cpus == asked.CPUs
+	sameSize := recorded.nodes == asked.Nodes && recorded.cpus == asked.CPUs
+	knowsGPUs := r.complete || r.gives("gpus") || sameSize
 	if gpus := recorded.gpus.total(); knowsGPUs && gpus > 0 && gpus != uint64(asked.Gres.Count(core.GresGPU)) {
 		r.forget(gresOptions...)
 		spec.Gres, spec.Terms.GresPerJob, spec.Terms.GresPerTask = "", "", ""
