@@ -206,6 +206,19 @@ func TestJobThatRanIsExemptFromPlugins(t *testing.T) {
 	}
 }
 
+func TestAdmissionRuleJudgesAJobWithPolicyHints(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	const block = "plugin \"limits\" {\n version = %q\n config = { max = { time_seconds = 600 } }\n}\n"
+	c := replayCase{
+		spec:  fmt.Sprintf(block, plugin.ShippedVersion("limits")),
+		jobs:  "ann 0 10 -t10 --switches=1\nann 0 10 -t11 --switches=1",
+		waits: "1:0 2:-",
+		binds: true,
+	}
+	c.run(t)
+}
+
 func TestAdmissionRuleJudgesOnlyWhatWasSeen(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))

@@ -39,7 +39,7 @@ func (r *Registry) Admit(ctx context.Context, user string, job *core.Submission)
 		}
 		return c
 	})
-	if err != nil || c.readsHints || r.simulated != nil {
+	if err != nil || c.readsHints {
 		return notes, err
 	}
 	return append(notes, r.hintWarnings(&job.Spec)...), nil

@@ -16,7 +16,7 @@ import (
 // hintWarnings returns a warning for each of a job's partitions whose policy cannot see its hints. Every gate can.
 func (r *Registry) hintWarnings(spec *core.JobSpec) (warnings []string) {
 	hints := spec.On().Hints
-	if len(hints) == 0 {
+	if len(hints) == 0 || r.simulated != nil { // a simulation has no submitter to warn, and no policies here
 		return nil
 	}
 	hints = slices.DeleteFunc(slices.Clone(hints), func(hint string) bool { // these are not meant for a policy
