@@ -3,6 +3,8 @@ package simulation
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,24 +71,25 @@ func (o *observed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, 
 
 // overtakers returns the starts past the first job of the queue that is left waiting. Rows are in the order of the queue.
 func overtakers(picture *abi.Picture, plan *abi.Plan) (jobs []core.JobID) {
-	starts := make([]uint32, picture.Jobs.Len())
+	starts := map[uint32]uint32{}
 	for _, proposal := range plan.Proposals {
-		if proposal.Kind == abi.Start && int(proposal.Job) < len(starts) {
+		if proposal.Kind == abi.Start && int(proposal.Job) < picture.Jobs.Len() {
 			starts[proposal.Job]++
 		}
 	}
-	later := map[uint32]bool{} // components, which count with their leaders
-	for i, row := range picture.Components.Job {
-		later[row] = row != picture.Components.Leader[i]
+	left := uint32(0) // the first row that stays pending
+	for int(left) < picture.Jobs.Len() && starts[left] >= picture.Jobs.Count[left] {
+		left++
 	}
-	past := false
-	for row, started := range starts {
-		if past && started > 0 && !later[uint32(row)] {
-			for range started {
-				jobs = append(jobs, core.JobID(picture.Jobs.ID[row]))
-			}
+	for i, row := range picture.Components.Job {
+		if row != picture.Components.Leader[i] { // it counts with its leader
+			delete(starts, row)
 		}
-		past = past || started < picture.Jobs.Count[row]
+	}
+	for _, row := range slices.Sorted(maps.Keys(starts)) {
+		if row > left {
+			jobs = append(jobs, slices.Repeat([]core.JobID{core.JobID(picture.Jobs.ID[row])}, int(starts[row]))...)
+		}
 	}
 	return jobs
 }
