@@ -156,8 +156,10 @@ func (s *Scheduler) callPolicy(ctx context.Context, p *pipeline, r pass, out *Ou
 // filterAndCommit commits a plan, without the starts that must wait for a node. Only a policy's first pass gives reasons and preempts.
 func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, plan core.Plan, out *Outcome) error {
 	first, q := r.scope.Sharing.JobsPerCPU == 0, &p.queue
-	if first {
+	if first && !s.config.SkipReasons {
 		p.setBacklogReasons(len(plan.Starts) > 0)
+	}
+	if first {
 		p.postponeSharingPreemptors(r, &plan)
 	} else {
 		plan.Preempts = nil

@@ -73,7 +73,9 @@ func (x *prober) ask(policy Policy, c eligible.Candidate, rows []int, vacate boo
 		b.Optional.Finished.Ignored, x.inputs[policy] = true, b
 		declareInputs(&b.Optional, policy, x.s.config.Loads, x.view)
 	}
-	c.Set, c.Count, c.Alternative, c.Split = q.Match.Sets.AddRows(rows), 1, 0, nil
+	request := *c.Request
+	request.Set, request.Split = q.Match.Sets.AddRows(rows), nil
+	c.Request, c.Count, c.Alternative = &request, 1, 0
 	picture := x.s.buildProbe(b, &window.Window{Queue: q, Jobs: []*eligible.Candidate{&c}})
 	if nodes := &picture.Nodes; vacate {
 		nodes.CPUsFree, nodes.MemoryFree, picture.Demands.Whole = slices.Clone(nodes.CPUsFree), slices.Clone(nodes.MemoryFree), make([]uint8, len(picture.Demands.Whole))
@@ -110,13 +112,15 @@ func (x *prober) consents(c *eligible.Candidate, nodes []uint32, timeLimit uint3
 	if policy == nil {
 		return true
 	}
-	rows, changed := make([]int, len(nodes)), *c
-	changed.Nodes, changed.TimeLimit = uint32(len(nodes)), timeLimit
+	rows, request := make([]int, len(nodes)), *c.Request
+	request.Nodes, request.TimeLimit = uint32(len(nodes)), timeLimit
 	for i, node := range nodes {
 		rows[i] = int(node)
-		changed.Need.CPUs = min(changed.Need.CPUs, x.p.queue.Nodes.List[node].Capacity.CPUs) // its shares may be unequal
-		changed.Need.MemoryMiB = min(changed.Need.MemoryMiB, x.p.queue.Nodes.List[node].Capacity.MemoryMiB)
+		request.Need.CPUs = min(request.Need.CPUs, x.p.queue.Nodes.List[node].Capacity.CPUs) // its shares may be unequal
+		request.Need.MemoryMiB = min(request.Need.MemoryMiB, x.p.queue.Nodes.List[node].Capacity.MemoryMiB)
 	}
+	changed := *c
+	changed.Request = &request
 	answer := x.ask(policy, changed, rows, true)
 	return answer.rows != nil && answer.reason.Reason != core.ReasonPolicy
 }
@@ -151,7 +155,7 @@ func (x *prober) placeComponents() (blocked map[core.JobID]bool) {
 		}
 		blocked[leader] = !now
 		for c, rows := range places {
-			c.Set = q.Match.Sets.AddRows(rows)
+			c.Restrict(q.Match.Sets.AddRows(rows))
 			taken.Add(q.Match.Sets.Nodes(c.Set))
 		}
 	}

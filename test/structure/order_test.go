@@ -51,8 +51,8 @@ func f(list []int, names map[string]int) {
 	}
 }
 
-// mapRanges type-checks a package and returns where it ranges over a map.
-func mapRanges(t *testing.T, places *token.FileSet, files []*ast.File, exports map[string]string) (found []token.Position) {
+// typesOf type-checks a package.
+func typesOf(t *testing.T, places *token.FileSet, files []*ast.File, exports map[string]string) *types.Info {
 	t.Helper()
 	open := func(path string) (io.ReadCloser, error) {
 		if exports[path] == "" {
@@ -60,11 +60,21 @@ func mapRanges(t *testing.T, places *token.FileSet, files []*ast.File, exports m
 		}
 		return os.Open(exports[path])
 	}
-	info := types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
+	info := &types.Info{
+		Types:      map[ast.Expr]types.TypeAndValue{},
+		Selections: map[*ast.SelectorExpr]*types.Selection{},
+	}
 	checker := types.Config{Importer: importer.ForCompiler(places, "gc", open)}
-	if _, err := checker.Check(files[0].Name.Name, places, files, &info); err != nil {
+	if _, err := checker.Check(files[0].Name.Name, places, files, info); err != nil {
 		t.Fatal(err)
 	}
+	return info
+}
+
+// mapRanges returns where a package ranges over a map.
+func mapRanges(t *testing.T, places *token.FileSet, files []*ast.File, exports map[string]string) (found []token.Position) {
+	t.Helper()
+	info := typesOf(t, places, files, exports)
 	for _, file := range files {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if loop, ok := n.(*ast.RangeStmt); ok {

@@ -35,7 +35,7 @@ func (q *Queue) checkAllowances() {
 
 // affordable returns how many starts of a request its allowances leave room for.
 func (q *Queue) affordable(r *Request) (uint32, cluster.Verdict) {
-	if q.allowances == nil || r.Count == 0 {
+	if q.allowances == nil || r.Allowed == 0 {
 		return math.MaxUint32, cluster.Verdict{}
 	}
 	size := q.charged(r)

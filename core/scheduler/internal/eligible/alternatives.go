@@ -53,18 +53,17 @@ func (q *Queue) Alternatives(e *Entry) int {
 // ExpandAlternative fills c with the job of an entry in one partition: 0 is the entry's own, and 1 the next.
 func (q *Queue) ExpandAlternative(e *Entry, number int, c *Candidate) {
 	r := q.current(e)
-	*c = Candidate{Request: r.cohort.request, Job: r.job, ID: r.id, Submitted: r.submitted, Record: e.Record}
+	*c = Candidate{Request: &r.cohort.request, Job: r.job, ID: r.id, Submitted: r.submitted, Record: e.Record}
 	c.Priority, c.Alternative, c.Override = e.Priority, uint32(number)+1, r.override
 	if number > 0 {
-		c.Request = r.cohort.others[number-1]
+		c.Request = &r.cohort.others[number-1]
 		c.Priority = q.Priorities.At(q.Priorities.WeighIn(r.job, c.Spec.Partition), q.associations.all[c.Association].priority)
 	}
 	if q.Backfill.For(c) != nil {
 		elsewhere := func(spec *core.JobSpec) bool { return spec.Partition != c.Spec.Partition }
-		q.Backfill.honour(&q.Assessor, c, slices.DeleteFunc(slices.Clone(q.variantsOfCohort(r.cohort)), elsewhere))
-		c.Association = q.associations.of(c.Spec, q.Priorities)
+		q.honourReservation(c, slices.DeleteFunc(slices.Clone(q.variantsOfCohort(r.cohort)), elsewhere))
 	}
-	affordable, _ := q.affordable(&c.Request)
-	c.Count = min(c.Count, r.starts, affordable)
+	affordable, _ := q.affordable(c.Request)
+	c.Count = min(c.Allowed, r.starts, affordable)
 	q.avoidKeptNodes(c)
 }

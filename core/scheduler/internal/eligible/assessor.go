@@ -141,7 +141,7 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 		return Request{}, reason
 	}
 	if r = a.newRequest(variant, shape); variant.Partition != submitted.Partition {
-		r.Count, reason = class.RoomFrom(a.Limits.class(submitted), r.Count, a.currentUsage)
+		r.Allowed, reason = class.RoomFrom(a.Limits.class(submitted), r.Allowed, a.currentUsage)
 	}
 	if reason := cmp.Or(reason, a.besideReservedLicenses(&r)); refused(reason) {
 		return Request{}, reason
@@ -195,7 +195,7 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 		r.spareCPUs = r.Need.CPUs - shape.Need.CPUs
 	}
 	r.Takes = a.Limits.takesOf(&r, a.Match.ChargedThreads(spec.On().Layout, shape.Region))
-	if r.Count, r.reached = a.Limits.room(r.Takes); a.atNodeLimit(&r) {
+	if r.Allowed, r.reached = a.Limits.room(r.Takes); a.atNodeLimit(&r) {
 		r = a.onSharedNodes(r, nil)
 	}
 	if r.Split != nil {

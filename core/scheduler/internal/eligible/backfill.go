@@ -70,22 +70,22 @@ func (b *Backfill) Revert(id core.JobID, now time.Time) {
 	b.failed[id], b.Firm = now, true
 }
 
-// honour moves a candidate to its reserved nodes, or notes that it forgoes them.
-func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) {
+// honour returns the request with which a candidate moves to its reserved nodes, or notes that it forgoes them.
+func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) (_ Request, moves bool) {
 	reserved := b.For(c)
 	if len(variants) == 1 && !a.Match.DependsOnLoad(c.Spec, c.Region) || a.covers(c, reserved) {
-		return
+		return Request{}, false
 	}
 	request, possible := a.onReservedNodes(c.Job.Spec, variants, reserved)
 	if !possible {
-		return
+		return Request{}, false
 	}
 	failed, tried := b.failed[c.ID]
-	if !b.Firm && (!tried || a.Now.Sub(failed) >= retryInterval) && a.availableAt(&c.Request) < reserved.At.UnixMilli() {
+	if !b.Firm && (!tried || a.Now.Sub(failed) >= retryInterval) && a.availableAt(c.Request) < reserved.At.UnixMilli() {
 		c.Forgoes = reserved
-		return
+		return Request{}, false
 	}
-	c.Request = request
+	return request, true
 }
 
 // covers reports whether a policy can honour a reservation with the candidate as it is.
@@ -123,5 +123,5 @@ func (a *Assessor) onReservedNodes(
 	if possible {
 		r, _ = a.applyLimits(submitted, variants[at], shape)
 	}
-	return r, r.Count > 0
+	return r, r.Allowed > 0
 }

@@ -16,7 +16,7 @@ type Request struct {
 	Spec        *core.JobSpec  // the chosen variant; may belong to another job of the cohort
 	Takes       []cluster.Take // of limits, by each start
 	Missing     []cluster.Take // licenses beyond those in Takes, for which it must preempt
-	Count       uint32         // how many times it may start; 0: it is not eligible
+	Allowed     uint32         // how many starts its limits allow; 0: it is not eligible
 	Tier        uint32
 	TimeLimit   uint32 // seconds, or abi.NoLimit
 	Association uint32
@@ -25,12 +25,12 @@ type Request struct {
 	// Narrowed is the limit that keeps the job off nodes with room. It is the job's reason if the other nodes have none.
 	Narrowed *cluster.Verdict
 
-	awaits    *partClaim     // only with the Count 0: reserved parts of nodes are full
+	awaits    *partClaim     // only if Allowed is 0: reserved parts of nodes are full
 	spareCPUs uint32         // the part of Need that only keeps other users away
 	position  uint32         // among the job's variants
 	option    uint32         // among those that may start
 	kind      uint32         // in Groups; 0 until it has been the first of its cohort
-	reached   *cluster.Limit // the limit that makes Count 0
+	reached   *cluster.Limit // the limit that makes Allowed 0
 
 	atNodeLimit bool // any choice from its set is within the limits on nodes, of which Takes has only the new ones
 }
@@ -52,11 +52,14 @@ func (r *Request) least() core.Resources {
 
 // Candidate is an eligible job. It repeats some of the job's fields, because job records are far apart in memory.
 type Candidate struct {
-	Request
+	// Request is shared with other jobs, and with the queue's cache: never assign to its fields. Restrict, or replace it.
+	*Request
+
 	Job       *core.Job
 	ID        core.JobID
 	Submitted int64 // Unix milliseconds
 	Priority  uint32
+	Count     uint32    // how many times it may start, at most Allowed
 	Record    uint32    // as in Entry
 	Override  int8      // see cluster.Override
 	Ranks     *[]uint32 // a gate's rank of each node, lowest first; nil: none
@@ -66,6 +69,15 @@ type Candidate struct {
 
 	// Forgoes is the job's backfill reservation, if this cycle offers it other nodes.
 	Forgoes *core.ExpectedStart
+}
+
+// Restrict gives the job another set of nodes.
+func (c *Candidate) Restrict(set uint32) {
+	if set != c.Set {
+		request := *c.Request
+		request.Set = set
+		c.Request = &request
+	}
 }
 
 // OtherPartition returns the chosen partition, or "" if it is the job's own.

@@ -91,7 +91,7 @@ func (cs *claims) avoid(a *Assessor, c *Candidate) {
 	if own&kept != 0 { // jobs that shared a node all keep it, and must not keep it from each other
 		claimed := cs.nodesOf(a, binding&^kept)
 		claimed.AddExcept(cs.nodesOf(a, binding&kept), cs.nodesOf(a, own&kept))
-		c.Set = a.without(c.Set, claimed)
+		c.Restrict(a.without(c.Set, claimed))
 		return
 	}
 	key := [2]uint64{uint64(c.Set), binding}
@@ -100,7 +100,7 @@ func (cs *claims) avoid(a *Assessor, c *Candidate) {
 		set = a.without(c.Set, cs.nodesOf(a, binding))
 		cs.sets[key] = set
 	}
-	c.Set = set
+	c.Restrict(set)
 }
 
 func (cs *claims) nodesOf(a *Assessor, binding uint64) inventory.Set {

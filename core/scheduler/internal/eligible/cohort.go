@@ -150,13 +150,13 @@ func (q *Queue) refresh(c *cohort) {
 	case outdated || c.choice != 0:
 		q.reassess(c)
 	case len(r.Takes) > 0:
-		if r.Count, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) || q.mayReclaim(r) {
+		if r.Allowed, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) || q.mayReclaim(r) {
 			q.reassess(c)
 		}
 	}
 	unfunded := c.unfunded
 	c.affordable, c.unfunded = q.affordable(r)
-	c.eligible = r.Count > 0 && c.affordable > 0
+	c.eligible = r.Allowed > 0 && c.affordable > 0
 	if r.reached != reached || c.unfunded != unfunded {
 		c.version++
 	}

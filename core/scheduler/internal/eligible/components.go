@@ -18,7 +18,7 @@ func (q *Queue) CheckComponents(job *core.Job, candidates map[core.JobID]*Candid
 	}
 	usage, drawn := slices.Clone(q.Limits.Usage), map[core.Allowance]int64{}
 	for id := range job.Components() {
-		r := &candidates[id].Request
+		r := candidates[id].Request
 		if _, limit := usage.Room(r.Takes); limit != nil {
 			return limit.Verdict()
 		}

@@ -15,7 +15,7 @@ func (q *Queue) HasChosenNodes(c *Candidate) bool {
 	return on.Prefer != "" || q.Match.DependsOnLoad(c.Spec, c.Region) || len(q.Match.ThreadVariants(on.Layout)) > 0
 }
 
-// RequestWithout assesses a candidate's job in its partition as if it excluded some nodes. The Count is 0 if it cannot
+// RequestWithout assesses a candidate's job in its partition as if it excluded some nodes. Allowed is 0 if it cannot
 // start then.
 func (q *Queue) RequestWithout(c *Candidate, nodes []string) Request {
 	spec := *q.InPartition(c.Job.Spec, c.Spec.Partition)
@@ -29,11 +29,12 @@ func (q *Queue) RequestWithout(c *Candidate, nodes []string) Request {
 // Replace gives a candidate a request from RequestWithout, if it may start with that, and reports whether it may.
 func (q *Queue) Replace(c *Candidate, r Request) bool {
 	affordable, _ := q.affordable(&r)
-	if r.Count = min(r.Count, c.Count, affordable); r.Count == 0 {
+	count := min(r.Allowed, c.Count, affordable)
+	if count == 0 {
 		return false
 	}
 	r.Association = c.Association
-	c.Request = r
+	c.Request, c.Count = &r, count
 	q.avoidKeptNodes(c)
 	return true
 }
@@ -51,11 +52,11 @@ func (q *Queue) OtherPartitions(c *Candidate) (others []Candidate) {
 }
 
 // HasRoom reports whether enough nodes of a candidate's set have room for it now.
-func (q *Queue) HasRoom(c *Candidate) bool { return q.availableAt(&c.Request) == 0 }
+func (q *Queue) HasRoom(c *Candidate) bool { return q.availableAt(c.Request) == 0 }
 
 // Forecast is the forecast of Explain for a candidate.
 func (q *Queue) Forecast(c *Candidate) core.ExpectedStart {
-	start := q.forecast(c.ID, &c.Request)
+	start := q.forecast(c.ID, c.Request)
 	start.Partition = c.OtherPartition()
 	return start
 }

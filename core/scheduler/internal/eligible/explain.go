@@ -28,38 +28,38 @@ func Explain(scope Scope, job *core.Job, restriction Restriction, forecast bool)
 		var requests []Request
 		requests, assessed.refusal = a.assess(job.Spec, a.variantsOf(job.Spec))
 		assessed.request = a.earliest(requests)
-		if at := slices.IndexFunc(requests, func(r Request) bool { return r.Count > 0 && r.Spec.Partition == restriction.Partition }); at >= 0 {
+		if at := slices.IndexFunc(requests, func(r Request) bool { return r.Allowed > 0 && r.Spec.Partition == restriction.Partition }); at >= 0 {
 			assessed.request = requests[at]
 		}
 	}
 	r := &assessed.request
-	if reason := assessed.reason(); r.Count == 0 && refused(reason) {
+	if reason := assessed.reason(); r.Allowed == 0 && refused(reason) {
 		e.Reason, e.Message, e.Coded = reason.Reason, reason.Message, reason.Coded
 	}
-	if by := r.Narrowed; by != nil && r.Count > 0 && a.availableAt(r) > 0 {
+	if by := r.Narrowed; by != nil && r.Allowed > 0 && a.availableAt(r) > 0 {
 		e.Reason, e.Message, e.Coded = by.Reason, by.Message, by.Coded
 	}
 	spec := job.Spec
-	if r.Count > 0 && r.Spec.Partition != spec.Partition { // of a list, the partition that has room first
+	if r.Allowed > 0 && r.Spec.Partition != spec.Partition { // of a list, the partition that has room first
 		spec = r.Spec
 	}
 	if partition := a.Limits.class(spec).Partition; partition != nil {
 		ground, _ := a.Limits.Rules.Ground(spec, scope.Now)
 		region := a.Match.Region(partition, ground, job.Spec)
-		if r.Count == 0 {
+		if r.Allowed == 0 {
 			r.Shape = a.shape(spec, region)
 		}
-		if r.Count == 0 && !r.Possible() {
+		if r.Allowed == 0 && !r.Possible() {
 			r.Shape = a.Match.Requested(spec, region, a.Splits)
 		}
 		e.Nodes, e.Need = r.Nodes, r.Need
 		a.Match.CountNodes(&e, region, restriction.Excluded)
 	}
-	if forecast && r.Count > 0 {
+	if forecast && r.Allowed > 0 {
 		e.Expected = a.forecast(job.ID, r)
-		e.Expected.Partition = (&Candidate{Request: *r, Job: job}).OtherPartition()
+		e.Expected.Partition = (&Candidate{Request: r, Job: job}).OtherPartition()
 	}
-	if forecast && r.Count == 0 && waitsForReservation(e.Reason, e.Coded) {
+	if forecast && r.Allowed == 0 && waitsForReservation(e.Reason, e.Coded) {
 		e.Expected = a.afterReservations(job)
 	}
 	return e

@@ -135,7 +135,7 @@ func (l *licenseClaims) delays(scope *Scope, t *Table, e Entry) bool {
 		if claim.includes(r.id) || claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !scope.outlasts(kind.TimeLimit, claim.at) {
 			continue
 		}
-		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Count))
+		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Allowed))
 		if amount > claim.spare {
 			return true
 		}

@@ -70,7 +70,7 @@ func (f *freed) avoid(a *Assessor, c *Candidate) {
 		set = a.without(c.Set, f.closedNodes(a, key))
 		f.sets[key] = set
 	}
-	c.Set = set
+	c.Restrict(set)
 }
 
 func (f *freed) closedNodes(a *Assessor, key freedKey) inventory.Set {
@@ -107,7 +107,7 @@ func (f *freed) keepLicenses(limits *Limits, t *Table, takers []uint32) {
 	slices.SortFunc(licensed, t.ByPriority)
 	for _, e := range licensed {
 		r := &t.records.list[e.Record]
-		starts := int64(min(r.starts, r.cohort.request.Count))
+		starts := int64(min(r.starts, r.cohort.request.Allowed))
 		takes := slices.DeleteFunc(slices.Clone(r.cohort.request.Takes), func(take cluster.Take) bool { return needed[take.Number] == 0 })
 		exceeds := func(take cluster.Take) bool {
 			return needed[take.Number]+starts*int64(take.Amount) > int64(limits.Usage.Left(take.Limit))

@@ -10,7 +10,7 @@ const PrefetchBatch = 64
 func (q *Queue) Prefetch(entries []Entry) {
 	for _, e := range entries[:min(len(entries), PrefetchBatch)] {
 		r := &q.records.list[e.Record]
-		q.prefetched += r.starts + r.cohort.affordable + r.cohort.request.Nodes + r.cohort.request.Count + uint32(len(r.cohort.others))
+		q.prefetched += r.starts + r.cohort.affordable + r.cohort.request.Nodes + r.cohort.request.Allowed + uint32(len(r.cohort.others))
 	}
 }
 

@@ -252,15 +252,22 @@ func (q *Queue) current(e *Entry) *record {
 // Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.
 func (q *Queue) Expand(e *Entry, c *Candidate) {
 	r := q.current(e)
-	c.Request, c.Job, c.ID, c.Submitted = r.cohort.request, r.job, r.id, r.submitted
+	c.Request, c.Job, c.ID, c.Submitted = &r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
 	c.Override, c.Ranks = r.override, nil
 	if r.cohort.hasVariants() && q.Backfill.Of(r.id) != nil {
-		q.Backfill.honour(&q.Assessor, c, q.variantsOfCohort(r.cohort))
-		c.Association = q.associations.of(c.Spec, q.Priorities)
+		q.honourReservation(c, q.variantsOfCohort(r.cohort))
 	}
-	c.Count = min(c.Count, r.starts, r.cohort.affordable)
+	c.Count = min(c.Allowed, r.starts, r.cohort.affordable)
 	q.avoidKeptNodes(c)
+}
+
+// honourReservation moves a candidate to the nodes of its backfill reservation, if it should not forgo them.
+func (q *Queue) honourReservation(c *Candidate, variants []*core.JobSpec) {
+	if request, moves := q.Backfill.honour(&q.Assessor, c, variants); moves {
+		request.Association = q.associations.of(request.Spec, q.Priorities)
+		c.Request = &request
+	}
 }
 
 // avoidKeptNodes removes from a candidate's set the nodes that the cycle keeps for other jobs.

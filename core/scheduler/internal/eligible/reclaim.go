@@ -54,7 +54,7 @@ func (a *Assessor) reclaiming(r Request) Request {
 	if _, enough := new(Reclaimed).Victims(&a.Limits, &shown, nil, nil); !enough || !a.Limits.Usage.Allows(shown.Takes) {
 		return r
 	}
-	shown.Count, shown.reached = 1, nil
+	shown.Allowed, shown.reached = 1, nil
 	return shown
 }
 

@@ -31,11 +31,11 @@ func (a *Assessor) assessVariant(submitted, variant *core.JobSpec) (Request, clu
 	}
 	a.volatile, a.Timed = true, true
 	for inside := range a.Limits.Rules.Attracted(variant, a.Now) {
-		if there, _ := a.assessRequest(submitted, inside); there.Count > 0 {
+		if there, _ := a.assessRequest(submitted, inside); there.Allowed > 0 {
 			if a.availableAt(&there) == 0 {
 				return there, cluster.Verdict{}
 			}
-			if r.Count == 0 {
+			if r.Allowed == 0 {
 				r, reason = there, cluster.Verdict{}
 			}
 		}
@@ -148,7 +148,7 @@ func (a *Assessor) besideReservedLicenses(r *Request) cluster.Verdict {
 		return cluster.Verdict{}
 	}
 	a.volatile = true // also at a limit: a cached request would become eligible without this check
-	if r.Count == 0 {
+	if r.Allowed == 0 {
 		return cluster.Verdict{}
 	}
 	return a.Limits.Rules.LeavesLicenses(ground, r.Spec, a.Holdings(), a.Now)
@@ -200,7 +200,7 @@ func (cs *partClaims) removeDelaying(q *Queue) {
 		if e.Kind == 0 || len(r.cohort.others) > 0 {
 			continue
 		}
-		c := Candidate{Request: r.cohort.request, ID: r.id, Priority: e.Priority}
+		c := Candidate{Request: &r.cohort.request, ID: r.id, Priority: e.Priority}
 		cs.avoid(&q.Assessor, &c)
 		if q.Match.Sets.Nodes(c.Set).Len() < c.Nodes {
 			q.Remove(record)
@@ -217,7 +217,7 @@ func (cs *partClaims) avoid(a *Assessor, c *Candidate) {
 	if _, known := cs.sets[key]; !known {
 		cs.sets[key] = a.without(c.Set, cs.first[key.reservation].nodes)
 	}
-	c.Set = cs.sets[key]
+	c.Restrict(cs.sets[key])
 }
 
 // Bounds on the work of forecasts.
@@ -270,9 +270,9 @@ func (a *Assessor) afterReservations(job *core.Job) core.ExpectedStart {
 	for tries := 0; tries < maxForecastTimes && !next.IsZero(); tries++ {
 		next = a.advanceTo(next, job)
 		requests, _ := a.assess(job.Spec, a.variantsOf(job.Spec))
-		if r := a.earliest(requests); r.Count > 0 {
+		if r := a.earliest(requests); r.Allowed > 0 {
 			start := a.forecast(job.ID, &r)
-			start.Partition = (&Candidate{Request: r, Job: job}).OtherPartition()
+			start.Partition = (&Candidate{Request: &r, Job: job}).OtherPartition()
 			if !start.At.After(a.Now) {
 				return start
 			}

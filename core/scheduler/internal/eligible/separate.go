@@ -102,11 +102,12 @@ func (q *Queue) avoiding(c *Candidate, nodes inventory.Set) (other Candidate, po
 	terms.Exclude, spec.Terms = core.FoldHosts(names), &terms
 	other = *c
 	requests, _ := q.assess(&spec, q.variantsOf(&spec))
-	other.Request = q.earliest(requests)
-	if other.Count == 0 {
-		return other, false
+	request := q.earliest(requests)
+	if request.Allowed == 0 {
+		return Candidate{}, false
 	}
-	other.Count, other.Association = 1, q.associations.of(other.Spec, q.Priorities)
+	request.Association = q.associations.of(request.Spec, q.Priorities)
+	other.Request, other.Count = &request, 1
 	q.avoidKeptNodes(&other)
 	return other, true
 }

@@ -57,7 +57,7 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 		return r
 	}
 	r.Shape, r.Takes, r.atNodeLimit = shape, takes, true
-	r.Count, r.reached = a.Limits.room(takes)
+	r.Allowed, r.reached = a.Limits.room(takes)
 	r.Narrowed = narrowed
 	return r
 }
@@ -88,7 +88,7 @@ func (q *Queue) shareNodes(components []*Candidate) {
 		}
 	}
 	for _, c := range slices.SortedStableFunc(slices.Values(components), func(a, b *Candidate) int { return room[a] - room[b] }) {
-		c.Request = q.onSharedNodes(c.Request, spent)
+		c.Request = new(q.onSharedNodes(*c.Request, spent))
 		c.Count = 1 // CheckComponents gives the reason if it is still at the limit
 		for _, take := range c.Takes {
 			spent[take.Count] += take.Amount

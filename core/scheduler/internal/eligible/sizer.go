@@ -28,17 +28,16 @@ func (s *Sizer) Begin(scope Scope) {
 // Size returns a job in one of its partitions, on the fewest nodes that hold it if all are in service and none is
 // reserved. It has a set only if its size depends on its nodes.
 func (s *Sizer) Size(job *core.Job, partition string) Candidate {
-	c := Candidate{Job: job, ID: job.ID}
-	c.Spec, c.Count, c.Nodes = s.InPartition(job.Spec, partition), job.Startable(), job.Spec.Nodes
-	c.TimeLimit = Seconds(c.Spec.LimitAt(s.Now))
-	if in := s.Limits.class(c.Spec).Partition; in != nil {
-		c.Shape = s.Match.Requested(c.Spec, s.Match.Region(in, cluster.Ground{}, c.Spec), true)
-		if c.Spec.Exclusive || c.Spec.On().NodeMemory {
-			c.Set = lazymap.Get(&s.sets, c.Shape, func() uint32 { return s.Match.SetOfRequested(c.Shape) })
+	r := &Request{Spec: s.InPartition(job.Spec, partition)}
+	r.Nodes, r.TimeLimit = job.Spec.Nodes, Seconds(r.Spec.LimitAt(s.Now))
+	if in := s.Limits.class(r.Spec).Partition; in != nil {
+		r.Shape = s.Match.Requested(r.Spec, s.Match.Region(in, cluster.Ground{}, r.Spec), true)
+		if r.Spec.Exclusive || r.Spec.On().NodeMemory {
+			r.Set = lazymap.Get(&s.sets, r.Shape, func() uint32 { return s.Match.SetOfRequested(r.Shape) })
 		}
-		if c.Spec.Exclusive {
-			c.Need.CPUs = max(c.Need.CPUs, s.Match.SmallestNode(c.Shape))
+		if r.Spec.Exclusive {
+			r.Need.CPUs = max(r.Need.CPUs, s.Match.SmallestNode(r.Shape))
 		}
 	}
-	return c
+	return Candidate{Request: r, Job: job, ID: job.ID, Count: job.Startable()}
 }

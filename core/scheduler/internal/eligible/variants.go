@@ -133,12 +133,12 @@ func (a *Assessor) assess(submitted *core.JobSpec, specs []*core.JobSpec) (reque
 	for i, spec := range specs {
 		r, why := a.assessVariant(submitted, spec)
 		r.position, r.option, v.takes = uint32(i), uint32(len(v.possible)), append(v.takes, r.Takes...)
-		if r.Count > 0 {
+		if r.Allowed > 0 {
 			v.possible = append(v.possible, r)
 			a.volatile = a.volatile || a.Match.Ground(r.Region).Partial()
 		}
 		switch last := len(requests) - 1; {
-		case r.Count == 0:
+		case r.Allowed == 0:
 			if waiting.Spec == nil && !refused(reason) && spec.On().Prefer == submitted.On().Prefer {
 				waiting, reason = r, why // a preference is never the reason
 			}

@@ -180,7 +180,7 @@ func (s *requestSource) runningJob(job *core.Job) abi.GateJob {
 func (s *requestSource) plannedJob(start core.Start) abi.GateJob {
 	a, job := s.assessor, s.assessor.Source.Job(start.Job)
 	spec, count := a.InPartition(job.Spec, cmp.Or(start.Partition, job.Spec.Partition)), uint32(len(start.Nodes))
-	j := s.pendingJob(&eligible.Candidate{Request: eligible.Request{Shape: match.Shape{Nodes: count}, Spec: spec, Count: 1}, Job: job})
+	j := s.pendingJob(&eligible.Candidate{Request: &eligible.Request{Shape: match.Shape{Nodes: count}, Spec: spec}, Job: job, Count: 1})
 	placements := make([]core.Placement, count)
 	for i, need := range spec.Needs(count, start.Shares) {
 		name := start.Nodes[i]

@@ -81,7 +81,7 @@ func (r *restrictions) removeFromSet(c *eligible.Candidate, e *exclusion) bool {
 	if sets.Nodes(r.sets[key]).Len() < c.Nodes {
 		return false
 	}
-	c.Set = r.sets[key]
+	c.Restrict(r.sets[key])
 	return true
 }
 

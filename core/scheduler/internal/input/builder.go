@@ -38,16 +38,6 @@ type Builder struct {
 	until        time.Time // when the level of a running job next changes; zero: never
 }
 
-// associationColumns caches the values that the jobs of an association share.
-type associationColumns struct {
-	known       bool
-	user, level uint32
-
-	// Of its last job so far.
-	takes takesAddress
-	list  uint32
-}
-
 // Build fills Picture.
 func (b *Builder) Build(w *window.Window, cycle uint64) {
 	p, q := &b.Picture, w.Queue
@@ -56,7 +46,6 @@ func (b *Builder) Build(w *window.Window, cycle uint64) {
 	b.addNodes(&q.Nodes)
 	b.addCPULimits(&q.Nodes)
 	b.addJobs(w)
-	b.addPreferences(w)
 	b.addRunning(q)
 	b.levels.write(&p.Levels, q.Limits.Rules)
 	b.addReservations(w)
@@ -111,81 +100,6 @@ func (b *Builder) addNodes(t *inventory.Table) {
 			c.CPUs[row], c.Memory[row] = node.Capacity.CPUs, eligible.MiB(node.Capacity.MemoryMiB)
 			c.CPUsFree[row], c.MemoryFree[row] = t.Free[row].CPUs, eligible.MiB(t.Free[row].MemoryMiB)
 			b.gres.setNode(&b.Picture.Gres, row, node.Capacity.Gres, t.Free[row].UsableGres())
-		}
-	}
-}
-
-func (b *Builder) addJobs(w *window.Window) {
-	p, c, q, n := &b.Picture, &b.Picture.Jobs, w.Queue, len(w.Jobs)
-	c.ID, c.Submitted = buffer.Resize(c.ID, n), buffer.Resize(c.Submitted, n)
-	for _, column := range []*[]uint32{
-		&c.Priority, &c.Nodes, &c.CPUs, &c.Memory, &c.Limit, &c.Set, &c.Count, &c.User, &c.Demand, &c.Takes, &c.Level,
-	} {
-		*column = buffer.Resize(*column, n)
-	}
-	p.Sets, b.sets = p.Sets[:0], buffer.Zeroed(b.sets, q.Match.Sets.Len())
-	b.associations = buffer.Zeroed(b.associations, q.Associations())
-	b.limits.reset(&p.Limits)
-	p.Reclaims = abi.ReclaimColumns{}
-	for i, job := range w.Jobs {
-		shared := &b.associations[job.Association]
-		if !shared.known {
-			*shared = associationColumns{known: true, user: b.strings.add(job.Spec.User), level: b.levels.row(q.Limits.Level(job.Spec), false)}
-		}
-		if b.sets[job.Set] == 0 {
-			p.Sets = append(p.Sets, q.Match.Sets.Nodes(job.Set)...)
-			b.sets[job.Set] = uint32(len(p.Sets) / p.SetWords())
-		}
-		c.ID[i], c.Priority[i], c.Submitted[i] = uint64(job.ID), job.Priority, job.Submitted
-		c.Nodes[i], c.CPUs[i], c.Memory[i] = job.Nodes, job.Need.CPUs, eligible.MiB(job.Need.MemoryMiB)
-		c.Limit[i], c.Set[i], c.Count[i] = job.TimeLimit, b.sets[job.Set]-1, job.Count
-		c.User[i], c.Level[i] = shared.user, shared.level
-		if q.NeedsEmptyNodes(job) {
-			c.Level[i] = b.levels.row(b.levels.all[shared.level].Level, true)
-		}
-		c.Demand[i] = b.demandOf(job)
-		if takes := addressOf(job.Takes); takes != shared.takes {
-			shared.takes, shared.list = takes, b.limits.list(&p.Limits, job.Takes, q.Limits.Usage)
-		}
-		c.Takes[i] = shared.list
-		if job.Missing != nil {
-			p.Reclaims.Job = append(p.Reclaims.Job, uint32(i))
-		}
-	}
-}
-
-// demandOf returns a job's row in the demands.
-func (b *Builder) demandOf(job *eligible.Candidate) uint32 {
-	if job.Need.Gres == "" && !job.Whole && len(b.gres.limited) == 0 { // most jobs; copying their values is slow
-		return 0
-	}
-	d := b.gres.withCPUs(demand{gres: job.Need.Gres, whole: job.Whole}, job.Spec, job.Allocation().CPUs)
-	return b.gres.demandRow(&b.Picture.Demands, d)
-}
-
-// addPreferences adds the priorities that operators have set, and the nodes that gates prefer.
-func (b *Builder) addPreferences(w *window.Window) {
-	c, ranks, lists := &b.Picture.Jobs, &b.Picture.Preferences.Rank, map[*[]uint32]uint32{}
-	c.Override, c.Preference, *ranks = nil, nil, nil
-	for i, job := range w.Jobs {
-		if job.Override != 0 {
-			if c.Override == nil {
-				c.Override = make([]uint8, len(w.Jobs))
-			}
-			c.Override[i] = abi.OverrideUp
-			if job.Override < 0 {
-				c.Override[i] = abi.OverrideDown
-			}
-		}
-		if job.Ranks != nil {
-			if c.Preference == nil {
-				c.Preference = make([]uint32, len(w.Jobs))
-			}
-			list, isNew := buffer.Number(lists, job.Ranks)
-			if isNew {
-				*ranks = append(*ranks, *job.Ranks...)
-			}
-			c.Preference[i] = list + 1
 		}
 	}
 }

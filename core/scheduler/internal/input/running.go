@@ -20,21 +20,24 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	b.timeLimits, b.until = 0, time.Time{}
 	b.running.begin(q)
 	for job := range q.Source.Allocated() {
-		facts, shares := b.running.reuse(job)
+		facts := b.running.reuse(job)
 		if facts == nil {
-			facts, shares = b.describeRunning(q, job)
+			facts = b.describeRunning(q, job)
 		}
 		b.timeLimits = mix(b.timeLimits, uint64(facts.timeLimit))
 		level, priority := b.running.levelIn(&b.levels, facts), b.running.priority(facts)
-		if b.Picture.Reclaims.Job != nil && len(shares) > 0 && job.Spec.On().Licenses != "" {
+		if b.Picture.Reclaims.Job != nil && len(facts.shares) > 0 && job.Spec.On().Licenses != "" {
 			b.Picture.Reclaims.Holder = append(b.Picture.Reclaims.Holder, uint32(c.Len()))
 		}
-		for i := range shares {
-			s := &shares[i]
+		for i := range facts.shares {
+			s := &facts.shares[i]
 			c.Job, c.Node = append(c.Job, uint64(facts.id)), append(c.Node, s.row)
 			c.CPUs, c.Memory = append(c.CPUs, s.cpus), append(c.Memory, s.memory)
 			c.End, c.Priority = append(c.End, max(facts.end, soon)), append(c.Priority, priority)
-			c.Demand = append(c.Demand, b.gres.demandRow(&b.Picture.Demands, s.demand))
+			c.Demand = append(c.Demand, 0)
+			if s.demand != nil {
+				c.Demand[len(c.Demand)-1] = b.gres.demandRow(&b.Picture.Demands, *s.demand)
+			}
 			c.Level, c.Ending = append(c.Level, level), append(c.Ending, facts.ending)
 			if s.devices != nil {
 				b.devices.add(&b.Picture, s.row, s.devices, &b.gres)
@@ -44,7 +47,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 }
 
 // describeRunning reads a job's record into the cache.
-func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob, []runningShare) {
+func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) *runningJob {
 	level, until := q.Limits.RunningLevel(job)
 	if job.InGrace() {
 		until = q.ExpireGrace(job)
@@ -53,7 +56,7 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 		b.until = until
 		q.WakeAt(until)
 	}
-	facts := runningJob{id: job.ID, timeLimit: job.Spec.TimeLimit, end: abi.Never, level: b.running.levels.row(level, false)}
+	facts := &runningJob{id: job.ID, timeLimit: job.Spec.TimeLimit, end: abi.Never, level: b.running.levels.row(level, false)}
 	if at, limited := job.ExpectedEnd(); limited {
 		if since := job.Paused().Since; !since.IsZero() {
 			at = at.Add(q.Now.Sub(since))
@@ -67,8 +70,7 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 	}
 	lasting := !until.After(q.Now) && job.State == core.JobRunning && job.Paused().Since.IsZero() && !job.InGrace() &&
 		job.HetLeader() == 0 && !job.StartedAt.IsZero() && !q.Nodes.MayAdjust(job)
-	var shares [4]runningShare
-	held := shares[:0]
+	facts.shares = facts.single[:0]
 	placements := inventory.Placements(job)
 	for i := range placements {
 		placement := &placements[i]
@@ -77,14 +79,15 @@ func (b *Builder) describeRunning(q *eligible.Queue, job *core.Job) (*runningJob
 			continue
 		}
 		shown := q.Nodes.Held(job, *placement)
-		share := runningShare{
-			row: row, cpus: shown.CPUs, memory: eligible.MiB(shown.MemoryMiB),
-			demand: b.gres.withCPUs(demand{gres: shown.Gres}, job.Spec, placement.CPUs),
+		share := runningShare{row: row, cpus: shown.CPUs, memory: eligible.MiB(shown.MemoryMiB)}
+		if d := b.gres.withCPUs(demand{gres: shown.Gres}, job.Spec, placement.CPUs); d != (demand{}) {
+			share.demand = new(d)
 		}
 		if placement.Gres != "" {
 			share.devices = &placement.Resources
 		}
-		held = append(held, share)
+		facts.shares = append(facts.shares, share)
 	}
-	return b.running.add(job, facts, held, lasting)
+	b.running.add(job, facts, lasting)
+	return facts
 }

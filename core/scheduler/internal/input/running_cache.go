@@ -17,8 +17,8 @@ type runningCache struct {
 	basis      runningBasis
 	priorities *cluster.Priorities
 
-	previous, current runningList
-	next              int // in previous.jobs
+	previous, current []*runningJob
+	next              int // in previous
 
 	levels       levelTable
 	levelRows    []uint32 // by row of levels: 1 + its row in this cycle's table; 0: unknown
@@ -33,27 +33,23 @@ type runningBasis struct {
 	capacity [2]uint64
 }
 
-type runningList struct {
-	jobs   []runningJob
-	shares []runningShare
-}
-
 type runningJob struct {
-	record       *core.Job // a changed job has a new one; nil: the values hold for one cycle only
-	id           core.JobID
-	timeLimit    time.Duration
-	end          int64  // Unix milliseconds; may have passed
-	priority     uint32 // without that of its class
-	class        uint32 // in classes, from 1; 0: its priority is fixed
-	level        uint32 // in levels
-	first, count uint32 // in shares
-	ending       uint8
+	record    *core.Job // a changed job has a new one; nil: the values hold for one cycle only
+	id        core.JobID
+	timeLimit time.Duration
+	end       int64  // Unix milliseconds; may have passed
+	priority  uint32 // without that of its class
+	class     uint32 // in classes, from 1; 0: its priority is fixed
+	level     uint32 // in levels
+	ending    uint8
+	shares    []runningShare
+	single    [1]runningShare // backs the shares of a job on one node
 }
 
 // runningShare is a job's part of a known node.
 type runningShare struct {
 	row, cpus, memory uint32
-	demand            demand
+	demand            *demand         // nil: the empty one
 	devices           *core.Resources // nil: it has no generic resources
 }
 
@@ -66,12 +62,11 @@ type runningClass struct {
 // begin starts a pass over the jobs.
 func (c *runningCache) begin(q *eligible.Queue) {
 	c.priorities, c.levelRows = q.Priorities, c.levelRows[:0]
-	clear(c.previous.jobs)
-	clear(c.previous.shares)
-	c.previous, c.current, c.next = c.current, runningList{c.previous.jobs[:0], c.previous.shares[:0]}, 0
+	clear(c.previous)
+	c.previous, c.current, c.next = c.current, c.previous[:0], 0
 	basis := runningBasis{&q.Nodes, q.Nodes.Version, q.Priorities.ClusterSize()}
-	if basis != c.basis || len(c.classes)+len(c.levels.all) > 2*len(c.previous.jobs)+1024 {
-		c.basis, c.next, c.classes, c.classNumbers = basis, len(c.previous.jobs), nil, map[cluster.Key]uint32{}
+	if basis != c.basis || len(c.classes)+len(c.levels.all) > 2*len(c.previous)+1024 {
+		c.basis, c.next, c.classes, c.classNumbers = basis, len(c.previous), nil, map[cluster.Key]uint32{}
 		c.levels.reset()
 	}
 	for i := range c.classes {
@@ -79,28 +74,30 @@ func (c *runningCache) begin(q *eligible.Queue) {
 	}
 }
 
-// reuse returns the values of an unchanged job without reading its record, or nil. They are valid until the next call.
-func (c *runningCache) reuse(job *core.Job) (*runningJob, []runningShare) {
-	for ; c.next < len(c.previous.jobs); c.next++ {
-		if known := &c.previous.jobs[c.next]; known.record == job {
+// reuse returns the values of an unchanged job without reading its record, or nil.
+func (c *runningCache) reuse(job *core.Job) *runningJob {
+	for ; c.next < len(c.previous); c.next++ {
+		if known := c.previous[c.next]; known.record == job {
 			c.next++
-			return c.current.add(*known, c.previous.shares[known.first:][:known.count])
+			c.current = append(c.current, known)
+			return known
 		} else if known.id >= job.ID {
 			break
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // add completes the values of a job with its priority. With lasting, they hold for as long as its record.
-func (c *runningCache) add(job *core.Job, values runningJob, shares []runningShare, lasting bool) (*runningJob, []runningShare) {
+func (c *runningCache) add(job *core.Job, values *runningJob, lasting bool) {
+	c.current = append(c.current, values)
 	values.priority = c.priorities.Of(job)
 	if !lasting {
-		return c.current.add(values, shares)
+		return
 	}
 	if !c.priorities.Follows(job) {
 		values.record = job
-		return c.current.add(values, shares)
+		return
 	}
 	number, isNew := buffer.Number(c.classNumbers, cluster.KeyOf(job.Spec))
 	if isNew {
@@ -111,7 +108,6 @@ func (c *runningCache) add(job *core.Job, values runningJob, shares []runningSha
 		values.record, values.class = job, number+1
 		values.priority -= uint32(c.classes[number].priority)
 	}
-	return c.current.add(values, shares)
 }
 
 // levelIn returns the row of a job's level in the cycle's table.
@@ -130,10 +126,4 @@ func (c *runningCache) priority(job *runningJob) uint32 {
 		return job.priority
 	}
 	return uint32(min(uint64(job.priority)+c.classes[job.class-1].priority, math.MaxUint32))
-}
-
-func (l *runningList) add(job runningJob, shares []runningShare) (*runningJob, []runningShare) {
-	job.first, job.count = uint32(len(l.shares)), uint32(len(shares))
-	l.jobs, l.shares = append(l.jobs, job), append(l.shares, shares...)
-	return &l.jobs[len(l.jobs)-1], l.shares[job.first:]
 }

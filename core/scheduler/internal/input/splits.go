@@ -2,6 +2,7 @@ package input
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -10,7 +11,7 @@ import (
 // addSplits fills the columns of abi.InputShares. It runs after addReservations, whose rows it follows.
 func (b *Builder) addSplits(w *window.Window) {
 	p := &b.Picture
-	p.Jobs.Split = make([]uint32, len(w.Jobs))
+	p.Jobs.Split = buffer.Zeroed(p.Jobs.Split, len(w.Jobs))
 	rows := make([]uint32, w.Queue.Match.Splits())
 	for i, job := range w.Jobs {
 		if job.Split == nil {

@@ -65,7 +65,7 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 			limit = left
 		}
 	}
-	limit = v.window.Queue.ExtendTime(&c.Request, start, limit, v.Usage)
+	limit = v.window.Queue.ExtendTime(c.Request, start, limit, v.Usage)
 	extended, rules := *c.Spec, v.window.Queue.Limits.Rules
 	extended.TimeLimit = limit
 	ground, refusal := rules.Ground(&extended, now)

@@ -60,7 +60,9 @@ type choice struct {
 
 // note keeps the first reason that the policy gives for a job.
 func (j *jobAccounts) note(row uint32, reason core.Reason) {
-	j.reasons[row] = cmp.Or(j.reasons[row], reason)
+	if j.reasons[row] == core.ReasonNone {
+		j.reasons[row] = reason
+	}
 }
 
 // Check validates the proposals of a plan in their order. built must have been built from w.
@@ -151,7 +153,7 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	takes := c.Takes
 	if a.needs != nil {
 		var exceeded cluster.Verdict
-		if takes, exceeded = v.window.Queue.Limits.TakesFor(&c.Request, a.needs); exceeded != (cluster.Verdict{}) {
+		if takes, exceeded = v.window.Queue.Limits.TakesFor(c.Request, a.needs); exceeded != (cluster.Verdict{}) {
 			v.jobs.limited[row] = exceeded
 			return nil
 		}
@@ -269,7 +271,7 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	if a.Missing != nil {
 		var enough bool
 		v.jobs.limited[row] = a.Missing[0].Verdict()
-		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, &a.Request, victims, v.preferredVictims(row)); !enough {
+		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, a.Request, victims, v.preferredVictims(row)); !enough {
 			return
 		}
 	}
