@@ -8,13 +8,14 @@ import (
 	"github.com/rowelhq/rowel/sdk/backfill"
 	"github.com/rowelhq/rowel/sdk/json"
 	"github.com/rowelhq/rowel/sdk/parts"
+	"github.com/rowelhq/rowel/sdk/parts/predict"
 	"github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
 // directPolicy is a shipped policy that runs as part of this binary, in its caller's goroutine.
 type directPolicy struct{ sdk.Policy }
 
-// directPolicies makes the policies that an imported Slurm cluster uses. A test compares each with its module.
+// directPolicies makes the policies that an assessment replays by default. A test compares each with its module.
 var directPolicies = map[string]func(sdk.Info) sdk.Policy{
 	DefaultPolicy: func(info sdk.Info) sdk.Policy {
 		var options backfill.Options
@@ -27,6 +28,9 @@ var directPolicies = map[string]func(sdk.Info) sdk.Policy{
 			},
 			Schedule: func(c *sdk.Cycle) { backfill.Schedule(c, options) },
 		}
+	},
+	"predict": func(info sdk.Info) sdk.Policy {
+		return parts.Policy(info, predict.Part(), parts.Priority(), parts.PackGPU())
 	},
 	"topology": func(info sdk.Info) sdk.Policy {
 		return parts.Policy(info, topology.Part(), parts.Priority(), parts.PackGPU())

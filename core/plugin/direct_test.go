@@ -28,6 +28,7 @@ func TestDirectPoliciesEqualTheirModules(t *testing.T) {
 	testenv.Slow(t)
 	configs := map[string][]string{
 		DefaultPolicy: {"", `{"backfill":"conservative","placement":"worst-fit"}`},
+		"predict":     {"", `{"min_age_seconds":5,"max_age_seconds":600,"priority":{"weights":{"size":900}}}`},
 		"topology": {
 			"", `{"conf":"SwitchName=a Nodes=n[0-9]\nSwitchName=b Nodes=n[10-40]\nSwitchName=top Switches=a,b","priority":{"weights":{"size":900}}}`,
 			`{"pack-gpu":{},"backfill":"none"}`,

@@ -149,7 +149,9 @@ func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture)
 		return nil, fmt.Errorf("policy %s %s: %w", p.manifest.Name, p.manifest.Version, err)
 	}
 	restoreRows(plan)
-	plan.State = data.Changes()
+	if p.direct == nil { // a direct policy writes to its own copy of the data, and returns the changes itself
+		plan.State = data.Changes()
+	}
 	return plan, nil
 }
 

@@ -34,7 +34,7 @@ func findModule(c *cli.Context, name string) ([]byte, error) {
 	if scripts.Is(name) {
 		return scripts.Bundle(c, name)
 	}
-	if info, err := os.Stat(name); isShipped(name) && (err != nil || info.IsDir()) {
+	if namesShipped(name) {
 		return shipped.Module(c, name)
 	}
 	module, err := readModule(name)
@@ -42,6 +42,12 @@ func findModule(c *cli.Context, name string) ([]byte, error) {
 		return nil, core.Errorf(core.Invalid, "%w; the shipped plugins are %s", err, shippedList())
 	}
 	return module, err
+}
+
+// namesShipped reports whether an argument is a shipped plugin's name, which no file hides.
+func namesShipped(name string) bool {
+	info, err := os.Stat(name)
+	return isShipped(name) && (err != nil || info.IsDir())
 }
 
 // fallBackToNative reports whether err is a failed build of the default policy, and warns if so.

@@ -229,6 +229,10 @@ func (l *policyLoader) loadKind(want, name, config string) (*plugin.Plugin, erro
 }
 
 func (l *policyLoader) open(name string) (p *plugin.Plugin, settings string, err error) {
+	if l.offline && namesShipped(name) && plugin.HasDirect(name) {
+		p, err = l.loadDirect(name)
+		return p, "", err
+	}
 	if name == plugin.DefaultPolicy && l.native {
 		p, err = l.host.LoadNative(simulationLimits)
 		return p, "", err
