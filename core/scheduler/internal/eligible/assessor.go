@@ -195,7 +195,8 @@ func (a *Assessor) newRequest(spec *core.JobSpec, shape match.Shape) Request {
 		r.spareCPUs = r.Need.CPUs - shape.Need.CPUs
 	}
 	r.Takes = a.Limits.takesOf(&r, a.Match.ChargedThreads(spec.On().Layout, shape.Region))
-	if r.Allowed, r.reached = a.Limits.room(r.Takes); a.atNodeLimit(&r) {
+	r.Allowed, r.reached = a.Limits.room(r.Takes)
+	if a.atNodeLimit(&r) {
 		r = a.onSharedNodes(r, nil)
 	}
 	if r.Split != nil {

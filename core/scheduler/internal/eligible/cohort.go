@@ -150,7 +150,8 @@ func (q *Queue) refresh(c *cohort) {
 	case outdated || c.choice != 0:
 		q.reassess(c)
 	case len(r.Takes) > 0:
-		if r.Allowed, r.reached = q.Limits.room(r.Takes); q.atNodeLimit(r) || q.mayReclaim(r) {
+		r.Allowed, r.reached = q.Limits.room(r.Takes)
+		if q.atNodeLimit(r) || q.mayReclaim(r) {
 			q.reassess(c)
 		}
 	}

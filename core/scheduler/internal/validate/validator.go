@@ -153,7 +153,8 @@ func (v *Validator) start(proposal abi.Proposal) error {
 	takes := c.Takes
 	if a.needs != nil {
 		var exceeded cluster.Verdict
-		if takes, exceeded = v.window.Queue.Limits.TakesFor(c.Request, a.needs); exceeded != (cluster.Verdict{}) {
+		takes, exceeded = v.window.Queue.Limits.TakesFor(c.Request, a.needs)
+		if exceeded != (cluster.Verdict{}) {
 			v.jobs.limited[row] = exceeded
 			return nil
 		}
@@ -271,7 +272,8 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	if a.Missing != nil {
 		var enough bool
 		v.jobs.limited[row] = a.Missing[0].Verdict()
-		if victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, a.Request, victims, v.preferredVictims(row)); !enough {
+		victims, enough = v.reclaimed.Victims(&v.window.Queue.Limits, a.Request, victims, v.preferredVictims(row))
+		if !enough {
 			return
 		}
 	}
