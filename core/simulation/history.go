@@ -59,8 +59,9 @@ type Record struct {
 
 	Submitted *core.Submission // Request as its user gave it; nil: it was not seen whole
 
-	Unsupported string   // as in Request
-	Gaps        []string // what the source does not tell of the request
+	Unsupported   string   // as in Request
+	RefusedScript bool     // as in Request
+	Gaps          []string // what the source does not tell of the request
 
 	State            core.JobState
 	Held             bool      // it never became eligible

@@ -173,7 +173,7 @@ func (b *rebuilder) addRequest(group []*life) {
 	if slices.Contains(r.Submitted, nil) {
 		r.Submitted = nil
 	}
-	r.Unsupported = group[0].first.Unsupported
+	r.Unsupported, r.RefusedScript = group[0].first.Unsupported, group[0].first.RefusedScript
 	b.setOrder(&r, group)
 	b.requests[group[0].ID] = append(b.requests[group[0].ID], len(b.w.Requests))
 	b.w.Requests = append(b.w.Requests, r)

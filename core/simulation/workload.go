@@ -62,6 +62,9 @@ type Request struct {
 	// Unsupported says why Rowel's own command would have refused its command line. It is replayed all the same.
 	Unsupported string
 
+	// RefusedScript says that its script's options were read, and that it is Unsupported. It then has no Submitted.
+	RefusedScript bool
+
 	// Submitted has the parts as their user gave them, without anything from the record. Nil: they were not seen whole.
 	Submitted []*core.Submission
 

@@ -84,25 +84,9 @@ type rowKey struct {
 // Read returns the records of jobs, without those of steps. An error names its line.
 func Read(from io.Reader, site Site) (*simulation.History, error) {
 	r := &reader{table: table{zone: site.Zone.Location()}, requests: newRequests(site), seen: map[rowKey]*simulation.Record{}, texts: map[string]string{}}
-	lines := bufio.NewScanner(from)
-	lines.Buffer(nil, maxRowBytes)
-	var row string // incomplete, because a job's name or comment has a line break
-	var err error
-	number, first := 0, 0
-	for err == nil && lines.Scan() {
-		if number++; row == "" {
-			first = number
-		}
-		row, err = r.line(row, string(inputfile.TrimBOM(lines.Bytes())))
-	}
-	if err == nil && row != "" {
-		err = r.wrongWidth(row)
-	}
-	switch {
-	case lines.Err() != nil:
-		return nil, fmt.Errorf("line %d: %w", number+1, lines.Err())
+	switch err := r.readLines(from); {
 	case err != nil:
-		return nil, fmt.Errorf("line %d: %w", first, err)
+		return nil, err
 	case r.columns == nil:
 		return nil, errors.New("no header with the column JobID: name the columns as sacct does, or create the trace with: " + Command)
 	case r.finished == 0:
@@ -111,6 +95,41 @@ func Read(from io.Reader, site Site) (*simulation.History, error) {
 	r.history.Zone = site.Zone
 	r.noteMissingColumns(site.Spec != nil)
 	return &r.history, nil
+}
+
+// readLines gives each line to r.line, together with the further lines of its last column.
+func (r *reader) readLines(from io.Reader) (err error) {
+	lines := bufio.NewScanner(from)
+	lines.Buffer(nil, maxRowBytes)
+	var row string // incomplete, because a job's name or comment has a line break
+	number, first := 0, 0
+	next := func() (line string, found bool) {
+		number++
+		found = lines.Scan()
+		return string(inputfile.TrimBOM(lines.Bytes())), found
+	}
+	for line, found := next(); found && err == nil; {
+		if row == "" {
+			first = number
+		}
+		whole := line
+		line, found = next()
+		for found && len(whole) < maxRowBytes && r.continuesCommand(whole, line) {
+			whole += "\n" + line
+			line, found = next()
+		}
+		row, err = r.line(row, whole)
+	}
+	if err == nil && row != "" {
+		err = r.wrongWidth(row)
+	}
+	switch {
+	case lines.Err() != nil:
+		return fmt.Errorf("line %d: %w", number, lines.Err())
+	case err != nil:
+		return fmt.Errorf("line %d: %w", first, err)
+	}
+	return nil
 }
 
 // noteMissingColumns names what the export cannot tell. Without a specification, few of the columns would matter.
@@ -187,7 +206,7 @@ func (r *reader) add(row *row) error {
 		return nil
 	}
 	record.Request, record.Order, record.Complete = request.Submission, request.order, request.complete
-	record.Submitted = request.submitted
+	record.Submitted, record.RefusedScript = request.submitted, request.refusedScript
 	if r.requests.lacksCPUs {
 		record.CPUs = r.requests.wholeNodesCPUs(request.Spec.Nodes)
 	}

@@ -187,6 +187,39 @@ func TestDefaultMemoryIsNoRequest(t *testing.T) {
 	}
 }
 
+func TestNamesAndCommandsMayHaveSeparatorsAndLines(t *testing.T) {
+	header := strings.ReplaceAll(Columns, ",", "|") + "\n"
+	row := func(id, constraints, name, line string) string {
+		const tres = "cpu=2,mem=1G,node=1"
+		cells := []string{id, id, "ann|lab|main|normal|9|9|9|69|00:01:00|01:00:00|COMPLETED", constraints, tres, "", "n1", name, tres, line}
+		return strings.Join(cells, "|") + "\n"
+	}
+	for _, c := range []struct {
+		constraints, name, line string
+		whole                   bool
+	}{
+		{name: "a|b", line: "sbatch -J a|b job.sh"},
+		{constraints: "x|y", name: "a|b|c", line: "sbatch -C x|y -J a|b|c job.sh"},
+		{name: "wrap", line: "sbatch --wrap echo a\necho b | tee c\n\nsleep 2", whole: true},
+		{name: "wrap", line: "sbatch --wrap echo a\necho b -p hidden"},
+	} {
+		for _, after := range []string{"", row("2", "", "next", "srun true")} {
+			records := recordsOf(t, header+row("1", c.constraints, c.name, c.line)+after)
+			got := records[0]
+			isRight := got.Request.Spec.Name == c.name && got.Request.Spec.On().Constraint == c.constraints && got.Nodes == "n1"
+			if !isRight || (got.Submitted != nil) != c.whole || len(records) != 1+strings.Count(after, "\n") {
+				t.Errorf("%q gives %d records, the first on %q with %+v; seen whole: %t", c.line, len(records), got.Nodes, got.Request.Spec, got.Submitted != nil)
+			}
+		}
+	}
+	for _, broken := range []string{"2|2|ann", "sacct: error: connection lost"} {
+		_, err := Read(strings.NewReader(header+row("1", "", "a", "srun a\nb")+broken), Site{})
+		if err == nil || !strings.HasPrefix(err.Error(), "line 4: ") {
+			t.Errorf("%q gives %v", broken, err)
+		}
+	}
+}
+
 func TestDirectivesCompleteACommandLine(t *testing.T) {
 	const export = `JobID|Submit|Elapsed|ReqTRES|SubmitLine
 1|9|60|cpu=6,node=1|sbatch -c3 x

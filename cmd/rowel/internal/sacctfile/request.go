@@ -30,6 +30,8 @@ type request struct {
 	milliGPU    uint32
 	unsupported string
 	gaps        []string
+
+	refusedScript bool // as in simulation.Request
 }
 
 // requests makes rows share their submissions.
@@ -125,7 +127,7 @@ func (r *requests) rebuild(row *row, key *requestKey, submitted time.Time) reque
 		made.submitted = r.asSubmitted(made.Submission, row)
 	}
 	if made.Submission == nil || !r.addColumns(&made, row) {
-		made = request{unsupported: made.unsupported, Submission: &core.Submission{
+		made = request{unsupported: made.unsupported, refusedScript: made.refusedScript, Submission: &core.Submission{
 			Spec: core.JobSpec{Nodes: 1, Tasks: 1, CPUsPerTask: 1}, Payload: simulation.BatchPayload(), Options: []string{},
 		}}
 		if !r.addColumns(&made, row) {
@@ -134,7 +136,7 @@ func (r *requests) rebuild(row *row, key *requestKey, submitted time.Time) reque
 		if row.line != "" {
 			made.gaps = append(made.gaps, "their command lines are unreadable, so their requests come from the other columns")
 		}
-	} else if !made.complete && r.site.Spec != nil {
+	} else if !made.complete && !made.refusedScript && r.site.Spec != nil {
 		made.gaps = append(made.gaps, "the #SBATCH lines of their scripts are not recorded, so the other columns stand for them")
 	}
 	made.order = simulation.SplitOrder(&made.Spec)
@@ -183,6 +185,7 @@ func (r *requests) fromLine(row *row, key *requestKey, submitted time.Time) (mad
 	line := submitline.ReadOptions(strings.Clone(row.line), row.name, site)
 	if line.Refused != nil {
 		made.unsupported = unique.Make(line.Refused.Error()).Value()
+		made.refusedScript = key.script != 0
 	}
 	if line.Program == "" {
 		return made
@@ -195,6 +198,7 @@ func (r *requests) fromLine(row *row, key *requestKey, submitted time.Time) (mad
 		script, err := site.ParseOptions(r.site.Directives[key.script])
 		if err != nil {
 			made.unsupported = cmp.Or(made.unsupported, unique.Make("#SBATCH: "+err.Error()).Value())
+			made.refusedScript = made.refusedScript || line.Clear
 		} else if int(key.offset) < len(script.Parts) {
 			ofScript, line.Whole = script.Parts[key.offset].Settings, line.Clear
 		}
@@ -213,6 +217,7 @@ func (r *requests) fromLine(row *row, key *requestKey, submitted time.Time) (mad
 	}
 	if err != nil {
 		made.unsupported = cmp.Or(made.unsupported, unique.Make(err.Error()).Value())
+		made.refusedScript = made.refusedScript || (key.script != 0 && line.Whole)
 		return made
 	}
 	made.Payload, made.Spec.Origin, made.complete = payload, nil, line.Whole

@@ -63,6 +63,21 @@ func (t *table) isFiller(line string) bool {
 	return strings.Trim(line, t.separator+"- \t\r") == "" || strings.EqualFold(strings.TrimSpace(line), t.header)
 }
 
+// continuesCommand reports whether a line is no row, but belongs to the command line that ends the row before it, as
+// with a --wrap of several lines.
+func (t *table) continuesCommand(before, line string) bool {
+	if len(t.columns) == 0 || t.widths != nil {
+		return false
+	}
+	first, last := t.columns[0], t.columns[len(t.columns)-1]
+	if last.name != "submitline" || !strings.HasPrefix(first.name, "jobid") || strings.HasPrefix(line, "sacct: ") {
+		return false
+	}
+	isShort := func(text string) bool { return strings.Count(text, t.separator) < len(t.columns)-1 }
+	id, _, _ := strings.Cut(line, t.separator)
+	return isShort(line) && !isShort(before) && !t.isFiller(before) && readID(&row{}, strings.TrimSpace(id)) != nil
+}
+
 func (t *table) readHeader(line string) error {
 	t.header = strings.TrimSpace(line)
 	for _, title := range t.split(strings.TrimRight(line, " \r")) {
@@ -177,7 +192,7 @@ func (a *alignment) try(columns []column, cells []string, r row, filled int) {
 			}
 			return
 		}
-		if cells[0] != "" {
+		if cells[0] != "" && c.name != "reservation" { // which takes any text
 			filled++
 		}
 	}
