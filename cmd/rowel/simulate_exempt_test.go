@@ -138,6 +138,72 @@ func TestTighterLimitRefusesOnlyTheJobsBetweenBothLimits(t *testing.T) {
 	}
 }
 
+// In each case, today's configuration objects to bob's job 2, and the change to something else of it.
+func TestOtherChangesBindAnExemptJob(t *testing.T) {
+	wall, cpus := `per_job { wall = "30m" }`, `per_user { cpus = 2 }`
+	below := func(spec string) string {
+		return strings.Replace(spec, `account "guests" {`, "account \"guests\" {\nparent = \"top\"\n}\naccount \"top\" {", 1)
+	}
+	for name, sides := range map[string][2]string{
+		"new limit of its QOS": {withKey("long", limits(wall)), withKey("long", limits(wall+"\n"+cpus))},
+		"lower limit of its QOS": {
+			withKey("long", limits(wall+"\nper_user { cpus = 8 }")), withKey("long", limits(wall+"\n"+cpus)),
+		},
+		"new limit of its account":   {withKey("guests", limits(wall)), withKey("guests", limits(wall+"\n"+cpus))},
+		"new limit of a parent":      {below(withKey("guests", limits(wall))), below(withKey("guests", limits(wall+"\n"+cpus)))},
+		"new limit of its user":      {withKey("bob", limits(wall)), withKey("bob", limits(wall+"\nmax { cpus = 2 }"))},
+		"new limit of its partition": {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\ndeny { users = [\"bob\"] }")},
+		"its QOS is denied":          {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#old", `deny { qos = ["long"] }`, 1)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := compareSpecs(t, replayCase{spec: sides[0], jobs: queueOfThree}, sides[1], "--runs=1")
+			if before, after := r.All.Simulated.Runs[0].Finished, r.All.Changed.Runs[0].Finished; before != 3 || after != 2 || r.ExemptJobs() != 1 {
+				t.Errorf("%d jobs finish, and %d under the change; %d are exempt", before, after, r.ExemptJobs())
+			}
+		})
+	}
+	shorter := withKey("long", limits(wall))
+	r := compareSpecs(t, replayCase{spec: shorter, jobs: queueOfThree}, strings.Replace(shorter, "#old", `allow { qos = ["long"] }`, 1), "--runs=1")
+	if finished := r.All.Changed.Runs[0].Finished; finished != 3 {
+		t.Errorf("%d jobs finish in a partition that allows their QOS", finished)
+	}
+}
+
+func TestRulesUnderComparisonSeeAnExemptJobAsRecorded(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	const isBobs = `job.partition == "old" and job.qos == "long" and job.account == "guests"`
+	submitRule := func(body string) string {
+		script := "function slurm_job_submit(job)\n" + body + "\nreturn slurm.SUCCESS\nend"
+		return fmt.Sprintf("plugin \"lua\" {\n version = %q\n config = { files = { \"job_submit.lua\" = %q } }\n}\n", plugin.ShippedVersion("lua"), script)
+	}
+	const refuses = "if " + isBobs + " then return slurm.ERROR end"
+	const amends = `if job.account == "guests" then job.time_limit = 61 end`
+	files := map[string]string{"closed.lua": `rowel.rule { defer = function(job) if ` + isBobs + ` then return "closed" end end }`}
+	for _, name := range []string{"shorter partition", "shorter QOS", "locked account"} {
+		spec := changesSinceTheRecord()[name]
+		dir := (&replayCase{spec: spec, jobs: queueOfThree, files: files}).write(t)
+		ruled := comparisonOf(t, "simulate", "--trace", dir, "--against", dir+"/closed.lua", "--runs=1")
+		admitted := compareSpecs(t, replayCase{spec: spec, jobs: queueOfThree}, spec+submitRule(refuses), "--runs=1")
+		if waiting, refused := ruled.All.Changed.Runs[0].Waiting, admitted.All.Changed.Runs[0].Refused; waiting != 1 || refused != 1 {
+			t.Errorf("%s: %d jobs wait under a scheduling rule, and an admission rule refuses %d", name, waiting, refused)
+		}
+	}
+	for _, c := range []struct {
+		today, changed string
+		refused        int
+	}{
+		{today: amends, changed: amends + "\n" + refuses, refused: 1},
+		{today: amends, changed: amends + " -- edited"},
+		{today: refuses, changed: refuses + " -- edited"},
+	} {
+		r := compareSpecs(t, replayCase{spec: intactSite + submitRule(c.today), jobs: queueOfThree}, intactSite+submitRule(c.changed), "--runs=1")
+		if run := r.All.Changed.Runs[0]; run.Refused != c.refused || run.Finished != 3-c.refused || r.ExemptJobs() != 1 {
+			t.Errorf("from %q to %q: %s; %d jobs are exempt", c.today, c.changed, fatesOf(r.All.Changed), r.ExemptJobs())
+		}
+	}
+}
+
 func TestRecordOutranksTheConfiguration(t *testing.T) {
 	const header = "JobID|Partition|Submit|Start|End|NodeList|ReqTRES\n"
 	for _, c := range []replayCase{
@@ -249,11 +315,17 @@ func TestAdmissionRuleJudgesOnlyWhatWasSeen(t *testing.T) {
 		refused = append(refused, fmt.Sprint(refusal.FirstJob, "x", refusal.Submissions))
 	}
 	got := fmt.Sprint(r.Acceptance.Accepted, r.Acceptance.AcceptedWhole, r.Acceptance.SeenWhole, refused, r.All.Simulated.NotStarted)
-	if diff := cmp.Diff("4 2 3 [3x1 6x1] 0", got); diff != "" {
+	if diff := cmp.Diff("4 2 4 [3x1 6x1] 0", got); diff != "" {
 		t.Errorf("accepted, of those whole, seen whole, refusals, not started (-want +got):\n%s", diff)
 	}
 	added := comparisonOf(t, "simulate", "--trace", dir, "--spec", dir+"/plain.hcl", "--against-spec", dir, "--runs=1")
 	if got := fatesOf(added.All.Changed); !strings.HasPrefix(got, "3 finished, 0 killed, 3 refused") {
 		t.Errorf("a new rule must not refuse the default memory: %s", got)
+	}
+	if changed := added.ChangedAcceptance; changed.Accepted != r.Acceptance.Accepted || changed.RefusedUnseen != 1 {
+		t.Errorf("the rule's acceptance as a change is %+v, and as the baseline %+v", changed, r.Acceptance)
+	}
+	if doubts := added.Doubts(); !strings.Contains(strings.Join(doubts, " "), "refuse 1 submission whose options are only partly known") {
+		t.Errorf("the conclusion begins with %q", doubts)
 	}
 }

@@ -30,11 +30,12 @@ type account struct {
 	curve      Curve
 	gpus       gpuMeter
 
-	preemptions int
-	refused     int // measured jobs
-	refusals    map[int]string
-	messages    firstMessages
-	notes       Tally
+	preemptions    int
+	refused        int // measured jobs
+	refusals       map[int]string
+	refusedByRules map[int]bool
+	messages       firstMessages
+	notes          Tally
 
 	inconsistent error // a job has got two fates
 }
@@ -64,6 +65,7 @@ func (a *account) begin(s *simulation) {
 	a.gpus.begin(s)
 	a.users, a.userWaits = map[string]*User{}, map[string]durationSum{}
 	a.refusals, a.messages = map[int]string{}, firstMessages{}
+	a.refusedByRules = map[int]bool{}
 }
 
 // meanRun returns the mean run time of the measured jobs that are over.
@@ -72,6 +74,9 @@ func (a *account) meanRun() time.Duration { return a.runs.mean(max(len(a.waits),
 // refuse notes a request that admission has refused.
 func (a *account) refuse(of *arrival, why error) {
 	a.refusals[of.position] = a.messages.of(why)
+	if of.objection.refused {
+		a.refusedByRules[of.position] = true
+	}
 	a.setRequestFate(of, FateRefused)
 	for i, run := range of.request.Jobs() {
 		a.lastStarts[of.first+i] = Refused
@@ -189,7 +194,7 @@ func (a *account) note(s *simulation) {
 // replayed returns the result of a simulation that is over.
 func (s *simulation) replayed(ctx context.Context) *Replayed {
 	a, stats := &s.account, s.sched.Stats()
-	r := &Replayed{Refusals: a.refusals, Notes: a.notes.List(), Result: Result{
+	r := &Replayed{Refusals: a.refusals, RefusedByRules: a.refusedByRules, Notes: a.notes.List(), Result: Result{
 		Policy: cmp.Or(s.config.Name, s.policies.Name()), Jobs: len(a.waits), Unfit: a.refused, Makespan: a.last, Busy: a.busyTotal,
 		Wait: spreadOf(a.waits), Slowdown: a.slowdowns / float64(max(len(a.waits), 1)), Backfilled: a.backfilled, Preemptions: a.preemptions,
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: s.policies.took, Fuel: s.policies.fuel, Curve: a.curve,

@@ -28,7 +28,7 @@ type arrival struct {
 
 	exemption exemption
 	heldBack  *line // of the backlog; nil: it is in none
-	amended   bool  // an admission rule has changed something that the record has
+	objection objection
 }
 
 // plan chooses the times, and sets the simulation's epoch.

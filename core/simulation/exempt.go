@@ -48,6 +48,9 @@ type exemptions struct {
 	baseline *cluster.Rules
 	rules    []string // the names of the baseline's scheduling rules
 
+	admissions []string          // the baseline's admission rules; see identify
+	objections map[int]objection // of those rules, by position of the request
+
 	keys      []cluster.Key     // of the jobs that ran, as submitted
 	usedNodes map[string]string // by the name of a partition that the baseline lacks: those that its jobs ran on
 	end       time.Time         // of the recorded starts
@@ -56,7 +59,8 @@ type exemptions struct {
 	causes  map[int]string    // why the baseline would not run a request
 	unfit   map[int]bool      // no exemption helps
 
-	twins map[twinKey]bool // that the granted exemptions require
+	twins  map[twinKey]bool // that the granted exemptions require
+	lifted map[bound]bool   // the kinds of limits that they lack
 }
 
 // ran reports whether the record shows that a job of the request has started.
@@ -72,6 +76,9 @@ func (w *Workload) Exempt(ctx context.Context, baseline Config) error {
 		return err
 	}
 	x := newExemptions(w, &baseline, today.store.View().Rules())
+	if x.admissions, err = identify(ctx, baseline.Admissions); err != nil {
+		return err
+	}
 	messages := firstMessages{}
 	var hindered []int
 	for position := range w.Requests {
@@ -91,6 +98,9 @@ func (w *Workload) Exempt(ctx context.Context, baseline Config) error {
 	if err := x.chooseAll(ctx, w, baseline, hindered); err != nil {
 		return err
 	}
+	if err := x.narrow(ctx, w, baseline); err != nil {
+		return err
+	}
 	w.exemptions = x
 	return nil
 }
@@ -99,6 +109,7 @@ func newExemptions(w *Workload, baseline *Config, rules *cluster.Rules) *exempti
 	x := &exemptions{
 		baseline: rules, end: w.Start, usedNodes: nodesOfLostPartitions(w, baseline.Identities, rules),
 		granted: map[int]exemption{}, causes: map[int]string{}, unfit: map[int]bool{}, twins: map[twinKey]bool{},
+		objections: map[int]objection{}, lifted: boundsOf(rules.Spec()),
 	}
 	for _, rule := range baseline.Gates {
 		x.rules = append(x.rules, rule.Manifest().Name)
@@ -157,6 +168,9 @@ func (x *exemptions) chooseAll(ctx context.Context, w *Workload, baseline Config
 			if err != nil {
 				return err
 			}
+			if v.objection.refused || len(v.objection.amended) > 0 {
+				x.objections[position] = v.objection
+			}
 			if v.hindrance(r) == nil {
 				delete(x.unfit, position)
 				x.grant(position, r, e)
@@ -176,6 +190,7 @@ func (x *exemptions) grant(position int, r *Request, e exemption) {
 // been lowered since. It reports whether there are any, in which case the earlier runs are void. It requires Exempt.
 func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
 	x, first := w.exemptions, 0
+	all := boundsOf(x.baseline.Spec()) // a replay does not tell which limit has kept a job back
 	for position := range w.Requests {
 		r, before := &w.Requests[position], x.granted[position]
 		lost := slices.ContainsFunc(runs, func(run *Replayed) bool { return run.losesJobOf(r, first) })
@@ -190,8 +205,12 @@ func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
 		if x.causes[position] == "" {
 			x.causes[position] = "a budget, a rule, a reservation or a deadline kept them from starting"
 		}
+		if slices.ContainsFunc(runs, func(run *Replayed) bool { return run.Refusals[position] != "" }) {
+			x.objections[position] = objection{refused: true} // a rule with a state may refuse only in a replay
+		}
 		x.grant(position, r, wider)
-		widened = widened || wider != before
+		widened = widened || wider != before || len(x.lifted) < len(all)
+		x.lifted = all
 	}
 	return widened
 }
@@ -230,7 +249,7 @@ func (w *Workload) Exemptions() (encoded []uint64) {
 	for _, position := range slices.Sorted(maps.Keys(w.exemptions.granted)) {
 		encoded = append(encoded, uint64(position)<<8|uint64(w.exemptions.granted[position]))
 	}
-	return encoded
+	return append(encoded, uint64(len(w.exemptions.lifted))) // they are either the needed ones or all
 }
 
 // dependencyKind returns the kind that a recorded dependency has in the replay. A job that ran had its dependencies met, so

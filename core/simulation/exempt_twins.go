@@ -8,11 +8,10 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // The state machine knows no exemptions. So an exempt job is submitted to a twin of its partition, QOS or account, which has
-// the same nodes, priority and preemption, and no limits. Each side makes its twins from its own specification.
+// the same nodes, priority and preemption, and fewer limits. Each side makes its twins from its own specification.
 
 // twinKey is a submitted key, and which of its names are replaced.
 type twinKey struct {
@@ -54,58 +53,91 @@ func compareTwinKeys(a, b twinKey) int {
 	)
 }
 
-// addTwins returns a specification with the twins, and the key under which each exempt job is submitted.
-func (x *exemptions) addTwins(spec core.ClusterSpec) (core.ClusterSpec, map[twinKey]cluster.Key) {
-	e, submitAs := newSpecEditor(spec), map[twinKey]cluster.Key{}
+// twinEditor adds the twins to a specification.
+type twinEditor struct {
+	*specEditor
+	x         *exemptions
+	originals originals
+}
+
+// addTwins returns a specification with the twins, the key under which each exempt job is submitted, and the twins' names.
+func (x *exemptions) addTwins(spec core.ClusterSpec) (core.ClusterSpec, map[twinKey]cluster.Key, originals) {
+	e := &twinEditor{specEditor: newSpecEditor(spec), x: x, originals: originals{}}
+	submitAs := map[twinKey]cluster.Key{}
 	for _, twin := range slices.SortedFunc(maps.Keys(x.twins), compareTwinKeys) {
-		key := assigned(e.before, twin.Key)
+		recorded := assigned(e.before, twin.Key)
+		key := recorded
 		if twin.exemption&fromNodes != 0 {
-			key.Partition = e.addPartitionTwin("", allNodesPartition)
+			key.Partition = e.addAllNodesPartition()
 		} else if twin.exemption&fromPartition != 0 {
-			key.Partition = e.addPartitionTwin(key.Partition, twinName(key.Partition))
+			key.Partition = e.addPartitionTwin(key.Partition)
 		}
 		if twin.exemption&fromQOS != 0 && len(e.spec.QOS) > 0 {
 			key.QOS = e.addQOSTwin(key.QOS)
 		}
 		if twin.exemption&fromAccount != 0 && len(e.spec.Accounts) > 0 {
 			key.Account = e.addAccountTwin(key.Account)
-			e.addMembership(key)
+			e.addMembershipTwin(recorded, key)
 		}
 		if twin.exemption&fromQOS != 0 {
 			e.allowQOS(key)
 		}
 		submitAs[twin] = key
 	}
+	e.extendAccessLists()
 	e.spec.Normalize()
-	return e.spec, submitAs
+	return e.spec, submitAs, e.originals
 }
 
-func (e *specEditor) addPartitionTwin(of, name string) string {
+// nameTwin returns the name of an original's twin, and notes it.
+func (e *twinEditor) nameTwin(of string) string {
+	name := twinName(of)
+	if _, known := e.originals[name]; !known {
+		e.originals[name] = of
+	}
+	return name
+}
+
+func (e *twinEditor) addAllNodesPartition() string {
+	if partitionOf(&e.spec, allNodesPartition) == nil {
+		twin := core.Partition{Name: allNodesPartition}
+		twin.Jobs.DefaultMemory = core.MemoryRule{PerCPU: 1}
+		twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
+		e.spec.Partitions = append(e.spec.Partitions, twin)
+	}
+	return allNodesPartition
+}
+
+func (e *twinEditor) addPartitionTwin(of string) string {
+	name := e.nameTwin(of)
 	if partitionOf(&e.spec, name) != nil {
 		return name
 	}
-	original := cmp.Or(partitionOf(&e.spec, of), &core.Partition{})
-	twin := core.Partition{
-		Name: name, Nodes: original.Nodes, Select: original.Select, Topology: original.Topology,
-		Tier: original.Tier, Priority: original.Priority, Preempt: original.Preempt, PreemptPeers: original.PreemptPeers,
-		Jobs: original.Jobs, Billing: original.Billing,
+	twin := withMaxMemory(&e.spec, partitionOf(&e.spec, of))
+	twin.Jobs.DefaultMemory = e.spec.JobRulesOf(&twin).DefaultMemory
+	twin.Name, twin.Default = name, false
+	twin.State, twin.Alternate = "", ""
+	twin.TimeLimit, twin.MemPerCPU = 0, 0
+	baseline := e.x.baseline.Spec()
+	lift(&twin, withMaxMemory(baseline, partitionOf(baseline, of)), partitionBounds, fromPartition, e.x.lifted)
+	if twin.Jobs.MaxMemory == (core.MemoryRule{}) { // it would inherit the cluster's
+		twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
+		twin.Jobs.DefaultMemory = cmp.Or(twin.Jobs.DefaultMemory, core.MemoryRule{PerCPU: 1}) // otherwise the maximum is the default
 	}
-	twin.Jobs.DefaultMemory = e.spec.JobRulesOf(original).DefaultMemory
-	if twin.Jobs.DefaultMemory == (core.MemoryRule{}) || name == allNodesPartition {
-		twin.Jobs.DefaultMemory = core.MemoryRule{PerCPU: 1} // otherwise the maximum is also the default
-	}
-	twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
 	e.spec.Partitions = append(e.spec.Partitions, twin)
 	return name
 }
 
-func (e *specEditor) addQOSTwin(of string) string {
-	name := twinName(of)
+func (e *twinEditor) addQOSTwin(of string) string {
+	name := e.nameTwin(of)
 	if qosOf(&e.spec, name) != nil {
 		return name
 	}
 	twin := *cmp.Or(qosOf(&e.spec, of), &core.QOS{})
-	twin.Name, twin.Limits, twin.RequiresReservation = name, core.Limits{}, false
+	baseline := cmp.Or(qosOf(e.x.baseline.Spec(), of), &core.QOS{})
+	twin.Name = name
+	twin.RequiresReservation = twin.RequiresReservation && !baseline.RequiresReservation
+	lift(&twin.Limits, baseline.Limits, limitBounds, fromQOS, e.x.lifted)
 	e.spec.QOS = append(e.spec.QOS, twin)
 	for i := range e.spec.QOS {
 		if q := &e.spec.QOS[i]; slices.Contains(q.Preempts, of) {
@@ -115,14 +147,56 @@ func (e *specEditor) addQOSTwin(of string) string {
 	return name
 }
 
-// addAccountTwin adds one below the root, because the limits of all parents would bind it.
-func (e *specEditor) addAccountTwin(of string) string {
-	twin := core.Account{Name: twinName(of)}
-	if original := e.before.Account(of); original != nil {
-		twin.Shares = original.Shares
+// addAccountTwin also adds twins of the parents, whose limits would bind it.
+func (e *twinEditor) addAccountTwin(of string) string {
+	twin := core.Account{Name: e.nameTwin(of)}
+	original := e.before.Account(of)
+	if original != nil && !e.hasAccount(twin.Name) {
+		twin.Shares, twin.Limits = original.Shares, original.Limits
+		if baseline := e.x.baseline.Account(of); baseline != nil {
+			lift(&twin.Limits, baseline.Limits, limitBounds, fromAccount, e.x.lifted)
+		}
+		if original.Parent != "" && twinName(original.Parent) != twin.Name {
+			twin.Parent = e.addAccountTwin(original.Parent)
+		}
 	}
 	e.addAccount(twin)
 	return twin.Name
+}
+
+// addMembershipTwin makes a user a member of an account's twin, with the limits of the recorded membership.
+func (e *twinEditor) addMembershipTwin(recorded, key cluster.Key) {
+	if e.membership(key) != nil {
+		return
+	}
+	e.addMembership(key)
+	twin, original := e.membership(key), e.before.Membership(recorded)
+	if twin == nil || original == nil {
+		return
+	}
+	twin.Limits = original.Limits
+	if baseline := e.x.baseline.Membership(recorded); baseline != nil {
+		lift(&twin.Limits, baseline.Limits, limitBounds, fromAccount, e.x.lifted)
+	}
+}
+
+// extendAccessLists has the partitions allow and deny the twins of the accounts and QOS that they name.
+func (e *twinEditor) extendAccessLists() {
+	withTwins := func(names []string, exists func(string) bool) []string {
+		for _, name := range names {
+			if twin := name + twinSuffix; e.originals[twin] == name && exists(twin) {
+				names = append(slices.Clip(names), twin)
+			}
+		}
+		return names
+	}
+	hasQOS := func(name string) bool { return qosOf(&e.spec, name) != nil }
+	for i := range e.spec.Partitions {
+		for _, list := range []*core.Access{&e.spec.Partitions[i].Allow, &e.spec.Partitions[i].Deny} {
+			list.Accounts = withTwins(list.Accounts, e.hasAccount)
+			list.QOS = withTwins(list.QOS, hasQOS)
+		}
+	}
 }
 
 // applyExemption changes a copy of a request's part, and its terms, as the request's exemption says.
@@ -152,21 +226,4 @@ func (s *simulation) twinsBills() (bills []core.ImportedBill) {
 		}
 	}
 	return bills
-}
-
-// releaseExempt removes from the answer of one of the baseline's rules the jobs that are exempt from it.
-func (s *simulation) releaseExempt(rule string, answer *abi.GateAnswer) {
-	if x := s.workload.exemptions; x == nil || !slices.Contains(x.rules, rule) {
-		return
-	}
-	isExempt := func(id uint64) bool {
-		a := s.arrivalOf(core.JobID(id))
-		return a != nil && a.exemption&fromRules != 0
-	}
-	for i := range answer.Deferred {
-		answer.Deferred[i].Jobs = slices.DeleteFunc(answer.Deferred[i].Jobs, isExempt)
-	}
-	for i := range answer.Excluded {
-		answer.Excluded[i].Jobs = slices.DeleteFunc(answer.Excluded[i].Jobs, isExempt)
-	}
 }

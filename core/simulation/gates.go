@@ -23,7 +23,7 @@ func (s *simulation) TakeGates() (gates []scheduler.Gate, done func()) {
 	for _, p := range s.config.Gates {
 		m := p.Manifest()
 		call := func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
-			answer, fault, err := p.Gate(ctx, request)
+			answer, fault, err := p.Gate(ctx, s.withoutTwins(request))
 			if err = cmp.Or(err, fault); err != nil {
 				f.fatal = cmp.Or(f.fatal, fmt.Errorf("rule %s failed: %w", m.Name, err))
 			}

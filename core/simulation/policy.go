@@ -26,6 +26,8 @@ type calls struct {
 	pace    *Pace          // limits what they see; may be nil
 	limited bool           // it did so in the last call
 
+	originals originals
+
 	took     time.Duration
 	fuel     int64
 	overtook int  // starts of the last plan past a job that stood further ahead and waits on
@@ -59,7 +61,7 @@ func (o *observed) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, 
 	if o.limited = false; o.standIn == nil {
 		picture, o.limited = o.pace.limit(picture)
 	}
-	plan, err := decides.Cycle(ctx, picture)
+	plan, err := decides.Cycle(ctx, o.originals.inPicture(picture, decides.Manifest().Inputs))
 	o.took += time.Since(began)
 	o.fuel += decides.Stats().LastFuel
 	if err == nil {

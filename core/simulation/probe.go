@@ -33,7 +33,7 @@ type probed struct {
 type verdict struct {
 	refusal   error           // of its submission
 	obstacle  cluster.Verdict // why it would never start
-	amended   bool            // as in arrival
+	objection objection       // of the admission rules
 	timeLimit time.Duration   // with the time by which jobs may exceed it; 0: none
 }
 
@@ -91,7 +91,7 @@ func (p *probe) query(ctx context.Context, a *arrival) (v verdict, err error) {
 	a.first = p.queries // each submission needs its own idempotency key
 	id, refusal, err := p.enqueue(ctx, a, p.submissionsOf(a))
 	if err != nil || refusal != nil {
-		return verdict{refusal: refusal}, err
+		return verdict{refusal: refusal, objection: a.objection}, err
 	}
 	if a.exemption&fromTimeLimit == 0 {
 		v.timeLimit = p.allowedTime(p.store.View().Job(id))
@@ -101,7 +101,7 @@ func (p *probe) query(ctx context.Context, a *arrival) (v verdict, err error) {
 			v.obstacle = p.obstacleOf(record.Spec)
 		}
 	}
-	v.amended = a.amended
+	v.objection = a.objection
 	cancel := core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "simulation"}
 	if _, err := p.apply(cancel); err != nil {
 		return v, err
@@ -137,7 +137,7 @@ func (v *verdict) hindrance(r *Request) error {
 	if v.obstacle != (cluster.Verdict{}) {
 		return v.obstacle.Error(core.Denied)
 	}
-	if v.amended {
+	if len(v.objection.amended) > 0 {
 		return core.Errorf(core.Denied, "an admission rule changes the recorded request")
 	}
 	for i := range r.Jobs() {

@@ -49,6 +49,9 @@ type Replayed struct {
 	// Refusals says why admission refused requests, by their positions. Those of one cause have the first one's message.
 	Refusals map[int]string
 
+	// RefusedByRules has those of Refusals that come from an admission rule.
+	RefusedByRules map[int]bool
+
 	Stuck []Count // the jobs that are still pending at the end, by reason
 	Notes []Count // what the simulation had to assume
 }

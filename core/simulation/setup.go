@@ -90,7 +90,8 @@ func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
 	}
 	s.workload.listRemovedNodes(&spec)
 	if x := s.workload.exemptions; x != nil {
-		spec, s.submitAs = x.addTwins(x.restore(spec))
+		spec, s.submitAs, s.originals = x.addTwins(x.restore(spec))
+		s.policies.originals = s.originals
 	}
 	s.addReservations(&spec)
 	return spec, s.config.Operations.addHighPartition(s, &spec)

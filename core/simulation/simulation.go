@@ -30,7 +30,8 @@ type simulation struct {
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
 
-	submitAs map[twinKey]cluster.Key // for the exempt requests
+	submitAs  map[twinKey]cluster.Key // for the exempt requests
+	originals originals
 
 	arrivals arrivals
 	backlog  backlog

@@ -43,13 +43,7 @@ func (s *simulation) admit(ctx context.Context, a *arrival, jobs []core.Submissi
 	}
 	admit.ShareLeadersPayload(jobs)
 	_, err := admit.Jobs(ctx, view, func(ctx context.Context, job *core.Submission) ([]string, error) {
-		if a.exemption&fromAdmission != 0 {
-			return nil, nil
-		}
-		before := job.Spec
-		notes, err := s.registry.Admit(ctx, job.Spec.User, job)
-		a.amended = a.amended || contradicts(&job.Spec, &before)
-		return notes, err
+		return s.applyAdmissionRules(ctx, a, job)
 	}, jobs)
 	return err
 }

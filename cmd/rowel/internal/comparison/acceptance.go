@@ -17,6 +17,7 @@ type Acceptance struct {
 
 	SeenWhole     int `json:"seen_whole"`     // submissions of which all options are known
 	AcceptedWhole int `json:"accepted_whole"` // those of them that are accepted, also by the admission rules
+	RefusedUnseen int `json:"refused_unseen"` // the others that an admission rule refuses in the replay, by what is known of them
 }
 
 // Refusal is a cause for which submissions are refused.
@@ -37,11 +38,19 @@ func acceptanceOf(w *simulation.Workload, side *Side) Acceptance {
 	positions := map[cause]int{}
 	for i := range w.Requests {
 		r, inRuns := &w.Requests[i], ""
+		byRule := false // in a replay, whose requests are rebuilt: the idle cluster's verdict counts, if there is one
 		for _, run := range side.Runs {
-			inRuns = cmp.Or(inRuns, run.Refusals[i])
+			if side.Refusals != nil && run.RefusedByRules[i] {
+				byRule = true
+			} else {
+				inRuns = cmp.Or(inRuns, run.Refusals[i])
+			}
 		}
-		c := cause{message: cmp.Or(inRuns, side.Refusals[i], r.Unsupported), replayed: inRuns == ""}
-		a.count(r.Submitted != nil, c.message == "")
+		c := cause{message: cmp.Or(inRuns, side.Refusals[i], r.Unsupported), replayed: inRuns == "" && !byRule}
+		a.count(r.Submitted != nil || r.RefusedScript, c.message == "")
+		if byRule && r.Submitted == nil {
+			a.RefusedUnseen++
+		}
 		if c.message == "" {
 			continue
 		}

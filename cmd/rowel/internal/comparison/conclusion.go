@@ -81,6 +81,11 @@ func (r *Report) Doubts() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("The baseline does not start %d of the %s. Their load is missing, and the means leave them out.",
 			missing, counted(r.All.Jobs, "job")))
 	}
+	if changed := r.ChangedAcceptance; changed != nil && changed.RefusedUnseen > 0 {
+		sentences = append(sentences, fmt.Sprintf("The change's admission rules refuse %s whose options are only partly known. "+
+			"If a rule reads an option that Slurm has not recorded, such as --comment, those refusals and the losses below are not real.",
+			counted(changed.RefusedUnseen, "submission")))
+	}
 	if r.Changed != "" && r.Runs > 1 && r.Runs < DefaultRuns {
 		sentences = append(sentences, fmt.Sprintf("With only %d runs of each side, one chance difference in %d is marked as beyond chance. "+
 			"Use --runs %d before you decide.", r.Runs, falseMarkOdds(r.Runs), DefaultRuns))
