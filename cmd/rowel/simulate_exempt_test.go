@@ -133,6 +133,9 @@ func TestTighterLimitRefusesOnlyTheJobsBetweenBothLimits(t *testing.T) {
 	if got := fatesOf(r.All.Changed); got != "2 finished, 0 killed, 1 refused, 0 cancelled, 0 waiting" || r.Users[0].Name != "bob" {
 		t.Errorf("%s, and %s comes first", got, r.Users[0].Name)
 	}
+	if warnings := strings.Join(r.Warnings(), "\n"); !strings.Contains(warnings, "1 submission refused under the change, such as job 2: ") {
+		t.Errorf("the warnings are:\n%s", warnings)
+	}
 	if r.Acceptance.Accepted != 2 || r.ChangedAcceptance.Accepted != 1 || !r.Acceptance.Refusals[0].Replayed {
 		t.Errorf("the acceptance is %+v, and then %+v", r.Acceptance, r.ChangedAcceptance)
 	}
@@ -201,6 +204,17 @@ func TestRulesUnderComparisonSeeAnExemptJobAsRecorded(t *testing.T) {
 		if run := r.All.Changed.Runs[0]; run.Refused != c.refused || run.Finished != 3-c.refused || r.ExemptJobs() != 1 {
 			t.Errorf("from %q to %q: %s; %d jobs are exempt", c.today, c.changed, fatesOf(r.All.Changed), r.ExemptJobs())
 		}
+	}
+}
+
+func TestConclusionBeginsWithARuleThatFails(t *testing.T) {
+	testenv.Slow(t)
+	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
+	files := map[string]string{"bug.lua": `rowel.rule { score = function(job) if job.user == "ann" then error("oops") end return 1 end }`}
+	dir := (&replayCase{spec: intactSite, jobs: queueOfThree, files: files}).write(t)
+	r := comparisonOf(t, "simulate", "--trace", dir, "--against", dir+"/bug.lua", "--runs=1")
+	if doubts := strings.Join(r.Doubts(), " "); !strings.HasPrefix(doubts, "Under the change, a scheduling rule fails for 2 jobs") {
+		t.Errorf("the conclusion begins with %q", doubts)
 	}
 }
 

@@ -200,6 +200,7 @@ func (s *simulation) replayed(ctx context.Context) *Replayed {
 		Cycles: stats.Cycles, Fallbacks: stats.Fallbacks, PolicyTime: s.policies.took, Fuel: s.policies.fuel, Curve: a.curve,
 		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last), Heterogeneous: len(a.hetWaits), HeterogeneousWait: spreadOf(a.hetWaits),
 	}}
+	r.RuleErrors = len(s.ruleFailures.jobs)
 	s.closeOutcomes()
 	own := len(a.outcomes) // the injected jobs come last
 	if at := slices.IndexFunc(s.arrivals.all, func(of arrival) bool { return of.request.injected }); at >= 0 {

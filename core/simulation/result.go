@@ -52,6 +52,8 @@ type Replayed struct {
 	// RefusedByRules has those of Refusals that come from an admission rule.
 	RefusedByRules map[int]bool
 
+	RuleErrors int // the jobs for which a scheduling rule has failed
+
 	Stuck []Count // the jobs that are still pending at the end, by reason
 	Notes []Count // what the simulation had to assume
 }

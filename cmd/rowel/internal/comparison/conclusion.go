@@ -81,6 +81,13 @@ func (r *Report) Doubts() (sentences []string) {
 		sentences = append(sentences, fmt.Sprintf("The baseline does not start %d of the %s. Their load is missing, and the means leave them out.",
 			missing, counted(r.All.Jobs, "job")))
 	}
+	const ruleFails = "%s, a scheduling rule fails for %s, so the results are not those of a working rule. The assumptions have the error."
+	if r.RuleErrors > 0 {
+		sentences = append(sentences, fmt.Sprintf(ruleFails, "In the baseline", counted(r.RuleErrors, "job")))
+	}
+	if r.ChangedRuleErrors > 0 {
+		sentences = append(sentences, fmt.Sprintf(ruleFails, "Under the change", counted(r.ChangedRuleErrors, "job")))
+	}
 	if changed := r.ChangedAcceptance; changed != nil && changed.RefusedUnseen > 0 {
 		sentences = append(sentences, fmt.Sprintf("The change's admission rules refuse %s whose options are only partly known. "+
 			"If a rule reads an option that Slurm has not recorded, such as --comment, those refusals and the losses below are not real.",

@@ -80,6 +80,9 @@ type Report struct {
 	ChangedAcceptance *Acceptance `json:"changed_acceptance,omitempty"` // likewise under the change
 	Exempt            []Count     `json:"exempt"`                       // jobs that run on both sides although the baseline would not let them, by cause
 
+	RuleErrors        int `json:"rule_errors"`         // jobs for which a scheduling rule has failed in the baseline's first run
+	ChangedRuleErrors int `json:"changed_rule_errors"` // likewise under the change
+
 	Assumptions []Count            `json:"assumptions"`           // what the input cannot tell
 	Differences []string           `json:"differences,omitempty"` // known reasons why the baseline differs from the record
 	Hidden      []string           `json:"hidden,omitempty"`      // what the assessment could not read
@@ -126,7 +129,9 @@ func New(in *Input) *Report {
 	if in.Changed != nil {
 		r.Changed, r.SpecDiff, r.Changes, r.Optional = in.Changed.Name, in.SpecDiff, in.Changes, in.Optional
 		r.ChangedAcceptance, r.ChangedTotals = new(acceptanceOf(in.Workload, in.Changed)), new(in.Changed.totals())
+		r.ChangedRuleErrors = in.Changed.Runs[0].RuleErrors
 	}
+	r.RuleErrors = in.Simulated.Runs[0].RuleErrors
 	r.addGroups(in, jobs)
 	r.Fidelity = fidelityOf(in, jobs)
 	if in.Paced != nil {

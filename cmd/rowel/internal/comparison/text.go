@@ -69,6 +69,19 @@ func counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
+// refusedByChange returns the most frequent causes for which only the change keeps submissions out of the replay.
+func (r *Report) refusedByChange() (refusals []Refusal) {
+	if r.ChangedAcceptance == nil {
+		return nil
+	}
+	for _, refusal := range r.ChangedAcceptance.Refusals {
+		if !refusal.Replayed && !slices.Contains(r.Acceptance.Refusals, refusal) {
+			refusals = append(refusals, refusal)
+		}
+	}
+	return refusals[:min(len(refusals), shownGroups)]
+}
+
 // Warnings returns the assumptions, the refusals and the jobs that never started, one line each.
 func (r *Report) Warnings() (lines []string) {
 	for _, c := range r.Assumptions {
@@ -76,6 +89,10 @@ func (r *Report) Warnings() (lines []string) {
 	}
 	for _, refusal := range r.Acceptance.Refusals[:min(len(r.Acceptance.Refusals), shownGroups)] {
 		lines = append(lines, fmt.Sprintf("%s refused, such as job %s: %s", counted(refusal.Submissions, "submission"), refusal.FirstJob, refusal.Message))
+	}
+	for _, refusal := range r.refusedByChange() {
+		lines = append(lines, fmt.Sprintf("%s refused under the change, such as job %s: %s",
+			counted(refusal.Submissions, "submission"), refusal.FirstJob, refusal.Message))
 	}
 	for _, c := range r.Exempt[:min(len(r.Exempt), shownGroups)] {
 		lines = append(lines, fmt.Sprintf("%s exempt on all sides: %s", counted(c.Jobs, "job"), c.Text))

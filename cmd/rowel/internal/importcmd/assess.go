@@ -41,7 +41,7 @@ func Assess(simulator Simulator) *cli.Command {
 commands. It needs neither root nor a Rowel cluster, and changes nothing in Slurm. Then it replays the jobs under the converted
 configuration and under a change, and writes report.html and report.json: which settings do not carry over, which submissions
 Rowel would refuse, and who gains and who loses. The directory keeps all inputs for "rowel simulate --trace DIR". It has the
-users' job names and command lines, so only its owner can read it.`,
+users' job names and command lines, so only their owner can read its files.`,
 			`rowel assess
 			rowel assess --since now-7days --against my-rule.lua --output week`,
 			command.ExitDone, command.ExitUsage, "65 Slurm's configuration or a plugin is invalid, or Slurm has no accounting database",
@@ -106,6 +106,20 @@ func newAssessment(c *cli.Context, zone core.ZoneRule) (a *sitedir.Assessment, e
 	return a, nil
 }
 
+// removeOutdated removes the files of an earlier assessment that the new ones do not replace. A replay would take
+// the nodes of any agent's file in the directory.
+func removeOutdated(dir string, files []slurmimport.File) error {
+	outdated := otherAgentFiles(dir, files)
+	if _, err := os.Lstat(filepath.Join(dir, sitedir.AssessmentFile)); err == nil {
+		return removeFiles(append(outdated, filepath.Join(dir, sitedir.HTMLFile), filepath.Join(dir, sitedir.JSONFile)))
+	}
+	if len(outdated) > 0 {
+		return &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf(
+			"%s is not from an assessment, and would add its nodes to the replay: remove it, or choose another --output", outdated[0])}
+	}
+	return nil
+}
+
 // collect reads Slurm, and fills the directory.
 func collect(c *cli.Context, a *sitedir.Assessment, dir string) error {
 	slurm, err := slurmlive.Find(c.String("slurm-bin"))
@@ -143,7 +157,10 @@ func collect(c *cli.Context, a *sitedir.Assessment, dir string) error {
 	}
 	files = append(slices.Clip(files), slurmimport.File{Name: "report.txt", Contents: []byte(formatNotes(a.Settings))},
 		slurmimport.File{Name: sitedir.AssessmentFile, Contents: saved})
-	if err := writeFiles(c, dir, files); err != nil {
+	if err := removeOutdated(dir, files); err != nil {
+		return err
+	}
+	if err := writeFiles(c, dir, files, sitedir.FileMode); err != nil {
 		return err
 	}
 	if err := os.Rename(jobs.Name(), filepath.Join(dir, sitedir.JobsFile)); err != nil {

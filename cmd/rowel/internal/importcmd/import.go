@@ -200,8 +200,11 @@ func importSlurm(c *cli.Context) error {
 	}
 	dir, report := c.String("output"), formatNotes(result.Notes)
 	files := append(result.Files, slurmimport.File{Name: "report.txt", Contents: []byte(report)})
-	if err := writeFiles(c, dir, files); err != nil {
+	if err := writeFiles(c, dir, files, 0o644); err != nil {
 		return err
+	}
+	for _, path := range otherAgentFiles(dir, files) {
+		command.Warn(c.App.ErrWriter, path+" is not from this import; remove it if it is outdated")
 	}
 	output := importOutput{Notes: result.Notes}
 	for _, file := range files {

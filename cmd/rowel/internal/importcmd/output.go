@@ -1,7 +1,9 @@
 package importcmd
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +18,7 @@ import (
 )
 
 // writeFiles writes nothing if one of the files exists, unless --force is given.
-func writeFiles(c *cli.Context, dir string, files []slurmimport.File) error {
+func writeFiles(c *cli.Context, dir string, files []slurmimport.File, mode os.FileMode) error {
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name)
 		if _, err := os.Lstat(path); err == nil && !c.Bool("force") {
@@ -30,16 +32,30 @@ func writeFiles(c *cli.Context, dir string, files []slurmimport.File) error {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
 	for _, file := range files {
-		if err := command.ReplaceFile(filepath.Join(dir, file.Name), file.Contents, 0o644); err != nil {
+		if err := command.ReplaceFile(filepath.Join(dir, file.Name), file.Contents, mode); err != nil {
 			return err
 		}
 	}
-	entries, _ := os.ReadDir(dir) // only for a warning
+	return nil
+}
+
+// otherAgentFiles returns the paths of the agents' files in a directory that are not among an import's.
+func otherAgentFiles(dir string, files []slurmimport.File) (paths []string) {
+	entries, _ := os.ReadDir(dir) // a new directory has none
 	for _, entry := range entries {
-		name := entry.Name()
-		if stale, _ := filepath.Match("agent-*.hcl", name); stale &&
-			!slices.ContainsFunc(files, func(file slurmimport.File) bool { return file.Name == name }) {
-			command.Warn(c.App.ErrWriter, filepath.Join(dir, name)+" is not from this import; remove it if it is outdated")
+		isAgents, _ := filepath.Match("agent-*.hcl", entry.Name())
+		isWritten := slices.ContainsFunc(files, func(file slurmimport.File) bool { return file.Name == entry.Name() })
+		if isAgents && !isWritten {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths
+}
+
+func removeFiles(paths []string) error {
+	for _, path := range paths {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 		}
 	}
 	return nil

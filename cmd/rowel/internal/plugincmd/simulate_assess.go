@@ -70,18 +70,27 @@ func ReplayAssessment(c *cli.Context, dir string) error {
 	}
 	report, page := comparison.New(r.in), filepath.Join(dir, sitedir.HTMLFile)
 	command.WarnAll(c.App.ErrWriter, report.Warnings())
-	if err := s.writePage(page, report); err != nil {
+	if err := s.writeOwnPage(page, report); err != nil {
 		return err
 	}
 	var data bytes.Buffer
 	if err := view.WriteJSON(&data, s.output(r.in, report)); err != nil {
 		return err
 	}
-	if err := command.ReplaceFile(filepath.Join(dir, sitedir.JSONFile), data.Bytes(), 0o644); err != nil {
+	if err := command.ReplaceFile(filepath.Join(dir, sitedir.JSONFile), data.Bytes(), sitedir.FileMode); err != nil {
 		return err
 	}
 	return command.Printf(c, s.output(r.in, report), "%s\nThe report is %s. To try a change, edit a copy of spec.hcl, and run:\n"+
 		"  rowel simulate --trace %s --against-spec COPY --report FILE.html\n", report.Text(), page, shellwords.Quote(dir))
+}
+
+// writeOwnPage writes the page in the assessment's directory.
+func (s *workload) writeOwnPage(path string, report *comparison.Report) error {
+	page, err := report.HTML(s.title)
+	if err != nil {
+		return err
+	}
+	return command.ReplaceFile(path, page, sitedir.FileMode)
 }
 
 // writeFindings replaces the reports of an earlier assessment by what is known before the replay, and prints that.
@@ -90,7 +99,7 @@ func (s *workload) writeFindings(c *cli.Context, findings *comparison.Report) er
 		return command.CannotWrite("the report", err)
 	}
 	page := filepath.Join(s.title, sitedir.HTMLFile)
-	if err := s.writePage(page, findings); err != nil || c.Bool("json") {
+	if err := s.writeOwnPage(page, findings); err != nil || c.Bool("json") {
 		return err
 	}
 	_, err := fmt.Fprintf(c.App.Writer, "%s%s has these findings already, while the jobs are replayed.\n", findings.Summary(), page)

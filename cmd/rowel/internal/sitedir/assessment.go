@@ -21,6 +21,9 @@ const (
 	RunsDir        = "runs" // finished runs, which may be removed
 )
 
+// FileMode is that of an assessment's files. They have other users' options, and the directory may be a public one.
+const FileMode = 0o600
+
 // AssessmentVersion is the format of AssessmentFile.
 const AssessmentVersion = 1
 

@@ -46,6 +46,14 @@ has rowel-assessment report.json '.comparison.users[] | select(.name == "bob") |
 has rowel-assessment report.json '[.comparison.assumptions[].text | select(contains("reservation"))] == []'
 exits 73 as ann rowel assess 2>/dev/null
 
+# An existing directory may be public, and --force leaves nothing of the earlier assessment.
+as ann mkdir -m 755 public
+as ann rowel assess --slurm-bin /usr/bin --since now-2days --output public --against fifo --runs 1 >/dev/null
+prints '' find work/public -type f -perm /077
+printf '# For the nodes gone\nagent { cpus = 64 }\n' >work/public/agent-gone.hcl
+as ann rowel assess --slurm-bin /usr/bin --since now-2days --output public --force --no-replay >/dev/null
+prints '' find work/public -name agent-gone.hcl -o -name 'report.html' -o -name report.json
+
 # The specification is the one that root imports, and the directory needs no Slurm.
 rowel import slurm --live --only files --slurm-bin /usr/bin >import.log
 deciding() { grep -Ev 'first_job_id|description|organization' "$1/spec.hcl"; }
