@@ -25,7 +25,7 @@ func repeatToAbsentCaller(t *testing.T) {
 	for _, exited := range []bool{false, true} {
 		way := &recordedWay{}
 		host := NewHost(way, hclog.NewNullLogger())
-		g := &guest{link: steplink.New(way, steplink.Reply(&wire.StepMessage{Caller: "c"})), started: true, left: 1}
+		g := &guest{link: steplink.New(way, steplink.Reply(&wire.StepMessage{Caller: "c"})), started: true, left: 1, nodeFails: &host.nodeFails}
 		host.guests["c"] = g
 		g.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: &wire.TaskEnd{ExitCode: 3}}})
 		host.Take(&wire.StepMessage{Caller: "c", Undelivered: "no step host is running", Final: exited})
