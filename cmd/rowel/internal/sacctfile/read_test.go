@@ -202,6 +202,8 @@ func TestNamesAndCommandsMayHaveSeparatorsAndLines(t *testing.T) {
 		{constraints: "x|y", name: "a|b|c", line: "sbatch -C x|y -J a|b|c job.sh"},
 		{name: "wrap", line: "sbatch --wrap echo a\necho b | tee c\n\nsleep 2", whole: true},
 		{name: "wrap", line: "sbatch --wrap echo a\necho b -p hidden"},
+		{name: "sh", line: "srun -n2 --mpi=none sh -c echo x | cat", whole: true},
+		{name: "sh", line: "srun -n2 env A=b sh -c echo x | cat || true", whole: true},
 	} {
 		for _, after := range []string{"", row("2", "", "next", "srun true")} {
 			records := recordsOf(t, header+row("1", c.constraints, c.name, c.line)+after)

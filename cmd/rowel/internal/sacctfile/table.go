@@ -124,7 +124,7 @@ func isPlausible(name, cell string) bool {
 	case "systemcpu", "usercpu", "totalcpu", "cputime", "suspended", "exitcode", "derivedexitcode", "gid", "wckeyid":
 		return isUnset(cell) || strings.Trim(cell, "0123456789:-. \r") == ""
 	case "alloctres", "reqtres":
-		return isUnset(cell) || strings.Contains(cell, "=")
+		return isUnset(cell) || (strings.Contains(cell, "=") && !strings.Contains(strings.TrimSpace(cell), " "))
 	}
 	return true
 }
