@@ -156,6 +156,10 @@ func TestOtherChangesBindAnExemptJob(t *testing.T) {
 		"new limit of a parent":      {below(withKey("guests", limits(wall))), below(withKey("guests", limits(wall+"\n"+cpus)))},
 		"new limit of its user":      {withKey("bob", limits(wall)), withKey("bob", limits(wall+"\nmax { cpus = 2 }"))},
 		"new limit of its partition": {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\ndeny { users = [\"bob\"] }")},
+		"its partition is closed":    {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\nstate = \"drain\"")},
+		"its partition is removed":   {withKey("old", `max_time = "30m"`), withoutBlock(intactSite, `partition "old"`)},
+		"its user is removed":        {withKey("guests", limits(wall)), withoutBlock(withKey("guests", limits(wall)), `user "bob"`)},
+		"its QOS is taken away":      {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#bob", `qos = ["normal"]`, 1)},
 		"its QOS is denied":          {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#old", `deny { qos = ["long"] }`, 1)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -169,6 +173,38 @@ func TestOtherChangesBindAnExemptJob(t *testing.T) {
 	r := compareSpecs(t, replayCase{spec: shorter, jobs: queueOfThree}, strings.Replace(shorter, "#old", `allow { qos = ["long"] }`, 1), "--runs=1")
 	if finished := r.All.Changed.Runs[0].Finished; finished != 3 {
 		t.Errorf("%d jobs finish in a partition that allows their QOS", finished)
+	}
+}
+
+// Job 1 is exempt from a time limit, which must change nothing else for it.
+func TestExemptJobSharesLimitsAndUsageWithTheOthers(t *testing.T) {
+	const site = "partition \"main\" { default = true }\nqos \"normal\" {\n%s\n}\naccount \"lab\" {\n%s\n}\naccount \"guests\" {}\n"
+	const wall, group = `per_job { wall = "30m" }`, "\ngroup { cpus = 4 }"
+	const members = "user \"ann\" {\naccount \"lab\" {}\n}\nuser \"bob\" {\naccount \"guests\" {}\n}\n"
+	const twoOfFour = "ann 0 100 -n4 -t60 -A lab -q normal\nann 1 10 -n4 -t1 -A lab -q normal"
+	for _, c := range []replayCase{
+		{name: "group limit of the QOS", spec: fmt.Sprintf(site, limits(wall+group), ""), jobs: twoOfFour, waits: "1:0 2:99"},
+		{name: "group limit of the account", spec: fmt.Sprintf(site, "", limits(wall+group)), jobs: twoOfFour, waits: "1:0 2:99"},
+		{
+			name: "fair share", spec: fmt.Sprintf(site, "", limits(wall)) + members + "priority { fair_share = 1000 }",
+			jobs:  "ann 0 1000 -n8 -t60 -A lab\nann 1 10 -n8 -t1 -A lab\nbob 2 10 -n8 -t1 -A guests",
+			waits: "1:0 2:1009 3:998",
+		},
+		{
+			name: "CPUs per node", spec: "partition \"main\" {\n default = true\n max_time = \"30m\"\n max_cpus_per_node = 2\n}",
+			jobs: "ann 0 100 -N2 -n4 -t60\nann 1 10 -n1 -t1", waits: "1:0 2:99",
+		},
+		{
+			name: "removed account below the root", jobs: "ann 0 100 -n4 -A gone\nann 1 10 -n4 -A lab", waits: "1:0 2:99",
+			spec: "partition \"main\" { default = true }\naccount \"root\" {\n" + limits(group) + "\n}\naccount \"lab\" { parent = \"root\" }",
+		},
+		{
+			name: "all memory by default", jobs: "ann 0 100 -n4 -t5\nann 1 10 -n4 -t60", waits: "1:0 2:99",
+			spec: "partition \"main\" {\n default = true\n nodes = \"n1\"\n max_time = \"30m\"\n}\njobs {\ndefault_memory { all = true }\n}",
+		},
+	} {
+		c.says = "1 job exempt"
+		t.Run(c.name, c.run)
 	}
 }
 
@@ -331,6 +367,12 @@ func TestAdmissionRuleJudgesOnlyWhatWasSeen(t *testing.T) {
 	got := fmt.Sprint(r.Acceptance.Accepted, r.Acceptance.AcceptedWhole, r.Acceptance.SeenWhole, refused, r.All.Simulated.NotStarted)
 	if diff := cmp.Diff("4 2 4 [3x1 6x1] 0", got); diff != "" {
 		t.Errorf("accepted, of those whole, seen whole, refusals, not started (-want +got):\n%s", diff)
+	}
+	c.jobs += "\n7|@0|0|cpu=1,mem=700M,node=1|sbatch never.sh"
+	c.jobs = strings.NewReplacer("SubmitLine", "SubmitLine|State", ".sh\n", ".sh|CD\n", "true", "true|CD", "never.sh", "never.sh|PENDING").Replace(c.jobs)
+	pending := c.write(t)
+	if same := comparisonOf(t, "simulate", "--trace", pending, "--against-spec", pending, "--runs=1"); same.ChangedAcceptance.RefusedUnseen > 0 {
+		t.Errorf("an unchanged rule gives the doubts %q", same.Doubts())
 	}
 	added := comparisonOf(t, "simulate", "--trace", dir, "--spec", dir+"/plain.hcl", "--against-spec", dir, "--runs=1")
 	if got := fatesOf(added.All.Changed); !strings.HasPrefix(got, "3 finished, 0 killed, 3 refused") {

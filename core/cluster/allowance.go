@@ -86,6 +86,9 @@ func (r *Rules) Draws(job *core.JobSpec, size *Demand, a *core.Allowance) int64 
 // Affords returns how many starts of this size the allowances leave room for, and the reason if there is none.
 func (r *Rules) Affords(job *core.JobSpec, size *Demand, allowances []*core.Allowance) (starts uint32, reason Verdict) {
 	starts = math.MaxUint32
+	if r.waivers[job.Partition].Allowances {
+		return starts, Verdict{}
+	}
 	for _, a := range allowances {
 		needs, left := r.ResourceSeconds(job, size, a.Resource), a.Left+a.Budget
 		if needs == 0 || a.Budget == waived || gotTypeByChance(job, a.Resource) ||

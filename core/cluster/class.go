@@ -66,6 +66,9 @@ type Class struct {
 
 // Class returns the rules for a key. It is computed on every call: see Classes.
 func (r *Rules) Class(key Key) *Class {
+	if waiver, found := r.waivers[key.Partition]; found {
+		return waiver.Limits.Class(key)
+	}
 	c := &Class{Partition: r.partitions[key.Partition], licenses: r.licenses}
 	c.Level = r.levelOf(c.Partition, key.QOS)
 	if c.Partition != nil {

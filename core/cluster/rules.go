@@ -36,6 +36,7 @@ type Rules struct {
 
 	reaches    map[string]func() *reach // by QOS; see Preempts
 	fairLayout func() *fairLayout
+	waivers    map[string]Waiver // by partition; see Waive
 
 	highest struct{ partition, qos uint32 }            // priorities
 	listed  struct{ partitions, accounts, qos string } // for messages

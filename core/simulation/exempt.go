@@ -19,19 +19,16 @@ type exemption uint8
 
 const (
 	fromAdmission exemption = 1 << iota // the admission rules
-	fromPartition                       // the limits and access lists of its partition
-	fromQOS                             // the limits of its QOS
-	fromAccount                         // the limits and budgets of its account and its user
+	fromLimits                          // the limits and access lists that keep exempt jobs from running; see bound
+	fromAllLimits                       // all that the baseline has, and the budgets
 	fromNodes                           // its partition's nodes, constraints, node lists, licenses and reservation
 	fromRules                           // the baseline's scheduling rules, and its deadline
 	fromTimeLimit                       // its time limit, which the scheduler still plans with
-
-	fromLimits = fromPartition | fromQOS | fromAccount
 )
 
 // exemptionLadder returns the exemptions to try, the smallest first.
 func exemptionLadder(hasAdmissionRules bool) (ladder []exemption) {
-	for _, e := range []exemption{0, fromQOS, fromPartition, fromPartition | fromQOS, fromAccount, fromLimits, fromLimits | fromNodes} {
+	for _, e := range []exemption{0, fromLimits, fromLimits | fromNodes} {
 		ladder = append(ladder, e)
 		if hasAdmissionRules {
 			ladder = append(ladder, e|fromAdmission)
@@ -60,7 +57,10 @@ type exemptions struct {
 	unfit   map[int]bool      // no exemption helps
 
 	twins  map[twinKey]bool // that the granted exemptions require
-	lifted map[bound]bool   // the kinds of limits that they lack
+	bounds map[bound]bool   // the baseline's kinds of limits
+	lifted map[bound]bool   // those of fromLimits
+
+	widenings int // by ExemptLost
 }
 
 // ran reports whether the record shows that a job of the request has started.
@@ -109,8 +109,9 @@ func newExemptions(w *Workload, baseline *Config, rules *cluster.Rules) *exempti
 	x := &exemptions{
 		baseline: rules, end: w.Start, usedNodes: nodesOfLostPartitions(w, baseline.Identities, rules),
 		granted: map[int]exemption{}, causes: map[int]string{}, unfit: map[int]bool{}, twins: map[twinKey]bool{},
-		objections: map[int]objection{}, lifted: boundsOf(rules.Spec()),
+		objections: map[int]objection{}, bounds: boundsOf(rules.Spec()),
 	}
+	x.lifted = x.bounds
 	for _, rule := range baseline.Gates {
 		x.rules = append(x.rules, rule.Manifest().Name)
 	}
@@ -189,17 +190,23 @@ func (x *exemptions) grant(position int, r *Request, e exemption) {
 // ExemptLost widens the exemptions for the jobs that a run of the baseline has not started, as under a budget that has
 // been lowered since. It reports whether there are any, in which case the earlier runs are void. It requires Exempt.
 func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
-	x, first := w.exemptions, 0
-	all := boundsOf(x.baseline.Spec()) // a replay does not tell which limit has kept a job back
+	x, lost := w.exemptions, w.lostRequests(runs)
+	lostAccounts := map[string]bool{}
+	for position := range lost {
+		lostAccounts[w.Requests[position].recordedKey(0).Account] = true
+	}
+	if len(lost) > 0 {
+		x.widenings++
+	}
 	for position := range w.Requests {
 		r, before := &w.Requests[position], x.granted[position]
-		lost := slices.ContainsFunc(runs, func(run *Replayed) bool { return run.losesJobOf(r, first) })
-		first += len(r.Jobs())
-		if !lost || x.unfit[position] {
+		// The jobs that have become exempt spend a budget too, so each further replay would lose others of their account.
+		isAtRisk := x.widenings > 1 && lostAccounts[r.recordedKey(0).Account] && r.ran() && !x.unfit[position]
+		if !lost[position] && !isAtRisk {
 			continue
 		}
-		wider := before | fromLimits | fromAdmission | fromRules
-		if wider == before {
+		wider := before | fromAllLimits | fromAdmission | fromRules // a replay does not tell which of them it was
+		if wider == before && lost[position] {
 			wider |= fromNodes
 		}
 		if x.causes[position] == "" {
@@ -209,10 +216,23 @@ func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
 			x.objections[position] = objection{refused: true} // a rule with a state may refuse only in a replay
 		}
 		x.grant(position, r, wider)
-		widened = widened || wider != before || len(x.lifted) < len(all)
-		x.lifted = all
+		widened = widened || wider != before
 	}
 	return widened
+}
+
+// lostRequests returns the positions of those that have a job which some run has not started, and which an exemption may help.
+func (w *Workload) lostRequests(runs []*Replayed) map[int]bool {
+	lost, first := map[int]bool{}, 0
+	for position := range w.Requests {
+		r := &w.Requests[position]
+		isLost := slices.ContainsFunc(runs, func(run *Replayed) bool { return run.losesJobOf(r, first) })
+		if isLost && !w.exemptions.unfit[position] {
+			lost[position] = true
+		}
+		first += len(r.Jobs())
+	}
+	return lost
 }
 
 // losesJobOf reports whether a measured job of a request has not started. first is the number of the request's first job.
@@ -249,7 +269,7 @@ func (w *Workload) Exemptions() (encoded []uint64) {
 	for _, position := range slices.Sorted(maps.Keys(w.exemptions.granted)) {
 		encoded = append(encoded, uint64(position)<<8|uint64(w.exemptions.granted[position]))
 	}
-	return append(encoded, uint64(len(w.exemptions.lifted))) // they are either the needed ones or all
+	return encoded
 }
 
 // dependencyKind returns the kind that a recorded dependency has in the replay. A job that ran had its dependencies met, so

@@ -7,16 +7,25 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// A twin keeps the limits of its original, so that a change of them also reaches the exempt jobs. It loses only a bound
-// that the baseline's original has too, and of a kind that keeps some exempt job from running.
+// An exempt job keeps most limits, so that a change of them reaches it too. It loses only a bound that the same
+// partition, QOS or account has in the baseline, and of a kind that keeps some exempt job from running.
 
 // bound is one kind of limit, such as the time limit per job of any QOS.
 type bound struct {
-	of    exemption // fromPartition, fromQOS or fromAccount
-	index int       // in partitionBounds or limitBounds
+	of    holder
+	index int // in partitionBounds or limitBounds
 }
+
+type holder uint8
+
+const (
+	ofPartition holder = iota
+	ofQOS
+	ofAccount // or a membership
+)
 
 // partitionBounds remove one limit each from a partition's twin.
 var partitionBounds = []func(*core.Partition){
@@ -66,7 +75,7 @@ func has[T any](value T, remove func(*T)) bool {
 }
 
 // lift removes from a twin the lifted bounds that its original has in the baseline.
-func lift[T any](twin *T, baseline T, bounds []func(*T), of exemption, lifted map[bound]bool) {
+func lift[T any](twin *T, baseline T, bounds []func(*T), of holder, lifted map[bound]bool) {
 	for index, remove := range bounds {
 		if lifted[bound{of: of, index: index}] && has(baseline, remove) {
 			remove(twin)
@@ -74,7 +83,7 @@ func lift[T any](twin *T, baseline T, bounds []func(*T), of exemption, lifted ma
 	}
 }
 
-func addBounds[T any](found map[bound]bool, value T, bounds []func(*T), of exemption) {
+func addBounds[T any](found map[bound]bool, value T, bounds []func(*T), of holder) {
 	for index, remove := range bounds {
 		if has(value, remove) {
 			found[bound{of: of, index: index}] = true
@@ -86,7 +95,7 @@ func addBounds[T any](found map[bound]bool, value T, bounds []func(*T), of exemp
 func boundsOf(spec *core.ClusterSpec) map[bound]bool {
 	found := map[bound]bool{}
 	for i := range spec.Partitions {
-		addBounds(found, withMaxMemory(spec, &spec.Partitions[i]), partitionBounds, fromPartition)
+		addBounds(found, withMaxMemory(spec, &spec.Partitions[i]), partitionBounds, ofPartition)
 	}
 	limits := map[core.Limits]bool{} // of the accounts and memberships, which are many and mostly equal
 	for _, account := range spec.Accounts {
@@ -98,10 +107,10 @@ func boundsOf(spec *core.ClusterSpec) map[bound]bool {
 		}
 	}
 	for l := range limits {
-		addBounds(found, l, limitBounds, fromAccount)
+		addBounds(found, l, limitBounds, ofAccount)
 	}
 	for _, qos := range spec.QOS {
-		addBounds(found, qos.Limits, limitBounds, fromQOS)
+		addBounds(found, qos.Limits, limitBounds, ofQOS)
 	}
 	return found
 }
@@ -115,13 +124,43 @@ func withMaxMemory(spec *core.ClusterSpec, p *core.Partition) (whole core.Partit
 	return whole
 }
 
-// narrow gives the twins back each kind of limit under which all exempt jobs still run.
+// withoutLimits returns a copy of a specification whose QOS, accounts and memberships lack the lifted bounds.
+func withoutLimits(spec core.ClusterSpec, baseline *cluster.Rules, lifted map[bound]bool, twins originals) *core.ClusterSpec {
+	cloneLists(&spec)
+	for i := range spec.QOS {
+		qos := &spec.QOS[i]
+		if today := qosOf(baseline.Spec(), qos.Name); today != nil {
+			qos.RequiresReservation = qos.RequiresReservation && !today.RequiresReservation
+			lift(&qos.Limits, today.Limits, limitBounds, ofQOS, lifted)
+		}
+	}
+	for i := range spec.Accounts {
+		account := &spec.Accounts[i]
+		if today := baseline.Account(account.Name); today != nil {
+			lift(&account.Limits, today.Limits, limitBounds, ofAccount, lifted)
+		}
+	}
+	for i := range spec.Users {
+		user := &spec.Users[i]
+		user.Accounts = slices.Clone(user.Accounts)
+		for j := range user.Accounts {
+			membership := &user.Accounts[j]
+			key := cluster.Key{User: user.Name, Account: membership.Account, Partition: twins.of(membership.Partition)}
+			if today := baseline.Membership(key); today != nil {
+				lift(&membership.Limits, today.Limits, limitBounds, ofAccount, lifted)
+			}
+		}
+	}
+	return &spec
+}
+
+// narrow gives the exempt jobs back each kind of limit under which all of them still run.
 func (x *exemptions) narrow(ctx context.Context, w *Workload, baseline Config) error {
 	needed := map[bound]bool{}
 	for b := range x.lifted {
 		others := maps.Clone(x.lifted)
 		delete(others, b)
-		hindered, err := x.hindersAny(ctx, w, baseline, others, b.of)
+		hindered, err := x.hindersAny(ctx, w, baseline, others)
 		if err != nil {
 			return err
 		}
@@ -129,17 +168,17 @@ func (x *exemptions) narrow(ctx context.Context, w *Workload, baseline Config) e
 			needed[b] = true
 		}
 	}
-	hindered, err := x.hindersAny(ctx, w, baseline, needed, fromLimits) // one limit may have hidden another
+	hindered, err := x.hindersAny(ctx, w, baseline, needed) // one limit may have hidden another
 	if err == nil && !hindered {
 		x.lifted = needed
 	}
 	return err
 }
 
-// hindersAny reports whether a job with one of some exemptions would not run if only the given bounds were lifted.
-func (x *exemptions) hindersAny(ctx context.Context, w *Workload, baseline Config, lifted map[bound]bool, of exemption) (bool, error) {
+// hindersAny reports whether an exempt job would not run if only the given bounds were lifted.
+func (x *exemptions) hindersAny(ctx context.Context, w *Workload, baseline Config, lifted map[bound]bool) (bool, error) {
 	positions := slices.Sorted(maps.Keys(x.granted))
-	positions = slices.DeleteFunc(positions, func(position int) bool { return x.granted[position]&of == 0 })
+	positions = slices.DeleteFunc(positions, func(position int) bool { return x.granted[position]&(fromLimits|fromNodes) != fromLimits })
 	if len(positions) == 0 {
 		return false, nil
 	}

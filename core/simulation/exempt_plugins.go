@@ -5,12 +5,11 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Rules and policies see an exempt job under its recorded names, not those of the twins. Otherwise a rule under
+// Rules and policies see an exempt job in its recorded partition, not in the twin. Otherwise a rule under
 // comparison would miss it.
 
 // originals maps the names of twins to those of their originals. A job of allNodesPartition has its own.
@@ -23,24 +22,29 @@ func (o originals) of(name string) string {
 	return name
 }
 
-// recordedKeyOf returns the names of a request's job, which may be those of twins, without them.
-func (s *simulation) recordedKeyOf(a *arrival, key cluster.Key) cluster.Key {
-	if key.Partition == allNodesPartition {
-		key.Partition = assigned(s.store.View().Rules(), a.request.recordedKey(0)).Partition
+// recordedPartition returns the partition of a request's job, or its original if it is a twin.
+func (s *simulation) recordedPartition(a *arrival, partition string) string {
+	if partition == allNodesPartition {
+		return assigned(s.store.View().Rules(), a.request.recordedKey(0)).Partition
 	}
-	key.Partition = s.originals.of(key.Partition)
-	key.QOS = s.originals.of(key.QOS)
-	key.Account = s.originals.of(key.Account)
-	return key
+	return s.twins.originals.of(partition)
 }
 
 // withoutTwins returns a scheduling rule's request with the recorded names.
 func (s *simulation) withoutTwins(request *abi.GateRequest) *abi.GateRequest {
-	if len(s.submitAs) == 0 {
+	if len(s.twins.submitAs) == 0 {
 		return request
 	}
 	shown := *request
 	shown.Jobs, shown.Running = s.gateJobsWithoutTwins(request.Jobs), s.gateJobsWithoutTwins(request.Running)
+	isTwin := func(partition string) bool {
+		_, found := s.twins.isWide[partition]
+		return found
+	}
+	shown.Nodes = slices.Clone(request.Nodes)
+	for i := range shown.Nodes {
+		shown.Nodes[i].Partitions = slices.DeleteFunc(slices.Clone(shown.Nodes[i].Partitions), isTwin)
+	}
 	return &shown
 }
 
@@ -49,8 +53,7 @@ func (s *simulation) gateJobsWithoutTwins(jobs []abi.GateJob) []abi.GateJob {
 	for i := range jobs {
 		job := &jobs[i]
 		if a := s.arrivalOf(core.JobID(job.ID)); a != nil && a.exemption != 0 {
-			key := s.recordedKeyOf(a, cluster.Key{Partition: job.Partition, QOS: job.QOS, Account: job.Account})
-			job.Partition, job.QOS, job.Account = key.Partition, key.QOS, key.Account
+			job.Partition = s.recordedPartition(a, job.Partition)
 		}
 	}
 	return jobs
@@ -120,10 +123,8 @@ func (s *simulation) applyAdmissionRules(ctx context.Context, a *arrival, job *c
 		}
 		excused = s.workload.exemptions.objections[a.position]
 	}
-	twins := cluster.KeyOf(&job.Spec)
-	recorded := s.recordedKeyOf(a, twins)
 	reviewed := *job
-	setNames(&reviewed.Spec, recorded)
+	reviewed.Spec.Partition = s.recordedPartition(a, job.Spec.Partition)
 	before := reviewed.Spec
 	notes, err := s.registry.Admit(ctx, job.Spec.User, &reviewed)
 	if err != nil {
@@ -136,7 +137,9 @@ func (s *simulation) applyAdmissionRules(ctx context.Context, a *arrival, job *c
 		}
 		a.objection.amended = append(a.objection.amended, reviewed.Spec)
 	}
-	restoreTwins(&reviewed.Spec, recorded, twins)
+	if reviewed.Spec.Partition == before.Partition {
+		reviewed.Spec.Partition = job.Spec.Partition
+	}
 	*job = reviewed
 	return notes, nil
 }
@@ -148,21 +151,4 @@ func (x *exemptions) admissionBinds(ctx context.Context, a *arrival, rules []*pl
 	}
 	own, err := identify(ctx, rules)
 	return !slices.Equal(own, x.admissions), err
-}
-
-func setNames(spec *core.JobSpec, key cluster.Key) {
-	spec.Partition, spec.QOS, spec.Account = key.Partition, key.QOS, key.Account
-}
-
-// restoreTwins gives a job its twins again, where the rules have kept the recorded name.
-func restoreTwins(spec *core.JobSpec, recorded, twins cluster.Key) {
-	if spec.Partition == recorded.Partition {
-		spec.Partition = twins.Partition
-	}
-	if spec.QOS == recorded.QOS {
-		spec.QOS = twins.QOS
-	}
-	if spec.Account == recorded.Account {
-		spec.Account = twins.Account
-	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
+// slurmRoot is the account that all others of an imported specification are below.
+const slurmRoot = "root"
+
 // specEditor adds to a copy of a specification.
 type specEditor struct {
 	spec   core.ClusterSpec
@@ -159,7 +162,11 @@ func (x *exemptions) restore(spec core.ClusterSpec) core.ClusterSpec {
 			continue
 		}
 		if x.baseline.Account(key.Account) == nil && len(e.spec.Accounts) > 0 && isValidName(key.Account) {
-			e.addAccount(core.Account{Name: key.Account})
+			restored := core.Account{Name: key.Account}
+			if e.hasAccount(slurmRoot) {
+				restored.Parent = slurmRoot
+			}
+			e.addAccount(restored)
 		}
 		if len(x.baseline.Spec().Users) > 0 && x.baseline.Membership(key) == nil {
 			e.addMembership(key)

@@ -10,24 +10,26 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// The state machine knows no exemptions. So an exempt job is submitted to a twin of its partition, QOS or account, which has
-// the same nodes, priority and preemption, and fewer limits. Each side makes its twins from its own specification.
+// A job cannot carry an exemption. So an exempt job is submitted to a twin of its partition, which has the same nodes,
+// priority and preemption, fewer limits, and a cluster.Waiver for those of QOS and accounts. Each side makes its twins
+// from its own specification.
 
-// twinKey is a submitted key, and which of its names are replaced.
+// twinKey is a submitted key, with the part of an exemption that selects its twin.
 type twinKey struct {
 	cluster.Key
 	exemption exemption
 }
 
 const (
-	twinSuffix = "-exempt"
+	twinSuffix     = "-exempt"
+	wideTwinSuffix = "-exempt-all" // with fromAllLimits
 
 	// allNodesPartition takes the jobs that are exempt from their nodes.
 	allNodesPartition = "all-nodes" + twinSuffix
 )
 
 func twinKeyOf(r *Request, offset int, e exemption) twinKey {
-	return twinKey{Key: r.recordedKey(offset), exemption: e & (fromLimits | fromNodes)}
+	return twinKey{Key: r.recordedKey(offset), exemption: e & (fromLimits | fromAllLimits | fromNodes)}
 }
 
 func (x *exemptions) requireTwins(r *Request, e exemption) {
@@ -38,14 +40,6 @@ func (x *exemptions) requireTwins(r *Request, e exemption) {
 	}
 }
 
-// twinName returns the name of a partition's, a QOS's or an account's twin.
-func twinName(name string) string {
-	if name == "" || !isValidName(name+twinSuffix) {
-		return "other" + twinSuffix
-	}
-	return name + twinSuffix
-}
-
 func compareTwinKeys(a, b twinKey) int {
 	return cmp.Or(
 		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.QOS, b.QOS), cmp.Compare(a.Account, b.Account),
@@ -53,52 +47,59 @@ func compareTwinKeys(a, b twinKey) int {
 	)
 }
 
-// twinEditor adds the twins to a specification.
-type twinEditor struct {
-	*specEditor
-	x         *exemptions
+// twins are those of one side.
+type twins struct {
+	submitAs  map[twinKey]cluster.Key
 	originals originals
+	isWide    map[string]bool // by the name of each twin
+
+	waived *cluster.Rules // the rules that have their waivers
 }
 
-// addTwins returns a specification with the twins, the key under which each exempt job is submitted, and the twins' names.
-func (x *exemptions) addTwins(spec core.ClusterSpec) (core.ClusterSpec, map[twinKey]cluster.Key, originals) {
-	e := &twinEditor{specEditor: newSpecEditor(spec), x: x, originals: originals{}}
-	submitAs := map[twinKey]cluster.Key{}
+// addTwins returns a specification with the twins.
+func (x *exemptions) addTwins(spec core.ClusterSpec) (core.ClusterSpec, twins) {
+	e := newSpecEditor(spec)
+	added := twins{submitAs: map[twinKey]cluster.Key{}, originals: originals{}, isWide: map[string]bool{}}
 	for _, twin := range slices.SortedFunc(maps.Keys(x.twins), compareTwinKeys) {
 		recorded := assigned(e.before, twin.Key)
-		key := recorded
+		key, isWide := recorded, twin.exemption&(fromAllLimits|fromNodes) != 0
+		if p := partitionOf(&e.spec, recorded.Partition); p == nil && partitionOf(x.baseline.Spec(), recorded.Partition) != nil {
+			continue // this side has removed the partition, and refuses its jobs
+		}
 		if twin.exemption&fromNodes != 0 {
 			key.Partition = e.addAllNodesPartition()
-		} else if twin.exemption&fromPartition != 0 {
-			key.Partition = e.addPartitionTwin(key.Partition)
+		} else {
+			key.Partition = twinName(recorded.Partition, isWide)
+			added.originals[key.Partition] = recorded.Partition
+			e.addPartitionTwin(recorded.Partition, key.Partition, x.baseline.Spec(), x.liftedIn(isWide))
 		}
-		if twin.exemption&fromQOS != 0 && len(e.spec.QOS) > 0 {
-			key.QOS = e.addQOSTwin(key.QOS)
-		}
-		if twin.exemption&fromAccount != 0 && len(e.spec.Accounts) > 0 {
-			key.Account = e.addAccountTwin(key.Account)
-			e.addMembershipTwin(recorded, key)
-		}
-		if twin.exemption&fromQOS != 0 {
-			e.allowQOS(key)
-		}
-		submitAs[twin] = key
+		e.copyMembership(recorded, key)
+		added.submitAs[twin], added.isWide[key.Partition] = key, isWide
 	}
-	e.extendAccessLists()
 	e.spec.Normalize()
-	return e.spec, submitAs, e.originals
+	return e.spec, added
 }
 
-// nameTwin returns the name of an original's twin, and notes it.
-func (e *twinEditor) nameTwin(of string) string {
-	name := twinName(of)
-	if _, known := e.originals[name]; !known {
-		e.originals[name] = of
+func twinName(partition string, isWide bool) string {
+	suffix := twinSuffix
+	if isWide {
+		suffix = wideTwinSuffix
 	}
-	return name
+	if !isValidName(partition + suffix) {
+		return "other" + suffix
+	}
+	return partition + suffix
 }
 
-func (e *twinEditor) addAllNodesPartition() string {
+// liftedIn returns the kinds of limits that a twin lacks.
+func (x *exemptions) liftedIn(isWide bool) map[bound]bool {
+	if isWide {
+		return x.bounds
+	}
+	return x.lifted
+}
+
+func (e *specEditor) addAllNodesPartition() string {
 	if partitionOf(&e.spec, allNodesPartition) == nil {
 		twin := core.Partition{Name: allNodesPartition}
 		twin.Jobs.DefaultMemory = core.MemoryRule{PerCPU: 1}
@@ -108,100 +109,57 @@ func (e *twinEditor) addAllNodesPartition() string {
 	return allNodesPartition
 }
 
-func (e *twinEditor) addPartitionTwin(of string) string {
-	name := e.nameTwin(of)
+func (e *specEditor) addPartitionTwin(of, name string, baseline *core.ClusterSpec, lifted map[bound]bool) {
 	if partitionOf(&e.spec, name) != nil {
-		return name
+		return
 	}
 	twin := withMaxMemory(&e.spec, partitionOf(&e.spec, of))
 	twin.Jobs.DefaultMemory = e.spec.JobRulesOf(&twin).DefaultMemory
 	twin.Name, twin.Default = name, false
-	twin.State, twin.Alternate = "", ""
 	twin.TimeLimit, twin.MemPerCPU = 0, 0
-	baseline := e.x.baseline.Spec()
-	lift(&twin, withMaxMemory(baseline, partitionOf(baseline, of)), partitionBounds, fromPartition, e.x.lifted)
-	if twin.Jobs.MaxMemory == (core.MemoryRule{}) { // it would inherit the cluster's
+	lift(&twin, withMaxMemory(baseline, partitionOf(baseline, of)), partitionBounds, ofPartition, lifted)
+	var none core.MemoryRule
+	if inherited := e.spec.Jobs.MaxMemory; twin.Jobs.MaxMemory == none && inherited != none {
 		twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
-		twin.Jobs.DefaultMemory = cmp.Or(twin.Jobs.DefaultMemory, core.MemoryRule{PerCPU: 1}) // otherwise the maximum is the default
+		if twin.Jobs.DefaultMemory == none || twin.Jobs.DefaultMemory.All { // the maximum would be the default
+			twin.Jobs.DefaultMemory = inherited
+		}
 	}
 	e.spec.Partitions = append(e.spec.Partitions, twin)
-	return name
 }
 
-func (e *twinEditor) addQOSTwin(of string) string {
-	name := e.nameTwin(of)
-	if qosOf(&e.spec, name) != nil {
-		return name
-	}
-	twin := *cmp.Or(qosOf(&e.spec, of), &core.QOS{})
-	baseline := cmp.Or(qosOf(e.x.baseline.Spec(), of), &core.QOS{})
-	twin.Name = name
-	twin.RequiresReservation = twin.RequiresReservation && !baseline.RequiresReservation
-	lift(&twin.Limits, baseline.Limits, limitBounds, fromQOS, e.x.lifted)
-	e.spec.QOS = append(e.spec.QOS, twin)
-	for i := range e.spec.QOS {
-		if q := &e.spec.QOS[i]; slices.Contains(q.Preempts, of) {
-			q.Preempts = append(slices.Clip(q.Preempts), name)
-		}
-	}
-	return name
-}
-
-// addAccountTwin also adds twins of the parents, whose limits would bind it.
-func (e *twinEditor) addAccountTwin(of string) string {
-	twin := core.Account{Name: e.nameTwin(of)}
-	original := e.before.Account(of)
-	if original != nil && !e.hasAccount(twin.Name) {
-		twin.Shares, twin.Limits = original.Shares, original.Limits
-		if baseline := e.x.baseline.Account(of); baseline != nil {
-			lift(&twin.Limits, baseline.Limits, limitBounds, fromAccount, e.x.lifted)
-		}
-		if original.Parent != "" && twinName(original.Parent) != twin.Name {
-			twin.Parent = e.addAccountTwin(original.Parent)
-		}
-	}
-	e.addAccount(twin)
-	return twin.Name
-}
-
-// addMembershipTwin makes a user a member of an account's twin, with the limits of the recorded membership.
-func (e *twinEditor) addMembershipTwin(recorded, key cluster.Key) {
-	if e.membership(key) != nil {
+// copyMembership gives a twin the membership that applies only in the recorded partition.
+func (e *specEditor) copyMembership(recorded, twin cluster.Key) {
+	original, present := e.before.Membership(recorded), e.membership(twin)
+	if original == nil || original.Partition == "" || (present != nil && present.Partition != "") {
 		return
 	}
-	e.addMembership(key)
-	twin, original := e.membership(key), e.before.Membership(recorded)
-	if twin == nil || original == nil {
-		return
-	}
-	twin.Limits = original.Limits
-	if baseline := e.x.baseline.Membership(recorded); baseline != nil {
-		lift(&twin.Limits, baseline.Limits, limitBounds, fromAccount, e.x.lifted)
-	}
+	copied, user := *original, &e.spec.Users[e.users[recorded.User]]
+	copied.Partition = twin.Partition
+	user.Accounts = append(user.Accounts, copied)
 }
 
-// extendAccessLists has the partitions allow and deny the twins of the accounts and QOS that they name.
-func (e *twinEditor) extendAccessLists() {
-	withTwins := func(names []string, exists func(string) bool) []string {
-		for _, name := range names {
-			if twin := name + twinSuffix; e.originals[twin] == name && exists(twin) {
-				names = append(slices.Clip(names), twin)
-			}
-		}
-		return names
+// waiveLimits gives the state's rules the waivers of the twins, unless they have them.
+func (s *simulation) waiveLimits() {
+	rules := s.store.View().Rules()
+	if len(s.twins.isWide) == 0 || rules == s.twins.waived {
+		return
 	}
-	hasQOS := func(name string) bool { return qosOf(&e.spec, name) != nil }
-	for i := range e.spec.Partitions {
-		for _, list := range []*core.Access{&e.spec.Partitions[i].Allow, &e.spec.Partitions[i].Deny} {
-			list.Accounts = withTwins(list.Accounts, e.hasAccount)
-			list.QOS = withTwins(list.QOS, hasQOS)
+	x, waivers := s.workload.exemptions, map[string]cluster.Waiver{}
+	byWidth := map[bool]*cluster.Rules{}
+	for name, isWide := range s.twins.isWide {
+		if byWidth[isWide] == nil {
+			byWidth[isWide] = cluster.New(withoutLimits(*rules.Spec(), x.baseline, x.liftedIn(isWide), s.twins.originals))
 		}
+		waivers[name] = cluster.Waiver{Original: s.twins.originals[name], Limits: byWidth[isWide], Allowances: isWide}
 	}
+	rules.Waive(waivers)
+	s.twins.waived = rules
 }
 
 // applyExemption changes a copy of a request's part, and its terms, as the request's exemption says.
 func (s *simulation) applyExemption(a *arrival, offset int, spec *core.JobSpec, terms *core.Terms) {
-	if key, replaced := s.submitAs[twinKeyOf(a.request, offset, a.exemption)]; replaced {
+	if key, replaced := s.twins.submitAs[twinKeyOf(a.request, offset, a.exemption)]; replaced {
 		spec.Partition, spec.QOS, spec.Account = key.Partition, key.QOS, key.Account
 		terms.Partitions = ""
 	}
@@ -215,15 +173,4 @@ func (s *simulation) applyExemption(a *arrival, offset int, spec *core.JobSpec, 
 		terms.TmpMiB, terms.CPUsPerNode = 0, 0
 		terms.Layout = core.CPULayout{}
 	}
-}
-
-// twinsBills returns the earlier usage of the accounts that have twins, as that of the twins.
-func (s *simulation) twinsBills() (bills []core.ImportedBill) {
-	for _, bill := range s.workload.Usage.Bills {
-		bill.Account += twinSuffix
-		if len(s.submitAs) > 0 && s.store.View().Rules().Account(bill.Account) != nil {
-			bills = append(bills, bill)
-		}
-	}
-	return bills
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -112,7 +111,7 @@ func newPolicies(config *Config) *policies {
 
 // Take implements scheduler.Policies.
 func (p *policies) Take(partition string) (scheduler.Policy, func()) {
-	return cmp.Or(p.own[partition], p.own[strings.TrimSuffix(partition, twinSuffix)], p.observed), func() {}
+	return cmp.Or(p.own[partition], p.own[p.originals.of(partition)], p.observed), func() {}
 }
 
 // Changed implements scheduler.Policies.

@@ -90,8 +90,8 @@ func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
 	}
 	s.workload.listRemovedNodes(&spec)
 	if x := s.workload.exemptions; x != nil {
-		spec, s.submitAs, s.originals = x.addTwins(x.restore(spec))
-		s.policies.originals = s.originals
+		spec, s.twins = x.addTwins(x.restore(spec))
+		s.policies.originals = s.twins.originals
 	}
 	s.addReservations(&spec)
 	return spec, s.config.Operations.addHighPartition(s, &spec)
@@ -153,7 +153,7 @@ func (s *simulation) addReservations(spec *core.ClusterSpec) {
 func (s *simulation) importUsage() error {
 	const batch = 500
 	var commands []core.ImportUsage
-	for bills := range slices.Chunk(slices.Concat(s.workload.Usage.Bills, s.twinsBills()), batch) {
+	for bills := range slices.Chunk(s.workload.Usage.Bills, batch) {
 		commands = append(commands, core.ImportUsage{Bills: bills})
 	}
 	needed := slices.DeleteFunc(slices.Clone(s.workload.Usage.Budgets), func(b core.ImportedBudget) bool { // an automation's state is small

@@ -30,8 +30,7 @@ type simulation struct {
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
 
-	submitAs  map[twinKey]cluster.Key // for the exempt requests
-	originals originals
+	twins twins // for the exempt requests
 
 	arrivals arrivals
 	backlog  backlog
@@ -233,6 +232,7 @@ func (s *simulation) apply(command core.Command) (core.Result, error) {
 		}
 	}
 	result, err := s.store.Apply(s.now, command)
+	s.waiveLimits()
 	if refused, ok := result.(error); ok {
 		return nil, refused
 	}

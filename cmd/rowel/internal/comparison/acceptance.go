@@ -48,7 +48,8 @@ func acceptanceOf(w *simulation.Workload, side *Side) Acceptance {
 		}
 		c := cause{message: cmp.Or(inRuns, side.Refusals[i], r.Unsupported), replayed: inRuns == "" && !byRule}
 		a.count(r.Submitted != nil || r.RefusedScript, c.message == "")
-		if byRule && r.Submitted == nil {
+		isMeasured := slices.ContainsFunc(r.Jobs(), func(run simulation.Execution) bool { return !run.Background })
+		if byRule && isMeasured && r.Submitted == nil {
 			a.RefusedUnseen++
 		}
 		if c.message == "" {

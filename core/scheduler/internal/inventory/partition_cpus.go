@@ -20,7 +20,7 @@ func (t *Table) CPUsLeft(p *core.Partition) []uint32 {
 		left[row] = p.MaxCPUsPerNode
 	}
 	for job := range t.source.Allocated() {
-		if job.Spec.Partition != p.Name {
+		if !t.source.Rules().CountTogether(job.Spec.Partition, p.Name) {
 			continue
 		}
 		for _, placement := range job.Placements {

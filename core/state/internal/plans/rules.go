@@ -99,7 +99,7 @@ func (ap *Applier) exceedsPartitionCPUs(job *core.Job, start core.Start) error {
 	for _, placement := range ap.placements(job.Spec, start) {
 		used := placement.CPUs
 		for other := range ap.Tables.Jobs.On(placement.Node) {
-			if other.Spec.Partition == p.Name {
+			if ap.Rules.CountTogether(other.Spec.Partition, p.Name) {
 				used += other.ShareOf(placement.Node).CPUs
 			}
 		}
