@@ -113,7 +113,10 @@ func (o *operations) activate(p core.Plugin) (core.Activation, error) {
 
 // react steps each automation once, and lets the nodes do what follows.
 func (o *operations) react(ctx context.Context) error {
-	if err := cmp.Or(o.boot(), o.judgeAgain()); err != nil {
+	if err := o.boot(); err != nil {
+		return err
+	}
+	if err := o.judgeAgain(); err != nil {
 		return err
 	}
 	for i := range o.runners {

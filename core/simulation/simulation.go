@@ -145,7 +145,10 @@ func (s *simulation) nextEvent() time.Duration {
 func (s *simulation) advance(ctx context.Context, to time.Duration) error {
 	s.now = s.epoch.Add(to)
 	s.timers.advance(to)
-	if err := cmp.Or(s.endComponents(to), s.end(to)); err != nil {
+	if err := s.endComponents(to); err != nil {
+		return err
+	}
+	if err := s.end(to); err != nil {
 		return err
 	}
 	if err := s.submitBacklog(ctx); err != nil {

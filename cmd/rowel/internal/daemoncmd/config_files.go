@@ -1,7 +1,6 @@
 package daemoncmd
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -25,11 +24,10 @@ func asUnitUser(role string, check func() error) error {
 		return check()
 	}
 	groups, err := client.PatientAccounts().GroupIDs(account.UID)
-	var ids []int
-	for _, id := range append([]uint32{account.UID, account.GID}, groups...) {
-		ids = append(ids, int(id))
+	if err == nil {
+		err = assumeIDs(account.UID, account.GID, groups)
 	}
-	if err := cmp.Or(err, syscall.Setgroups(ids[2:]), syscall.Setegid(ids[1]), syscall.Seteuid(ids[0])); err != nil {
+	if err != nil {
 		return fmt.Errorf("switch to user %s: %w", account.Name, err)
 	}
 	defer func() { _ = syscall.Seteuid(0) }() // the process only prints and exits, so it needs no groups
@@ -37,6 +35,21 @@ func asUnitUser(role string, check func() error) error {
 		return errors.Join(err, fmt.Errorf("these files were read as %s, the user of the packaged unit", account.Name))
 	}
 	return nil
+}
+
+// assumeIDs sets the effective IDs of the process. The user comes last, because only root can set the groups.
+func assumeIDs(uid, gid uint32, groups []uint32) error {
+	var ids []int
+	for _, id := range groups {
+		ids = append(ids, int(id))
+	}
+	if err := syscall.Setgroups(ids); err != nil {
+		return err
+	}
+	if err := syscall.Setegid(int(gid)); err != nil {
+		return err
+	}
+	return syscall.Seteuid(int(uid))
 }
 
 // accessWarnings names the files that a daemon needs only after its start, or the configuration itself, if it cannot open them.

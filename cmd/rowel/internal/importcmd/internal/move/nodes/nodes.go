@@ -161,9 +161,12 @@ func Import(ctx context.Context, run *move.Run) error {
 			run.Report(item)
 		}
 	}
+	if err := memory.Store(ctx, imported); err != nil {
+		return err
+	}
 	undirected := *run // the part queue has yet to find the exceptions
 	undirected.Direction = move.Nowhere
-	return cmp.Or(memory.Store(ctx, imported), HandOver(ctx, &undirected))
+	return HandOver(ctx, &undirected)
 }
 
 // importDrain sets a node down only once it is known to run none of Rowel's jobs, which that would end.

@@ -102,7 +102,10 @@ func (p *pass) awaitRowel(ctx context.Context) error {
 			}
 		}
 	}
-	return cmp.Or(p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs), p.reportJobs(ctx))
+	if err := p.updateSlurm(ctx, jobs); err != nil {
+		return err
+	}
+	return p.reportJobs(ctx)
 }
 
 func indicesOf(job *core.Job) []uint32 {

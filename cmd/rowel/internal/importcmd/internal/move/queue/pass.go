@@ -6,7 +6,6 @@
 package queue
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -67,12 +66,23 @@ func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, con
 		err = p.cancelInRowel(ctx, jobs)
 	}
 	if err == nil && run.Writes {
-		err = cmp.Or(p.cancelInSlurm(ctx), p.cancelCopies(ctx, jobs), p.reserveLicenses(ctx, jobs))
+		err = p.cancelInSlurm(ctx)
+	}
+	if err == nil && run.Writes {
+		err = p.updateSlurm(ctx, jobs)
 	}
 	if err != nil {
 		return err
 	}
 	return do(p, ctx)
+}
+
+// updateSlurm brings Slurm's copies and reserved licenses in line with Rowel's jobs.
+func (p *pass) updateSlurm(ctx context.Context, jobs []*core.Job) error {
+	if err := p.cancelCopies(ctx, jobs); err != nil {
+		return err
+	}
+	return p.reserveLicenses(ctx, jobs)
 }
 
 // ownJobs lists Rowel's jobs, without those that it shows for Slurm.

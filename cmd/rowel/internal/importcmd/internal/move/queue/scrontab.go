@@ -43,7 +43,10 @@ func (p *pass) moveTablesAndQueue(ctx context.Context) error {
 		}
 	}
 	p.records = slices.DeleteFunc(p.records, isEntry)
-	return cmp.Or(memory.Store(ctx, moving), p.moveQueue(ctx))
+	if err := memory.Store(ctx, moving); err != nil {
+		return err
+	}
+	return p.moveQueue(ctx)
 }
 
 // moveTable comments a table out in Slurm, and installs it in Rowel once none of its jobs runs there.
@@ -63,7 +66,10 @@ func (p *pass) moveTable(ctx context.Context, table scrontab.Table, jobs []core.
 		return err
 	}
 	disabled := movedPrefix + strings.Join(slices.Collect(strings.Lines(text)), movedPrefix)
-	if err := cmp.Or(p.run(ctx, disabled, io.Discard, "scrontab", "-u", table.User, "-"), p.refresh(ctx)); err != nil {
+	if err := p.run(ctx, disabled, io.Discard, "scrontab", "-u", table.User, "-"); err != nil {
+		return err
+	}
+	if err := p.refresh(ctx); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(p.records, func(r *record) bool { return slices.Contains(jobs, r.raw()) && !jobState(r.get("State")).Terminal() }) {
