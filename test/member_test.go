@@ -134,10 +134,13 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 		other = followers[1]
 	}
 	gone.kill()
-	eventually(t, hangTimeout, "the leader warns of who is silent", func() bool {
-		stdout, _, _ := cli(t, c, "", "status", "--address", c.leader().api)
-		return strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has been unreachable for") && strings.Contains(stdout, "one more failure stops the cluster")
-	})
+	for _, r := range []*replica{c.leader(), other} {
+		eventually(t, hangTimeout, r.name+" warns of who is silent", func() bool {
+			stdout, _, _ := cli(t, c, "", "status", "--address", r.api)
+			namesIt := strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has been unreachable for")
+			return namesIt && strings.Contains(stdout, "one more failure stops the cluster")
+		})
+	}
 	if said := c.member(1, "remove", other.name); !strings.Contains(said, gone.name+" is unreachable") {
 		t.Errorf("removing a controller that quorum needs is refused with %q", said)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"regexp"
 	"strings"
 	"time"
 
@@ -81,7 +82,7 @@ func Status() *cli.Command {
 		Category: command.CategoryCluster,
 		Usage:    "show the status of a controller and its cluster",
 		Description: command.Manual(`Shows the responding controller's role, log position and members, the counts of jobs and nodes, the next
-expiry of an agent certificate, and warnings. Only the leader reports the policy.`,
+expiry of an agent certificate, and warnings. A follower adds the leader's warnings. Only the leader reports the policy.`,
 			`rowel status
 			rowel status --address ctl-2.example.org:6817 --json`,
 			"0 the controller answered, ready or not", command.ExitUsage, command.ExitUnavailable),
@@ -92,6 +93,7 @@ expiry of an agent certificate, and warnings. Only the leader reports the policy
 			if err != nil {
 				return err
 			}
+			status.Warnings = append(status.Warnings, leadersWarnings(c.Context, client, status)...)
 			output := toStatusOutput(status)
 			if status.GetReady() == "ok" {
 				output.Mode = modeOf(c.Context, client)
@@ -99,6 +101,34 @@ expiry of an agent certificate, and warnings. Only the leader reports the policy
 			return command.Printf(c, output, "%s", statusText(output))
 		}),
 	}
+}
+
+// leaderTimeout keeps status from waiting long for a leader that hangs. The follower's own status is needed most then.
+const leaderTimeout = 2 * time.Second
+
+// leadersWarnings returns those that a follower's status lacks. Only the leader knows of the quorum, the archive and most plugins.
+func leadersWarnings(ctx context.Context, client *api.Client, own *wire.StatusResponse) (warnings []string) {
+	name := own.GetLeader()
+	if name == "" || name == own.GetName() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	leader, err := client.Statistics(ctx)
+	if err != nil {
+		return []string{fmt.Sprintf("the leader %s has not sent its warnings: %v; run rowel status there", name, err)}
+	}
+	durations := regexp.MustCompile(`\b([\d.]+(ms|[hms]))+\b`) // of one problem, each controller has its own
+	known := map[string]bool{}
+	for _, warning := range own.GetWarnings() {
+		known[durations.ReplaceAllString(warning, "")] = true
+	}
+	for _, warning := range leader.GetWarnings() {
+		if !known[durations.ReplaceAllString(warning, "")] {
+			warnings = append(warnings, "leader "+leader.GetName()+": "+warning)
+		}
+	}
+	return warnings
 }
 
 // modeTimeout keeps status from hanging on a controller that fails after its first answer.
