@@ -9,17 +9,45 @@ import (
 	"strings"
 	"time"
 
+	"connectrpc.com/connect"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // getSetup tells an enrolled machine how to configure itself. The settings name programs that run as root, so they come from
 // the controller's own files and not from the state.
 func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (*wire.GetSetupResponse, error) {
-	return bounded.Call(ctx, &s.server.joinFiles, func() (*wire.GetSetupResponse, error) { return s.readSetup(ctx) })
+	answer, err := bounded.Call(ctx, &s.server.joinFiles, func() (*wire.GetSetupResponse, error) { return s.readSetup(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	answer.Connected = s.isCallerConnected(ctx)
+	return answer, nil
+}
+
+// isCallerConnected reports whether the leader has a stream of the caller's agent. The state marks a node down only a
+// minute after that has ended.
+func (s setupService) isCallerConnected(ctx context.Context) bool {
+	node := s.server.config.View().Node(callerOf(ctx).Certificate.Name)
+	if node == nil || node.Agent == "" || node.Down {
+		return false
+	}
+	leader, err := leaderConn(s.server, nil)
+	if err != nil {
+		return false
+	}
+	if leader == nil {
+		return s.server.connected(node)
+	}
+	ctx, release := s.server.whileLeading(ctx)
+	defer release()
+	request := connect.NewRequest(&wire.ListRunningRequest{Names: []string{node.Name}}) // as this controller: an agent may not
+	running, err := clientOf[wireconnect.SetupServiceClient](leader).ListRunning(ctx, request)
+	return err == nil && len(running.Msg.GetAgents()) > 0
 }
 
 func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, error) {
@@ -27,8 +55,6 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 	answer := &wire.GetSetupResponse{Time: wire.FromTime(time.Now()), Uids: ordinaryUsers(), Files: map[string][]byte{}}
 	answer.ApiAddresses, answer.RaftAddresses = s.server.memberAddresses()
 	answer.LoginNode = view.Rules().TrustOf(id.agent) != cluster.ComputeNode
-	node := view.Node(id.Certificate.Name)
-	answer.Connected = node != nil && node.Agent != "" && !node.Down
 	if fleet.JoinDir == "" || (id.agent == "" && !id.controller) {
 		return answer, nil
 	}

@@ -175,6 +175,19 @@ func NewKey() (crypto.Signer, []byte, error) {
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
+// RequestFor returns a certificate signing request in DER for a private key of NewKey.
+func RequestFor(key []byte) ([]byte, error) {
+	block, _ := pem.Decode(key)
+	if block == nil {
+		return nil, core.Errorf(core.Invalid, "the private key is not in PEM")
+	}
+	signer, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "read the private key: %w", err)
+	}
+	return x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
+}
+
 // NewRequest makes a private key in PEM and a certificate signing request for it in DER.
 func NewRequest() (key, request []byte, err error) {
 	signer, key, err := NewKey()

@@ -166,7 +166,7 @@ type GetSetupResponse struct {
 	Files         map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // in its join_dir, by name; an agent gets only agent-*.hcl, a controller also the recovery key's public half
 	CaKey         []byte                 `protobuf:"bytes,6,opt,name=ca_key,json=caKey,proto3" json:"ca_key,omitempty"`                                                              // PEM; only for a controller, and only with join_dir
 	LoginNode     bool                   `protobuf:"varint,7,opt,name=login_node,json=loginNode,proto3" json:"login_node,omitempty"`                                                 // the caller is in rights.login_nodes or rights.admin_nodes
-	Connected     bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                  // the caller's agent is registered, and not down
+	Connected     bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                  // the leader has a stream of the caller's agent
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

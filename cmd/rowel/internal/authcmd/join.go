@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -85,7 +86,11 @@ func runJoin(c *cli.Context) error {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
 	host, _ := os.Hostname() // without one, the controller asks for --name
-	key, enrolled, err := cluster.Enrol(c.Context, &wire.EnrolRequest{Secret: token, Name: c.String("name"), DefaultName: host})
+	_, key, err := pki.NewKey()
+	if err != nil {
+		return err
+	}
+	enrolled, err := cluster.Enrol(c.Context, &wire.EnrolRequest{Secret: token, Name: c.String("name"), DefaultName: host}, key)
 	if err != nil {
 		return err
 	}

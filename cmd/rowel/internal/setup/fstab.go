@@ -43,7 +43,7 @@ func isNetworkType(kind string) bool {
 }
 
 // requiresMount reports whether a unit cannot start unless a directory is mounted.
-func requiresMount(u unitProperties, dir string) bool {
+func requiresMount(u UnitProperties, dir string) bool {
 	isWithin := func(required string) bool { return required == dir || strings.HasPrefix(required, dir+"/") }
 	requiredUnits := slices.Concat(u.list("Requires"), u.list("Requisite"), u.list("BindsTo"))
 	return slices.ContainsFunc(u.list("RequiresMountsFor"), isWithin) ||

@@ -80,7 +80,7 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 		}
 	}
 	var s settings
-	if dir := cmp.Or(m.config.JoinDir, joinDir); p.From != "" {
+	if dir := m.joinDir(); p.From != "" {
 		s, err = p.readImport()
 	} else if exists(dir) {
 		s, err = readSettings(dir)
@@ -177,7 +177,10 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 		return core.Errorf(core.Conflict, "the cluster's machines use port %s: give --port %[1]s, or edit api.listen", portOf(m.config.ListenAPI()))
 	}
 	own := cmp.Or(m.config.API.Advertise, net.JoinHostPort(cmp.Or(m.Advertise, host), port))
-	if err := cmp.Or(m.store(s), m.configure(s, []string{own}, port)); err != nil {
+	if err := m.store(s); err != nil {
+		return err
+	}
+	if err := m.configure(s, []string{own}, port); err != nil {
 		return err
 	}
 	if err := start(); err != nil {

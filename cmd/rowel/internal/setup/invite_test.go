@@ -34,17 +34,18 @@ func TestAnotherServerIsNoController(t *testing.T) {
 }
 
 func TestResetMovesFilesAndDeletesNone(t *testing.T) {
+	m := &Machine{Host: &Host{Disk: localDisk{}}}
 	dir := t.TempDir()
 	for _, name := range []string{"first", "second"} {
 		if err := os.WriteFile(filepath.Join(dir, "raft"), []byte(name), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if former, err := moveAway(dir, name, nil); err != nil || former != filepath.Join(dir, "former", name) {
+		if former, err := m.moveAway(dir, name, nil); err != nil || former != filepath.Join(dir, "former", name) {
 			t.Fatal(former, err)
 		}
 	}
 	kept, _ := filepath.Glob(dir + "/former/*/raft")
-	if former, err := moveAway(dir, "third", []string{"raft"}); former != "" || err != nil || len(kept) != 2 {
+	if former, err := m.moveAway(dir, "third", []string{"raft"}); former != "" || err != nil || len(kept) != 2 {
 		t.Errorf("got %q, %v, and %v are kept", former, err, kept)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -37,22 +38,21 @@ func (c Cluster) dial(secure *tls.Config) (*client.Client, error) {
 	return client.New(c.Addresses, client.WithTLS(secure), client.WithRetryTimeout(c.RetryTimeout))
 }
 
-// Enrol exchanges the request's token for the certificate of a new key.
-func (c Cluster) Enrol(ctx context.Context, q *wire.EnrolRequest) (key []byte, _ *wire.EnrolResponse, _ error) {
+// Enrol exchanges the request's token for the certificate of a key in PEM.
+func (c Cluster) Enrol(ctx context.Context, q *wire.EnrolRequest, key []byte) (*wire.EnrolResponse, error) {
 	pin, err := client.TokenPin(q.GetSecret())
-	if err == nil {
-		key, q.Request, err = pki.NewRequest()
-	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
+	}
+	if q.Request, err = pki.RequestFor(key); err != nil {
+		return nil, err
 	}
 	to, err := c.dial((&pki.Trust{Pin: pin}).Client(nil))
 	if err != nil {
-		return nil, nil, command.UsageErrorf("join: %w", err)
+		return nil, command.UsageErrorf("join: %w", err)
 	}
 	defer to.Close()
-	enrolled, err := to.EnrolAs(ctx, q)
-	return key, enrolled, err
+	return to.EnrolAs(ctx, q)
 }
 
 // Controllers counts those of a cluster.
@@ -78,6 +78,9 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 		}
 		setup, err = m.ask(ctx)
 	}
+	if err == nil && exists(m.nextKeyFile()) { // the cluster has accepted the certificate
+		err = m.Disk.Remove(m.nextKeyFile())
+	}
 	if err == nil {
 		err = m.check(ctx, setup)
 	}
@@ -85,6 +88,7 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 		err = m.joinControllers(setup)
 	}
 	if err == nil {
+		m.replaceLostControllers(ctx, setup.GetApiAddresses())
 		err = m.configure(setup.GetFiles(), setup.GetApiAddresses(), portOf(cmp.Or(m.config.API.Listen, cmp.Or(setup.GetApiAddresses()...))))
 	}
 	if err == nil {
@@ -105,6 +109,17 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 	}
 	addresses := setup.GetApiAddresses()
 	return Controllers{All: len(setup.GetRaftAddresses()), Reachable: len(addresses) - len(closedPorts(ctx, addresses))}, nil
+}
+
+// replaceLostControllers drafts new addresses for the agent if it can reach none of its own, as after a controller has
+// been renumbered. It keeps any others, which may be those of a second network.
+func (m *Machine) replaceLostControllers(ctx context.Context, advertised []string) {
+	own := m.config.Agent.Controllers
+	usesSocket := slices.ContainsFunc(own, func(address string) bool { return strings.HasPrefix(address, config.SocketPrefix) })
+	if !m.config.TLS.Enabled() || usesSocket || len(closedPorts(ctx, own)) < len(own) {
+		return
+	}
+	m.draft.set("agent", "controllers", advertised, true)
 }
 
 // ask calls a controller with the machine's certificate.
@@ -129,7 +144,7 @@ func withClock(err error) error {
 func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error {
 	secret, err := token()
 	pin, invalid := client.TokenPin(secret)
-	if err := cmp.Or(err, invalid, publicDir(filepath.Dir(m.Files.Key))); err != nil {
+	if err := cmp.Or(err, invalid); err != nil {
 		return err
 	}
 	text, _ := os.ReadFile(m.Files.CA)
@@ -142,11 +157,18 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 	if m.has(Controller) || m.hasData {
 		q.Role = string(pki.Controller)
 	}
+	key, err := m.nextKey()
+	if err != nil {
+		return err
+	}
 	for _, q.Name = range m.names {
-		key, enrolled, refusal := m.cluster.Enrol(ctx, q)
+		enrolled, refusal := m.cluster.Enrol(ctx, q, key)
 		switch code := core.MessageOf(refusal).Code(); {
 		case refusal == nil:
-			return cmp.Or(m.write(m.Files.CA, enrolled.GetAuthorities(), 0o644), m.writeKeyPair(m.Files.Cert, m.Files.Key, enrolled.GetCertificate(), key))
+			if err := m.write(m.Files.CA, enrolled.GetAuthorities(), 0o644); err != nil {
+				return err
+			}
+			return m.writeKeyPair(m.Files.Cert, m.Files.Key, enrolled.GetCertificate(), key)
 		case code == "": // not a controller's answer
 			return withClock(refusal)
 		case code != "join_token_scope":
@@ -155,6 +177,24 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 		err = fmt.Errorf("%w\nuse the command that \"rowel init\" printed for this machine, or give --name", refusal)
 	}
 	return err
+}
+
+func (m *Machine) nextKeyFile() string { return m.Files.Key + ".next" }
+
+// nextKey returns the key to enrol with. It is saved first, because a token for several nodes accepts a repetition
+// only with the same key.
+func (m *Machine) nextKey() ([]byte, error) {
+	if key, err := os.ReadFile(m.nextKeyFile()); err == nil {
+		return key, nil
+	}
+	_, key, err := pki.NewKey()
+	if err != nil {
+		return nil, err
+	}
+	if err := m.publicDir(filepath.Dir(m.nextKeyFile())); err != nil {
+		return nil, err
+	}
+	return key, m.Disk.Replace(m.nextKeyFile(), key, 0o600, command.Creator)
 }
 
 // check compares the machine with the cluster before anything starts.

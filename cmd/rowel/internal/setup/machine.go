@@ -15,17 +15,17 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
+// In the directory of the configuration.
 const (
-	configFile = "/etc/rowel/config.hcl"
-	tlsDir     = "/etc/rowel/tls/"
-	joinDir    = "/etc/rowel/join"
-	mergedDir  = "/etc/rowel/imported" // the imported files that configFile has last received, by role
+	configName = "config.hcl"
+	tlsName    = "tls"
+	joinName   = "join"
+	mergedName = "imported" // the imported files that the configuration has last received, by role
 )
 
 // The roles of a machine.
@@ -35,8 +35,10 @@ const (
 	Login      = "login"
 )
 
-// Machine is this machine while it is set up. The caller sets the first four fields.
+// Machine is this machine while it is set up. The caller sets the first five fields.
 type Machine struct {
+	*Host // nil: ThisHost
+
 	Roles     []string
 	Name      string // empty: the configured name or the host name, with or without its domain
 	Advertise string // the host by which others reach a controller; empty: unchanged
@@ -55,39 +57,37 @@ type Machine struct {
 	names   []string // that it may have
 	hasData bool     // a controller has run here
 	founded bool     // this run has started a cluster
-	owner   int      // the UID of the controller's unit
 	unread  bool     // running daemons have not read the new certificate
 }
 
 func (m *Machine) has(role string) bool { return slices.Contains(m.Roles, role) }
 
-func (m *Machine) caKeyFile() string { return cmp.Or(m.config.TLS.CAKey, tlsDir+"ca.key") }
+func (m *Machine) caKeyFile() string { return cmp.Or(m.config.TLS.CAKey, m.etc(tlsName, "ca.key")) }
+
+func (m *Machine) joinDir() string { return cmp.Or(m.config.JoinDir, m.etc(joinName)) }
 
 // open reads the present state, and changes nothing.
-func (m *Machine) open() error {
+func (m *Machine) open() (err error) {
 	if m.Advertise != "" && core.ValidateNodeName(m.Advertise) != nil && net.ParseIP(m.Advertise) == nil {
 		return command.UsageErrorf("invalid --advertise %.80q: give a host name or an IP address, without a port", m.Advertise)
 	}
-	if os.Geteuid() != 0 {
-		return core.Errorf(core.Denied, "permission denied: run this command as root")
+	if m.Host == nil {
+		if m.Host, err = ThisHost(); err != nil {
+			return err
+		}
 	}
-	account, err := client.PatientAccounts().User("rowel")
-	if err != nil || !exists("/run/systemd/system") {
-		return core.Errorf(core.Conflict, "this command requires systemd and the rowel package: see docs/deployment.md")
-	}
-	m.owner = int(account.UID)
-	text, err := inputfile.ReadSmall(configFile)
+	text, err := inputfile.ReadSmall(m.etc(configName))
 	if errors.Is(err, os.ErrNotExist) {
 		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\nbootstrap { strict = true }\n"), nil
 	}
 	if err == nil {
-		m.draft, m.config, err = parseDraft(configFile, text)
+		m.draft, m.config, err = parseDraft(m.etc(configName), text)
 	}
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadConfig, Err: err}
 	}
 	c := m.config
-	m.Files = pki.Files{CA: cmp.Or(c.TLS.CA, tlsDir+"ca.pem"), Cert: cmp.Or(c.TLS.Cert, tlsDir+"own.pem"), Key: cmp.Or(c.TLS.Key, tlsDir+"own.key")}
+	m.Files = pki.Files{CA: cmp.Or(c.TLS.CA, m.etc(tlsName, "ca.pem")), Cert: cmp.Or(c.TLS.Cert, m.etc(tlsName, "own.pem")), Key: cmp.Or(c.TLS.Key, m.etc(tlsName, "own.key"))}
 	m.hasData = exists(filepath.Join(c.DataDir, "raft"))
 	switch short, _, _ := strings.Cut(c.Name, "."); {
 	case m.hasData && cmp.Or(m.Name, c.Name) != c.Name:
@@ -119,17 +119,25 @@ func (m *Machine) credentials() (c *pki.Credentials, err error) {
 
 // write replaces a file unless it has these contents. A controller's user gets the private ones.
 func (m *Machine) write(path string, contents []byte, mode os.FileMode) error {
-	if err := publicDir(filepath.Dir(path)); err != nil {
+	owner := command.Creator
+	if mode&0o004 == 0 && (m.has(Controller) || m.hasData) {
+		owner.UID = m.Owner
+	}
+	return m.writeAs(owner, path, contents, mode)
+}
+
+// writeAs is write with a given owner, which the file has from its first moment.
+func (m *Machine) writeAs(owner command.Owner, path string, contents []byte, mode os.FileMode) error {
+	if err := m.publicDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	if present, err := os.ReadFile(path); err != nil || !bytes.Equal(present, contents) {
+	present, err := os.ReadFile(path)
+	switch {
+	case err != nil || !bytes.Equal(present, contents):
 		m.Changed = true
-		if err := command.ReplaceFile(path, contents, mode); err != nil {
-			return err
-		}
-	}
-	if mode&0o004 == 0 && (m.has(Controller) || m.hasData) {
-		return os.Chown(path, m.owner, -1)
+		return m.Disk.Replace(path, contents, mode, owner)
+	case owner != command.Creator:
+		return m.Disk.Chown(path, owner)
 	}
 	return nil
 }
@@ -137,11 +145,11 @@ func (m *Machine) write(path string, contents []byte, mode os.FileMode) error {
 // writeConfig keeps the file's owner and mode, and a symbolic link to it.
 func (m *Machine) writeConfig(text []byte) error {
 	var old syscall.Stat_t
-	path, err := filepath.EvalSymlinks(configFile)
+	path, err := filepath.EvalSymlinks(m.etc(configName))
 	if err != nil || syscall.Stat(path, &old) != nil {
-		return m.write(configFile, text, 0o644)
+		return m.write(m.etc(configName), text, 0o644)
 	}
-	return cmp.Or(m.write(path, text, os.FileMode(old.Mode).Perm()), os.Chown(path, int(old.Uid), int(old.Gid)))
+	return m.writeAs(command.Owner{UID: int(old.Uid), GID: int(old.Gid)}, path, text, os.FileMode(old.Mode).Perm())
 }
 
 // writeKeyPair writes the certificate last, so that it is never without its key.
@@ -154,11 +162,14 @@ func (m *Machine) writeKeyPair(certFile, keyFile string, cert, key []byte) error
 }
 
 // publicDir creates a directory that the controller's user can read, whatever the umask.
-func publicDir(dir string) error {
+func (m *Machine) publicDir(dir string) error {
 	if exists(dir) {
 		return nil
 	}
-	if err := cmp.Or(publicDir(filepath.Dir(dir)), os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755)); err != nil {
+	if err := m.publicDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := m.Disk.Mkdir(dir, 0o755); err != nil {
 		return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
 	}
 	return nil

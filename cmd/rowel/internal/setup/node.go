@@ -6,20 +6,14 @@ import (
 	"io/fs"
 	"os"
 	"strings"
-	"time"
-
-	"github.com/coreos/go-systemd/v22/dbus"
 )
 
-const (
-	logindUnit     = "systemd-logind"
-	systemdTimeout = 10 * time.Second
-)
+const logindUnit = "systemd-logind"
 
-// unitProperties are the properties of a unit, by the names that "systemctl show" prints.
-type unitProperties map[string]any
+// UnitProperties are the properties of a unit, by the names that "systemctl show" prints.
+type UnitProperties map[string]any
 
-func (u unitProperties) list(name string) []string {
+func (u UnitProperties) list(name string) []string {
 	values, _ := u[name].([]string)
 	return values
 }
@@ -29,35 +23,17 @@ func (m *Machine) checkNode(ctx context.Context) {
 	if !m.has(Node) {
 		return
 	}
-	units, err := readUnits(ctx, agentUnit, logindUnit)
+	units, err := m.Services.Properties(ctx, agentUnit, logindUnit)
 	if err != nil {
 		m.Warn(fmt.Sprintf("cannot check RequiresMountsFor and RemoveIPC: %v; see \"Compute nodes\" in docs/deployment.md", err))
 		return
 	}
-	for _, warning := range nodeWarnings(os.DirFS("/"), units) {
+	for _, warning := range nodeWarnings(os.DirFS(m.Root), units) {
 		m.Warn(warning)
 	}
 }
 
-// readUnits asks systemd for the properties of services, with their drop-ins applied.
-func readUnits(ctx context.Context, services ...string) (map[string]unitProperties, error) {
-	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
-	defer cancel()
-	bus, err := dbus.NewWithContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("connect to systemd: %w", err)
-	}
-	defer bus.Close()
-	units := map[string]unitProperties{}
-	for _, name := range services {
-		if units[name], err = bus.GetUnitPropertiesContext(ctx, name+".service"); err != nil {
-			return nil, fmt.Errorf("read unit %s: %w", name, err)
-		}
-	}
-	return units, nil
-}
-
-func nodeWarnings(root fs.FS, units map[string]unitProperties) (warnings []string) {
+func nodeWarnings(root fs.FS, units map[string]UnitProperties) (warnings []string) {
 	fstab, _ := fs.ReadFile(root, "etc/fstab") // a diskless node may have none
 	var missing []string
 	for _, dir := range networkMounts(string(fstab)) {

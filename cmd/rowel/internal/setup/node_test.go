@@ -28,14 +28,14 @@ func rootWith(files map[string]string) fstest.MapFS {
 }
 
 func TestNodeWarnsOfNetworkMountsThatTheAgentDoesNotRequire(t *testing.T) {
-	for want, agent := range map[string]unitProperties{
+	for want, agent := range map[string]UnitProperties{
 		`/home /lustre-1 "/my data"`: {"RequiresMountsFor": []string{"/run/rowel", "/homes"}, "Wants": []string{"home.mount"}},
 		`/lustre-1 "/my data"`:       {"RequiresMountsFor": []string{"/home/ada"}},
 		`/home`:                      {"Requires": []string{`lustre\x2d1.mount`}, "BindsTo": []string{`my\x20data.mount`}},
 		``:                           {"RequiresMountsFor": []string{"/home", "/lustre-1", "/my data"}},
 	} {
 		root := rootWith(map[string]string{"etc/fstab": testFstab})
-		warnings := strings.Join(nodeWarnings(root, map[string]unitProperties{agentUnit: agent}), "\n")
+		warnings := strings.Join(nodeWarnings(root, map[string]UnitProperties{agentUnit: agent}), "\n")
 		if _, got, _ := strings.Cut(warnings, "RequiresMountsFor="); got != want {
 			t.Errorf("%v: the remedy names %q, want %q", agent, got, want)
 		}
@@ -65,12 +65,12 @@ func TestNodeWarnsOfRemoveIPC(t *testing.T) {
 		{"no drop-ins", files{local + "a.conf.old": off, local + ".a.conf": off}, true},
 		{"a hidden main file", files{main: "", "usr/lib/systemd/logind.conf": off}, true},
 	} {
-		warnings := nodeWarnings(rootWith(test.files), map[string]unitProperties{logindUnit: {"LoadState": "loaded"}})
+		warnings := nodeWarnings(rootWith(test.files), map[string]UnitProperties{logindUnit: {"LoadState": "loaded"}})
 		if got := slices.Contains(warnings, removeIPCWarning); got != test.warns {
 			t.Errorf("%s: warns %t, want %t", test.name, got, test.warns)
 		}
 	}
-	if warnings := nodeWarnings(rootWith(nil), map[string]unitProperties{logindUnit: {"LoadState": "masked"}}); warnings != nil {
+	if warnings := nodeWarnings(rootWith(nil), map[string]UnitProperties{logindUnit: {"LoadState": "masked"}}); warnings != nil {
 		t.Errorf("without logind: %q", warnings)
 	}
 }
@@ -83,7 +83,7 @@ func FuzzNetworkMounts(f *testing.F) {
 			if !path.IsAbs(dir) || dir != path.Clean(dir) || strings.Contains(quoteForUnit(dir), "\n") {
 				t.Errorf("invalid mount point %q", dir)
 			}
-			if !requiresMount(unitProperties{"RequiresMountsFor": dirs}, dir) {
+			if !requiresMount(UnitProperties{"RequiresMountsFor": dirs}, dir) {
 				t.Errorf("the remedy does not cover %q", dir)
 			}
 		}

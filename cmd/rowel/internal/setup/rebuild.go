@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
@@ -26,7 +26,7 @@ type Rebuild struct {
 
 // createRecoveryKey gives a controller that has none the public half of a key, and starts the first backup.
 func (m *Machine) createRecoveryKey(ctx context.Context) error {
-	path := filepath.Join(cmp.Or(m.config.JoinDir, joinDir), recovery.PublicKeyName)
+	path := filepath.Join(m.joinDir(), recovery.PublicKeyName)
 	if !exists(path) {
 		secret, public, err := recovery.NewKey()
 		if err == nil {
@@ -38,7 +38,7 @@ func (m *Machine) createRecoveryKey(ctx context.Context) error {
 		m.RecoveryKey = secret
 	}
 	if m.RecoveryKey != "" || m.founded {
-		if err := systemctl(ctx, "start", "--no-block", "rowel-backup.service"); err != nil {
+		if err := m.Services.Control(ctx, "start", "--no-block", "rowel-backup.service"); err != nil {
 			m.Warn(err.Error())
 		}
 	}
@@ -58,11 +58,11 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		if files, err = recovery.Unseal(p.Rebuild.Backup, p.Rebuild.Key); err != nil {
 			return err
 		}
-		at := slices.IndexFunc(files, func(f recovery.File) bool { return f.Path == filepath.Base(configFile) })
+		at := slices.IndexFunc(files, func(f recovery.File) bool { return f.Path == configName })
 		if at < 0 {
-			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, configFile)
+			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, m.etc(configName))
 		}
-		if saved, err = config.Parse(configFile, files[at].Contents); err != nil {
+		if saved, err = config.Parse(m.etc(configName), files[at].Contents); err != nil {
 			return core.Errorf(core.Invalid, "the configuration in %s is invalid:\n%w", p.Rebuild.Backup, err)
 		}
 	}
@@ -73,10 +73,11 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 	if err := m.checkNoneRuns(ctx, others, portOf(saved.ListenAPI())); err != nil {
 		return err
 	}
-	isKey := map[bool]int{true: 1} // the CA key goes last: it marks the directory as complete
-	slices.SortStableFunc(files, func(a, b recovery.File) int {
-		return isKey[filepath.Join(recovery.Dir, a.Path) == saved.TLS.CAKey] - isKey[filepath.Join(recovery.Dir, b.Path) == saved.TLS.CAKey]
-	})
+	isCAKey := func(file recovery.File) bool { return m.etc(file.Path) == saved.TLS.CAKey }
+	if at := slices.IndexFunc(files, isCAKey); at >= 0 { // it goes last, because it marks the directory as complete
+		key := files[at]
+		files = append(slices.Delete(files, at, at+1), key)
+	}
 	for _, file := range files {
 		if err := m.restoreFile(file); err != nil {
 			return err
@@ -89,7 +90,7 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		return core.Errorf(core.Conflict, "the CA key %s is not in the backup: put it back, and repeat", m.caKeyFile())
 	}
 	m.draft.forgetMachine()
-	if err := os.Remove(m.Files.Cert); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be another controller's, or expired
+	if err := m.Disk.Remove(m.Files.Cert); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be another controller's, or expired
 		return err
 	}
 	if err := m.writeConfig(m.draft.Bytes()); err != nil {
@@ -99,33 +100,33 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 }
 
 func (m *Machine) restoreFile(file recovery.File) error {
-	path := filepath.Join(recovery.Dir, file.Path)
+	path := m.etc(file.Path)
 	if err := m.restoreUnsavedDir(filepath.Dir(file.Path)); err != nil {
 		return err
 	}
-	var err error
-	if file.Mode.IsDir() {
-		err = publicDir(path) // it is empty until it has its mode
-	} else {
-		err = m.write(path, file.Contents, file.Mode)
-	}
-	if err != nil {
-		return err
-	}
-	uid, gid := 0, 0 // for a name that this machine lacks
-	if owner, err := client.PatientAccounts().User(file.Owner); err == nil {
-		uid = int(owner.UID)
+	var owner command.Owner // root, for a name that this machine lacks
+	if user, err := client.PatientAccounts().User(file.Owner); err == nil {
+		owner.UID = int(user.UID)
 	}
 	if group, err := client.PatientAccounts().Group(file.Group); err == nil {
-		gid = int(group.GID)
+		owner.GID = int(group.GID)
 	}
-	return errors.Join(os.Chown(path, uid, gid), os.Chmod(path, file.Mode))
+	if !file.Mode.IsDir() {
+		if err := m.writeAs(owner, path, file.Contents, file.Mode); err != nil {
+			return err
+		}
+		return m.Disk.Chmod(path, file.Mode) // an equal file may have had another
+	}
+	if err := m.publicDir(path); err != nil { // it is empty until it has its mode
+		return err
+	}
+	return errors.Join(m.Disk.Chown(path, owner), m.Disk.Chmod(path, file.Mode))
 }
 
 // restoreUnsavedDir creates a directory of the site whose mode the backup lacks. That mode may have been all that protected a secret.
 func (m *Machine) restoreUnsavedDir(relative string) error {
-	path := filepath.Join(recovery.Dir, relative)
-	createdBySetup := slices.Contains([]string{recovery.Dir, filepath.Clean(tlsDir), joinDir, mergedDir}, path)
+	path := m.etc(relative)
+	createdBySetup := slices.Contains([]string{".", tlsName, joinName, mergedName}, relative)
 	if createdBySetup || exists(path) {
 		return nil
 	}

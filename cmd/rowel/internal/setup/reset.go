@@ -29,17 +29,17 @@ func (m *Machine) Reset(ctx context.Context, killJobs bool) (kept []string, _ er
 	}
 	m.leave(ctx)
 	units := []string{controllerUnit, agentUnit, "rowel-backup.timer"}
-	if err := systemctl(ctx, append([]string{"disable", "--now"}, units...)...); err != nil {
+	if err := m.Services.Control(ctx, append([]string{"disable", "--now"}, units...)...); err != nil {
 		return nil, err
 	}
-	_ = systemctl(ctx, append([]string{"reset-failed"}, units...)...) // it fails for a unit that is not loaded
+	_ = m.Services.Control(ctx, append([]string{"reset-failed"}, units...)...) // it fails for a unit that is not loaded
 	name := "reset-" + time.Now().UTC().Format("2006-01-02T150405Z")
-	own := []string{filepath.Base(tlsDir), filepath.Base(joinDir), filepath.Base(mergedDir), filepath.Base(configFile)} // last: it names the others
+	own := []string{tlsName, joinName, mergedName, configName} // last: it names the others
 	for _, place := range []struct {
 		dir   string
 		names []string // nil: all
-	}{{dir: m.config.Spool()}, {dir: m.config.DataDir}, {dir: recovery.Dir, names: own}} {
-		former, err := moveAway(place.dir, name, place.names)
+	}{{dir: m.config.Spool()}, {dir: m.config.DataDir}, {dir: m.etc(), names: own}} {
+		former, err := m.moveAway(place.dir, name, place.names)
 		if err != nil {
 			return kept, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%w; repair that, and repeat", err)}
 		}
@@ -55,13 +55,13 @@ func (m *Machine) resetAgent(ctx context.Context, killJobs bool) error {
 	if !exists(filepath.Join(m.config.Spool(), "jobs")) {
 		return nil
 	}
-	ran := systemctl(ctx, "is-active", agentUnit) == nil
-	if err := systemctl(ctx, "stop", agentUnit); err != nil {
+	ran := m.Services.Control(ctx, "is-active", agentUnit) == nil
+	if err := m.Services.Control(ctx, "stop", agentUnit); err != nil {
 		return err
 	}
 	_, err := agent.Reset(m.config.Spool(), m.config.Agent.TmpDir, killJobs)
 	if err != nil && ran {
-		return errors.Join(err, systemctl(ctx, "start", agentUnit))
+		return errors.Join(err, m.Services.Control(ctx, "start", agentUnit))
 	}
 	return err
 }
@@ -89,7 +89,7 @@ func (m *Machine) leave(ctx context.Context) {
 }
 
 // moveAway moves entries of a directory, which may be a mount point, to former/NAME in it. It returns "" if there are none.
-func moveAway(dir, name string, names []string) (former string, _ error) {
+func (m *Machine) moveAway(dir, name string, names []string) (former string, _ error) {
 	if names == nil {
 		entries, err := os.ReadDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -109,7 +109,7 @@ func moveAway(dir, name string, names []string) (former string, _ error) {
 		if err := os.MkdirAll(former, 0o700); err != nil {
 			return "", err
 		}
-		if err := os.Rename(filepath.Join(dir, entry), filepath.Join(former, entry)); err != nil {
+		if err := m.Disk.Rename(filepath.Join(dir, entry), filepath.Join(former, entry)); err != nil {
 			return "", err
 		}
 	}

@@ -59,19 +59,26 @@ func (s settings) byNode() (map[string]string, error) {
 
 // store makes the settings those that this controller gives to joining machines.
 func (m *Machine) store(s settings) error {
-	dir := cmp.Or(m.config.JoinDir, joinDir)
+	dir := m.joinDir()
 	m.draft.set("", "join_dir", dir, false)
-	err := publicDir(dir)
+	if err := m.publicDir(dir); err != nil {
+		return err
+	}
 	old, _ := readSettings(dir) // invalid files are replaced too
-	for name := range old {
-		if s[name] == nil {
-			err = cmp.Or(err, os.Remove(filepath.Join(dir, name)))
+	for _, name := range slices.Sorted(maps.Keys(old)) {
+		if s[name] != nil {
+			continue
+		}
+		if err := m.Disk.Remove(filepath.Join(dir, name)); err != nil {
+			return err
 		}
 	}
-	for name, text := range s {
-		err = cmp.Or(err, m.write(filepath.Join(dir, filepath.Base(name)), text, 0o600))
+	for _, name := range slices.Sorted(maps.Keys(s)) {
+		if err := m.write(filepath.Join(dir, filepath.Base(name)), s[name], 0o600); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // shareSettings adds what a plan means for all controllers to the file that they get.
@@ -125,18 +132,23 @@ func (m *Machine) configure(s settings, controllers []string, port string) error
 		d.set("raft", "advertise", net.JoinHostPort(m.Advertise, portOf(m.config.ListenRaft())), true)
 	}
 	files, err := s.byNode()
+	if err != nil {
+		return err
+	}
 	if m.has(Controller) {
 		d.set("api", "listen", ":"+port, port != portOf(m.config.ListenAPI()))
-		err = cmp.Or(err, m.merge(s, slurmimport.ControllerFile, Controller))
-	}
-	if m.has(Node) && len(files) > 0 {
-		file := cmp.Or(files[m.Holder.Name], files[""])
-		if file == "" {
-			m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, configFile))
+		if err := m.merge(s, slurmimport.ControllerFile, Controller); err != nil {
+			return err
 		}
-		err = cmp.Or(err, m.merge(s, file, Node))
 	}
-	return err
+	if !m.has(Node) || len(files) == 0 {
+		return nil
+	}
+	file := cmp.Or(files[m.Holder.Name], files[""])
+	if file == "" {
+		m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, m.etc(configName)))
+	}
+	return m.merge(s, file, Node)
 }
 
 // mergedFile is a new imported file in the draft, with the path at which it is remembered.
@@ -151,7 +163,7 @@ func (m *Machine) merge(s settings, file, role string) error {
 	if err != nil || s[file] == nil {
 		return err
 	}
-	path := filepath.Join(mergedDir, role+".hcl")
+	path := m.etc(mergedName, role+".hcl")
 	text, _ := inputfile.ReadSmall(path) // without it, every present key counts as the administrator's
 	if earlier, _, err := parseDraft(path, text); err == nil {
 		m.draft.withdraw(earlier, from)
@@ -160,7 +172,7 @@ func (m *Machine) merge(s settings, file, role string) error {
 		m.merged = append(m.merged, mergedFile{path, s[file]})
 	}
 	if kept := m.draft.merge(from); len(kept) > 0 {
-		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", configFile, strings.Join(kept, ", "), file))
+		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", m.etc(configName), strings.Join(kept, ", "), file))
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ var imported = settings{
 func configured(t *testing.T, text, name string, roles ...string) (after, warnings string, c *config.Config) {
 	t.Helper()
 	m := &Machine{Roles: roles, Holder: pki.Holder{Cluster: "prod", Name: name}, Files: pki.Files{CA: "/a", Cert: "/b", Key: "/c"}}
+	m.Host = &Host{Root: t.TempDir()}
 	m.Warn = func(text string) { warnings += text }
 	var err error
 	if m.draft, m.config, err = parseDraft("before", []byte(text)); err != nil {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,18 +30,11 @@ func (m *Machine) runsAgent() bool {
 	return m.has(Node) || m.has(Login) && m.Holder.Role != pki.Controller
 }
 
-func systemctl(ctx context.Context, args ...string) error {
-	if out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("systemctl %s: %v: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
-	}
-	return nil
-}
-
 // start saves the draft and starts the units. It stops them before a change, so that none can keep an outdated configuration
 // after an interruption. Jobs keep running.
 func (m *Machine) start(ctx context.Context) error {
 	text := m.draft.Bytes()
-	next, err := config.Parse(configFile, text)
+	next, err := config.Parse(m.etc(configName), text)
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadConfig, Err: fmt.Errorf("the file is unchanged, because it would be invalid:\n%w", err)}
 	}
@@ -60,14 +52,18 @@ func (m *Machine) start(ctx context.Context) error {
 		return nil
 	}
 	if m.unread || len(m.config.Changes(next)) > 0 {
-		err = cmp.Or(systemctl(ctx, append([]string{"stop"}, units...)...), m.writeConfig(text))
+		if err := m.Services.Control(ctx, append([]string{"stop"}, units...)...); err != nil {
+			return err
+		}
+		err = m.writeConfig(text)
 	}
 	if err == nil {
 		err = m.rememberMerged(text)
 	}
 	m.config, m.unread = next, false
 	m.hasData = m.hasData || m.has(Controller)
-	return cmp.Or(err, systemctl(ctx, append([]string{"enable", "--now", "--no-block"}, units...)...))
+	started := m.Services.Control(ctx, append([]string{"enable", "--now", "--no-block"}, units...)...) // after an error too
+	return cmp.Or(err, started)
 }
 
 // checkPortsFree tries the ports that a controller on this machine does not have yet.
@@ -87,14 +83,14 @@ func (m *Machine) checkPortsFree(next *config.Config) error {
 }
 
 // await repeats a check until it passes. Its error ends with the unit's log.
-func await(ctx context.Context, unit string, check func() error) error {
+func (m *Machine) await(ctx context.Context, unit string, check func() error) error {
 	for deadline := time.Now().Add(startTimeout); ; time.Sleep(250 * time.Millisecond) {
 		err := check()
 		if err == nil {
 			return nil
 		}
-		if time.Now().After(deadline) || ctx.Err() != nil || systemctl(ctx, "is-failed", unit) == nil {
-			log, _ := exec.CommandContext(ctx, "journalctl", "-q", "-u", unit, "-n", "6", "-o", "cat").Output()
+		if time.Now().After(deadline) || ctx.Err() != nil || m.Services.Control(ctx, "is-failed", unit) == nil {
+			log := m.Services.Log(ctx, unit)
 			return core.Errorf(core.Unavailable, "%s is not ready: %v\nRepair the cause, and repeat this command. The unit's log ends:\n%s", unit, err, log)
 		}
 	}
@@ -112,7 +108,7 @@ func (m *Machine) awaitController(ctx context.Context, remedy string) error {
 		return err
 	}
 	defer local.Close()
-	return await(ctx, controllerUnit, func() error {
+	return m.await(ctx, controllerUnit, func() error {
 		status, err := local.Status(ctx)
 		promoted := slices.ContainsFunc(status.GetMembers(), func(s *wire.MemberStatus) bool {
 			return s.GetName() == m.Holder.Name && (s.GetVoter() || s.GetRole() == "standby")
@@ -129,14 +125,17 @@ func (m *Machine) awaitAgent(ctx context.Context) error {
 	if !m.runsAgent() {
 		return nil
 	}
-	return await(ctx, agentUnit, func() error {
+	return m.await(ctx, agentUnit, func() error {
 		if _, err := client.LocalAddress(); err != nil && m.config.Agent.Socket == "" {
 			return err
 		}
 		setup, err := m.ask(ctx)
-		if err == nil && m.has(Node) && !setup.GetConnected() {
-			return fmt.Errorf("node %s has not registered", m.Holder.Name)
+		if err != nil {
+			return err
 		}
-		return cmp.Or(err, systemctl(ctx, "is-active", agentUnit))
+		if m.has(Node) && !setup.GetConnected() {
+			return fmt.Errorf("node %s has no connection to the leader", m.Holder.Name)
+		}
+		return m.Services.Control(ctx, "is-active", agentUnit)
 	})
 }

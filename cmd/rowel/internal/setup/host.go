@@ -1,0 +1,122 @@
+package setup
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/dbus"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+// Host is the operating system of a machine. The set-up changes it only through Disk and Services.
+type Host struct {
+	Root     string // the directory that contains etc
+	Owner    int    // the UID of the controller's unit
+	Disk     Disk
+	Services Services
+}
+
+// Disk changes files. Each call is atomic.
+type Disk interface {
+	Replace(path string, contents []byte, mode os.FileMode, owner command.Owner) error
+	Mkdir(path string, mode os.FileMode) error
+	Chmod(path string, mode os.FileMode) error
+	Chown(path string, owner command.Owner) error
+	Rename(from, to string) error
+	Remove(path string) error
+}
+
+// Services is the service manager.
+type Services interface {
+	// Control takes the arguments of systemctl.
+	Control(ctx context.Context, args ...string) error
+	// Log returns the last lines of a unit's log, if there are any.
+	Log(ctx context.Context, unit string) string
+	// Properties returns those of each service, with its drop-ins applied.
+	Properties(ctx context.Context, services ...string) (map[string]UnitProperties, error)
+}
+
+// ThisHost returns the machine that the command runs on. It requires root, systemd and the package.
+func ThisHost() (*Host, error) {
+	if os.Geteuid() != 0 {
+		return nil, core.Errorf(core.Denied, "permission denied: run this command as root")
+	}
+	account, err := client.PatientAccounts().User("rowel")
+	if err != nil || !exists("/run/systemd/system") {
+		return nil, core.Errorf(core.Conflict, "this command requires systemd and the rowel package: see docs/deployment.md")
+	}
+	return &Host{Root: "/", Owner: int(account.UID), Disk: localDisk{}, Services: systemd{}}, nil
+}
+
+// etc returns a path in the directory of the configuration.
+func (h *Host) etc(names ...string) string {
+	return filepath.Join(h.Root, recovery.Dir, filepath.Join(names...))
+}
+
+type localDisk struct{}
+
+func (localDisk) Replace(path string, contents []byte, mode os.FileMode, owner command.Owner) error {
+	return command.ReplaceOwnedFile(path, contents, mode, owner)
+}
+
+func (localDisk) Chown(path string, owner command.Owner) error {
+	return os.Chown(path, owner.UID, owner.GID)
+}
+
+// Mkdir gives the directory its name last, because the umask has a part in its first mode.
+func (localDisk) Mkdir(path string, mode os.FileMode) error {
+	unnamed := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".new")
+	if err := os.MkdirAll(unnamed, mode); err != nil {
+		return err
+	}
+	if err := os.Chmod(unnamed, mode); err != nil {
+		return err
+	}
+	return os.Rename(unnamed, path)
+}
+
+func (localDisk) Chmod(path string, mode os.FileMode) error { return os.Chmod(path, mode) }
+func (localDisk) Rename(from, to string) error              { return os.Rename(from, to) }
+func (localDisk) Remove(path string) error                  { return os.Remove(path) }
+
+type systemd struct{}
+
+const systemdTimeout = 10 * time.Second
+
+func (systemd) Control(ctx context.Context, args ...string) error {
+	if out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("systemctl %s: %v: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
+	}
+	return nil
+}
+
+func (systemd) Log(ctx context.Context, unit string) string {
+	log, _ := exec.CommandContext(ctx, "journalctl", "-q", "-u", unit, "-n", "6", "-o", "cat").Output()
+	return string(log)
+}
+
+func (systemd) Properties(ctx context.Context, services ...string) (map[string]UnitProperties, error) {
+	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
+	defer cancel()
+	bus, err := dbus.NewWithContext(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("connect to systemd: %w", err)
+	}
+	defer bus.Close()
+	units := map[string]UnitProperties{}
+	for _, name := range services {
+		if units[name], err = bus.GetUnitPropertiesContext(ctx, name+".service"); err != nil {
+			return nil, fmt.Errorf("read unit %s: %w", name, err)
+		}
+	}
+	return units, nil
+}
