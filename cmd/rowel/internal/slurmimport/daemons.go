@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 )
 
 // daemons holds the settings that all controllers or all agents share. Zero values keep Rowel's defaults.
@@ -101,7 +103,7 @@ func (im *importer) program(s *setting) string {
 // convertCgroups converts cgroup.conf. An agent confines CPUs and memory where it can; if Slurm did, that is required.
 func (im *importer) convertCgroups() {
 	conf := settings{}
-	for _, s := range slices.Concat(im.readOptional(im.CgroupConf, "cgroup.conf")...) {
+	for _, s := range slices.Concat(im.readOptional(im.CgroupConf, "cgroup.conf", keyword.CgroupConf())...) {
 		conf[s.Name()] = s
 	}
 	plugin := im.take(im.global, "taskplugin")

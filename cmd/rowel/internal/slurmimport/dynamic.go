@@ -10,9 +10,13 @@ import (
 
 // This file converts partitions whose nodes register themselves, as with slurmd -Z.
 
+func (im *importer) hasDynamicNodes() bool {
+	return len(im.nodes) == 0 || int(im.number(im.global["maxnodecount"])) > len(im.nodes)
+}
+
 // partitionNodes converts a partition's Nodes. The feature of a node set also selects nodes that register later.
 func (im *importer) partitionNodes(p *partition, s *setting, sets map[string][]string) {
-	dynamic := len(im.nodes) == 0 || int(im.number(im.global["maxnodecount"])) > len(im.nodes)
+	dynamic := im.hasDynamicNodes()
 	if lower(s) == "all" {
 		if dynamic {
 			im.dynamic[""] = s

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -22,7 +23,7 @@ type device struct {
 // convertGres adds the types and vendors of gres.conf to the nodes. As in Slurm, slurm.conf decides the counts.
 func (im *importer) convertGres() {
 	var autoDetect string
-	for _, record := range im.readOptional(im.GresConf, "gres.conf") {
+	for _, record := range im.readOptional(im.GresConf, "gres.conf", keyword.GresConf()) {
 		line := settingsOf(record)
 		nodes, names := im.nodes, im.take(line, "nodename")
 		if names != nil {

@@ -102,6 +102,13 @@ func TestSpecificationTakesLoginNodes(t *testing.T) {
 	}
 }
 
+func TestPartitionWithAnUndefinedTopologyStopsOnlyAReconfiguration(t *testing.T) {
+	result := importFiles(t, map[string]string{"slurm.conf": nodes + "PartitionName=a Nodes=ALL Topology=gone"})
+	if result.Spec.Partitions[0].Topology != "" || result.Source.Faults == nil {
+		t.Errorf("partition %+v, faults %v", result.Spec.Partitions[0], result.Source.Faults)
+	}
+}
+
 func TestTopologyYAML(t *testing.T) {
 	result := importFiles(t, map[string]string{
 		"slurm.conf": nodes + "NodeName=x1 Topology=t:top:s2\nTopologyParam=SwitchAsNodeRank\nPartitionName=a Nodes=ALL Topology=t\n" +

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/username"
 	"github.com/rowelhq/rowel/core"
 )
@@ -72,8 +73,7 @@ type importer struct {
 	spec    core.ClusterSpec
 	read    map[string]bool // files, by absolute path
 
-	confFiles []string   // slurm.conf and those that it includes
-	relocated []*setting // Include lines for which another file was read
+	faults report // only its problems, which become Source.Faults
 
 	nodes       []*node
 	nodeNamed   map[string]*node
@@ -162,7 +162,7 @@ func readNodes(in Input) (*importer, error) {
 		qos: map[string]*qos{}, accounts: map[string]*account{}, users: map[string]*user{},
 		setFeatures: settings{}, dynamic: settings{}, read: map[string]bool{absolute(in.Dump): true, absolute(in.QOS): true},
 	}
-	records := im.readConf(in.SlurmConf)
+	records := im.readConf(in.SlurmConf, keyword.SlurmConf())
 	if err := im.err(); err != nil {
 		return nil, err
 	}
@@ -216,13 +216,15 @@ const recordKeys = "nodes default state maxtime defaulttime maxnodes minnodes al
 	"denyaccounts denyqos qos rootonly cpus realmemory gres feature features weight sockets"
 
 // readConf reads a configuration file, and registers its settings for the report.
-func (im *importer) readConf(path string) []slurmconf.Record {
+func (im *importer) readConf(path string, syntax *keyword.Syntax) []slurmconf.Record {
 	conf, err := slurmconf.ReadConf(path, im.spec.Slurm.ClusterName)
 	if err != nil {
 		im.fail(err)
 		return nil
 	}
 	im.registerConf(conf, path)
+	im.checkSpelling(syntax, conf.Records...)
+	im.checkIncludePatterns(conf.Unmatched)
 	return conf.Records
 }
 
@@ -230,14 +232,11 @@ func (im *importer) registerConf(conf *slurmconf.Conf, path string) {
 	for _, file := range conf.Files {
 		im.read[absolute(file)] = true
 	}
-	if path == im.SlurmConf {
-		im.confFiles = conf.Files
-	}
-	im.relocated = append(im.relocated, conf.Relocated...)
 	im.register(conf.Records...)
 	im.register(conf.Relocated, conf.Unmatched)
 	for _, s := range conf.Relocated {
 		im.note(Changed, s, "not found here; read from %s instead", filepath.Dir(path))
+		im.refuse(s, "Include: file not found: %s", s.Value)
 	}
 	for _, s := range conf.Unmatched {
 		im.note(Restriction, s, "matches no file here, so any settings in such files are missing")
@@ -245,10 +244,10 @@ func (im *importer) registerConf(conf *slurmconf.Conf, path string) {
 }
 
 // readOptional reads the given file, or else the one of that name beside slurm.conf if there is one.
-func (im *importer) readOptional(given, name string) []slurmconf.Record {
+func (im *importer) readOptional(given, name string, syntax *keyword.Syntax) []slurmconf.Record {
 	path := cmp.Or(given, im.beside(name))
 	if _, err := os.Lstat(path); given == "" && errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	return im.readConf(path)
+	return im.readConf(path, syntax)
 }

@@ -3,7 +3,6 @@ package slurmimport
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -66,7 +65,7 @@ func (im *importer) controllerParameters() *setting {
 // convertLostHardware converts the options that let a node register with less than slurm.conf gives it.
 func (im *importer) convertLostHardware() {
 	const note = "%s is imported as lost_hardware.%s: Rowel compares a node with its last registration"
-	if slices.Contains(split(lower(im.global["slurmdparameters"])), "config_overrides") {
+	if strings.Contains(lower(im.global["slurmdparameters"]), "config_override") { // Slurm does not need the final s
 		im.spec.LostHardware.Drain = new(false)
 		im.note(Changed, im.take(im.global, "slurmdparameters"), note, "config_overrides", "drain")
 	}

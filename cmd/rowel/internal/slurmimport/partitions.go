@@ -50,6 +50,9 @@ func (im *importer) convertPartitions() {
 			p.Billing = im.billing(s)
 		}
 		im.partitionState(p, im.take(line, "state"))
+		if s := im.take(line, "topology"); s != nil { // before partitionFields, which would not check the name
+			im.topologyKeys.partitions = append(im.topologyKeys.partitions, topologyKey{names: []string{p.Name}, at: s})
+		}
 		im.partitionFields(p, line)
 		im.partitionLimits(p, line)
 		im.partitionJobRules(p, line, defaults)
@@ -64,9 +67,6 @@ func (im *importer) convertPartitions() {
 			p.Jobs.GraceTime = &grace
 		} else if grace > 0 {
 			im.note(Unneeded, s, "has no effect without PreemptType=%s", preemptByPartition)
-		}
-		if s := im.take(line, "topology"); s != nil {
-			im.topologyKeys.partitions = append(im.topologyKeys.partitions, topologyKey{names: []string{p.Name}, at: s})
 		}
 		if s := im.take(line, "exclusivetopo"); im.yes(s) {
 			im.topologyKeys.exclusive = append(im.topologyKeys.exclusive, topologyKey{names: []string{p.Name}, at: s})

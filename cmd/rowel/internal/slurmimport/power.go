@@ -2,13 +2,16 @@ package slurmimport
 
 import (
 	"cmp"
+	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -180,7 +183,7 @@ func (im *importer) excludeStates(config *powerConfig, s *setting) {
 		switch state {
 		case "down", "not_responding":
 			config.States = append(config.States, "down")
-		case "drain", "fail":
+		case "drain", "drained", "draining", "fail", "failing":
 			config.States = append(config.States, "drained")
 		default:
 			im.note(Unsupported, s, "%s is left out: the automation power can exclude only nodes that are down or drained", state)
@@ -191,7 +194,9 @@ func (im *importer) excludeStates(config *powerConfig, s *setting) {
 }
 
 func (im *importer) excludePartitions(config *powerConfig, s *setting) {
+	var known []string
 	for _, p := range im.partitionPower {
+		known = append(known, p.partition)
 		if p.idle != nil {
 			config.IdleIn[p.partition] = im.powerSeconds(p.idle, config.Idle)
 		}
@@ -200,10 +205,11 @@ func (im *importer) excludePartitions(config *powerConfig, s *setting) {
 		return
 	}
 	for _, name := range split(s.Value) {
-		if slices.ContainsFunc(im.partitionPower, func(p powerTimes) bool { return p.partition == name }) {
+		if slices.Contains(known, name) {
 			config.ExcludeIn = append(config.ExcludeIn, name)
 		} else {
 			im.note(Unneeded, s, "%s is not an imported partition", name)
+			im.refuse(s, "%s: unknown partition %.80q: %s", s.Key, name, keyword.Remedy(name, known))
 		}
 	}
 }
@@ -229,8 +235,10 @@ func (im *importer) excludeNodes(config *powerConfig, s *setting) {
 	names, err := core.ExpandHosts(strings.Join(split(list), ","))
 	if err != nil {
 		im.note(Restriction, s, "its nodes are not excluded from power saving: %v", err)
+		im.refuse(s, "invalid %s: %v", s.Key, err)
 	}
 	sets, excluded := im.nodeSets(), []string(nil)
+	im.checkExcludedNodes(s, list, sets)
 	for _, name := range names {
 		if members, isSet := sets[name]; isSet {
 			excluded = append(excluded, members...)
@@ -240,6 +248,22 @@ func (im *importer) excludeNodes(config *powerConfig, s *setting) {
 	}
 	if len(excluded) > 0 {
 		config.Exclude = []string{core.FoldHosts(excluded)}
+	}
+}
+
+// checkExcludedNodes refuses an item of the list that protects no node. A range may have gaps, and a dynamic node needs no line.
+func (im *importer) checkExcludedNodes(s *setting, list string, sets map[string][]string) {
+	if im.hasDynamicNodes() {
+		return
+	}
+	isKnown := func(name string) bool {
+		_, isSet := sets[name]
+		return isSet || im.nodeNamed[name] != nil
+	}
+	for _, item := range regexp.MustCompile(`([^, \t\[]|\[[^\]]*\])+`).FindAllString(list, -1) {
+		if names, err := core.ExpandHosts(item); err == nil && !slices.ContainsFunc(names, isKnown) {
+			im.refuse(s, "%s: unknown node or node set %.80q: %s", s.Key, item, keyword.Remedy(item, slices.Collect(maps.Keys(sets))))
+		}
 	}
 }
 

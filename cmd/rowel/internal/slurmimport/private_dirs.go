@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/namespaceyaml"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -183,7 +184,7 @@ func optionsOf(record []*setting) settings {
 }
 
 func (im *importer) readJobContainerConf() (confs []namespaceConf) {
-	for _, record := range im.readOptional("", "job_container.conf") {
+	for _, record := range im.readOptional("", "job_container.conf", keyword.JobContainerConf()) {
 		conf := namespaceConf{options: optionsOf(record)}
 		if names := im.take(conf.options, "nodename"); names != nil {
 			conf.nodes = append([]string{}, im.hosts(names)...)
@@ -200,7 +201,10 @@ func (im *importer) readNamespaceYAML() (confs []namespaceConf) {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		im.fail(err)
 	}
+	syntax := keyword.NamespaceYAML()
 	for _, read := range all {
+		im.checkSpelling(syntax, read.Options)
+		im.checkSpelling(syntax, read.Dirs...)
 		im.register(read.Options)
 		im.register(read.Dirs...)
 		conf := namespaceConf{options: optionsOf(read.Options)}

@@ -68,9 +68,6 @@ type report struct {
 	problems []error
 }
 
-// unknownKey is the reason for a key that no converter takes and no rule names.
-const unknownKey = "unknown key"
-
 // maxProblems bounds the errors that are printed at once.
 const maxProblems = 50
 
@@ -123,7 +120,7 @@ func (r *report) rest(of settings, rules []rule, unknown Kind) {
 		at := slices.IndexFunc(rules, func(rule rule) bool { return inList(rule.keys, key) })
 		switch {
 		case at < 0:
-			r.note(unknown, s, unknownKey)
+			r.note(unknown, s, "unknown key")
 		case s.Value == "" || inList(rules[at].neutral, strings.ToLower(s.Value)):
 			r.handled[s] = true
 		default:

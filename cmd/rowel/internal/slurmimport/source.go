@@ -3,12 +3,13 @@ package slurmimport
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
-)
 
-// laterKeys are the keys of nodes and partitions that Slurm knows after 24.11, and the import does not.
-const laterKeys = "gresconf parameters suspendtime tresweights exclusive"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
+)
 
 // Source is what "scontrol reconfigure" needs to know about the files, besides their conversion.
 type Source struct {
@@ -18,7 +19,7 @@ type Source struct {
 
 	KeepPartInfo, KeepPartState, KeepPowerSaveSettings bool // of ReconfigFlags
 
-	Faults error // that stop Slurm, although an import gets past them; it may be nil
+	Faults error // that stop a reconfiguration, although an import gets past them; it may be nil
 }
 
 func (im *importer) source(given settings, notes []Note) Source {
@@ -28,26 +29,40 @@ func (im *importer) source(given settings, notes []Note) Source {
 		KeepPartInfo:          slices.Contains(flags, "keeppartinfo"),
 		KeepPartState:         slices.Contains(flags, "keeppartstate"),
 		KeepPowerSaveSettings: slices.Contains(flags, "keeppowersavesettings"),
+		Faults:                im.faults.err(),
 	}
 	for _, n := range im.nodes {
 		source.Nodes = append(source.Nodes, n.name)
-	}
-	var faults report
-	for _, s := range im.relocated {
-		faults.fail(s.Errorf("Include: file not found: %s", s.Value))
 	}
 	for _, n := range notes {
 		var closed string
 		if _, err := fmt.Sscanf(n.Reason, "partition %s is imported as inactive:", &closed); err == nil {
 			source.Closed = append(source.Closed, closed)
 		}
-		mistyped := n.Reason == unknownKey && !inList(laterKeys, strings.ToLower(n.Key))
-		if mistyped && slices.Contains(im.confFiles, n.File) {
-			faults.fail(fmt.Errorf("%s:%d: unknown key %.80s: correct or remove it", n.File, n.Line, n.Key))
+	}
+	return source
+}
+
+// refuse records a fault that stops only a reconfiguration.
+func (im *importer) refuse(s *setting, format string, args ...any) {
+	im.faults.fail(s.Errorf(format, args...))
+}
+
+// checkSpelling records the unknown keys and values as such faults.
+func (im *importer) checkSpelling(syntax *keyword.Syntax, records ...slurmconf.Record) {
+	for _, fault := range syntax.Check(records...) {
+		im.faults.fail(fault)
+	}
+}
+
+// checkIncludePatterns refuses a pattern whose directory is missing. An empty directory may be intended.
+func (im *importer) checkIncludePatterns(unmatched []*setting) {
+	for _, s := range unmatched {
+		dir := filepath.Dir(strings.ReplaceAll(s.Value, "%c", "*"))
+		if len(slurmconf.Find(dir, filepath.Dir(s.File)))+len(slurmconf.Find(dir, im.beside(""))) == 0 {
+			im.refuse(s, "Include: directory not found: %s", filepath.Dir(s.Value))
 		}
 	}
-	source.Faults = faults.err()
-	return source
 }
 
 // useClusterAccounting makes the cluster's accounts, users and QOS known to the converters of slurm.conf.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/keyword"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf/topologyyaml"
 	"github.com/rowelhq/rowel/core"
 )
@@ -33,6 +34,7 @@ func (im *importer) convertTopology() bool {
 	} else {
 		im.convertTopologyConf(plugin)
 	}
+	im.checkTopologyNames()
 	if !slices.ContainsFunc(im.spec.Topologies, func(t core.Topology) bool { return !t.IsFlat() }) {
 		im.spec.Topologies = nil
 	}
@@ -47,13 +49,14 @@ func (im *importer) convertTopologyConf(plugin *setting) {
 	if plugin != nil && !wanted && !inList("topology/none topology/default topology/flat", lower(plugin)) {
 		im.note(Unsupported, plugin, "Rowel has tree and block topologies")
 	}
-	records := im.readOptional(im.TopologyConf, "topology.conf")
+	records := im.readOptional(im.TopologyConf, "topology.conf", keyword.TopologyConf())
 	if !wanted && im.TopologyConf == "" {
 		im.noteAll(Unneeded, slices.Concat(records...), "has no effect without TopologyPlugin=topology/tree or topology/block")
 		return
 	}
 	if len(records) == 0 && wanted {
 		im.note(Unsupported, plugin, "no topology.conf beside slurm.conf: give it with --topology")
+		im.refuse(plugin, "%s=%s requires topology.conf, which is missing or empty: restore it, or remove the line", plugin.Key, plugin.Value)
 	}
 	im.addTopology(core.Topology{Name: core.DefaultTopology, Default: true}, records)
 }
@@ -73,6 +76,7 @@ func (im *importer) convertTopologyYAML(path string) {
 	for i, t := range all {
 		im.register(slurmconf.Record{t.Name}, t.Others)
 		im.register(t.Records...)
+		im.checkSpelling(keyword.TopologyYAML(), t.Others)
 		im.noteAll(Unsupported, t.Others, "Rowel's topologies have no such key")
 		im.handled[t.Name] = true
 		if !inList("tree block flat", t.Kind) {
@@ -118,6 +122,21 @@ func (im *importer) addTopology(t core.Topology, records []slurmconf.Record) {
 		im.fail(cmp.Or(lines[at[0]], records[0][0]).Errorf("invalid topology: %v", err))
 	}
 	im.spec.Topologies = append(im.spec.Topologies, t)
+}
+
+// checkTopologyNames refuses a key Topology that names an undefined one, as after the loss of topology.yaml.
+func (im *importer) checkTopologyNames() {
+	known := []string{core.DefaultTopology}
+	for _, t := range im.spec.Topologies {
+		known = append(known, t.Name)
+	}
+	for _, key := range slices.Concat(im.topologyKeys.nodes, im.topologyKeys.partitions) {
+		for _, item := range split(key.at.Value) {
+			if name, _, _ := strings.Cut(item, ":"); !slices.Contains(known, name) {
+				im.refuse(key.at, "no topology.yaml defines the topology %.80q: %s", name, keyword.Remedy(name, known))
+			}
+		}
+	}
 }
 
 func (im *importer) convertTopologyParameters() {

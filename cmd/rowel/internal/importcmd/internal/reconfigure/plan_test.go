@@ -21,13 +21,13 @@ import (
 
 // site is a cluster without jobs.
 type site struct {
-	t    *testing.T
+	t    testing.TB
 	dir  string
 	spec *core.ClusterSpec
 	last memory
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t testing.TB) *site {
 	s := &site{t: t, dir: t.TempDir(), spec: &core.ClusterSpec{}}
 	s.spec.Normalize()
 	return s
@@ -44,22 +44,31 @@ func (s *site) write(name, text string) string {
 // reconfigure applies a slurm.conf with these lines and the nodes n1 and n2, and returns the notes.
 func (s *site) reconfigure(lines ...string) string {
 	s.t.Helper()
-	own := &wire.SlurmConfCopy{Commands: []string{"suspend", "resume"}}
-	own.Path = s.write("slurm.conf", "ClusterName=a\nSlurmctldHost=ctl\nNodeName=n[1-2] CPUs=2\n"+strings.Join(lines, "\n")+"\n")
-	_, own.Digest, _ = read(own.Path, &core.ClusterSpec{})
-	p := &pass{copies: []*wire.SlurmConfCopy{own}, copy: own, own: config.Default(), last: s.last}
-	err := p.read(s.spec)
-	if err == nil {
-		s.spec, err = p.plan(s.spec, []*core.Plugin{{Name: "fifo", Kind: core.PluginPolicy}, {Name: "backfill", Kind: core.PluginPolicy}})
-	}
-	if err == nil {
-		err = s.spec.Validate()
-	}
+	s.write("slurm.conf", "ClusterName=a\nSlurmctldHost=ctl\nNodeName=n[1-2] CPUs=2\n"+strings.Join(lines, "\n")+"\n")
+	notes, err := s.apply()
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.last = p.remember()
-	return strings.Join(p.report(&s.last, hclog.NewNullLogger()), "\n")
+	return notes
+}
+
+// apply applies the files as they are, and returns the notes.
+func (s *site) apply() (string, error) {
+	own := &wire.SlurmConfCopy{Path: filepath.Join(s.dir, "slurm.conf"), Commands: []string{"suspend", "resume", "export"}}
+	_, own.Digest, _ = read(own.Path, &core.ClusterSpec{})
+	p := &pass{copies: []*wire.SlurmConfCopy{own}, copy: own, own: config.Default(), last: s.last}
+	if err := p.read(s.spec); err != nil {
+		return "", err
+	}
+	next, err := p.plan(s.spec, []*core.Plugin{{Name: "fifo", Kind: core.PluginPolicy}, {Name: "backfill", Kind: core.PluginPolicy}})
+	if err != nil {
+		return "", err
+	}
+	if err := next.Validate(); err != nil {
+		return "", err
+	}
+	s.spec, s.last = next, p.remember()
+	return strings.Join(p.report(&s.last, hclog.NewNullLogger()), "\n"), nil
 }
 
 func (s *site) want(got any, want string) {
