@@ -36,7 +36,20 @@ func (v *versions) isEdited(c *wire.SlurmConfCopy) bool {
 	return seen == v.latest() || !slices.Contains(v.Applied, c.GetDigest())
 }
 
-// choose returns the copy that all controllers have, or else the only edited one, or else the one that was applied last.
+// wasCurrent reports whether a copy was the applied one at the last reconfiguration, so that its edit undoes no other.
+func (v *versions) wasCurrent(c *wire.SlurmConfCopy) bool {
+	return v.Seen[c.GetController()] == v.latest()
+}
+
+// isEverywhere reports whether one copy has replaced the others, which shows that it is intended. A single copy does not
+// show that while another controller is unreachable.
+func isEverywhere(copies []*wire.SlurmConfCopy) bool {
+	named := where(copies, func(c *wire.SlurmConfCopy) bool { return c.GetPath() != "" })
+	return areEqual(named) && (len(named) > 1 || !slices.ContainsFunc(copies, (*wire.SlurmConfCopy).GetUnreachable))
+}
+
+// choose returns the copy that all controllers have, or else the only edit of a current one, or else the one that was
+// applied last.
 func (v *versions) choose(copies []*wire.SlurmConfCopy) (*wire.SlurmConfCopy, error) {
 	present := where(copies, func(c *wire.SlurmConfCopy) bool { return c.GetDigest() != "" })
 	if len(present) == 0 {
@@ -45,23 +58,22 @@ func (v *versions) choose(copies []*wire.SlurmConfCopy) (*wire.SlurmConfCopy, er
 			named[0].GetPath(), namesOf(named))
 	}
 	edited := where(present, v.isEdited)
-	isKnown := func(c *wire.SlurmConfCopy) bool {
-		_, known := v.Seen[c.GetController()]
-		return known
-	}
 	current := where(present, func(c *wire.SlurmConfCopy) bool { return c.GetDigest() == v.latest() })
 	switch {
-	case areEqual(present) && (len(present) == len(copies) || len(edited) > 0):
+	case isEverywhere(copies) && (len(present) == len(copies) || len(edited) > 0):
 		return present[0], nil
-	case len(edited) > 0 && areEqual(edited) && slices.ContainsFunc(edited, isKnown):
+	case len(edited) > 0 && areEqual(edited) && slices.ContainsFunc(edited, v.wasCurrent):
 		return edited[0], nil
+	case len(edited) > 0 && areEqual(edited):
+		return nil, core.Errorf(core.Conflict, "the copy on %s has changed, but was outdated or missing at the last reconfiguration, "+
+			"and may undo later changes: compare it with the current one, and copy the right one to all controllers", namesOf(edited))
 	case len(edited) > 0:
 		return nil, core.Errorf(core.Conflict, "the controllers have different copies (%s): copy the right one, with its "+
 			"included files, to the others", groupsOf(present))
 	case len(current) > 0:
 		return current[0], nil
 	}
-	return nil, core.Errorf(core.Conflict, "only outdated copies are available, on %s: copy the current file there, or edit one",
+	return nil, core.Errorf(core.Conflict, "only outdated copies are available, on %s: copy the current file there",
 		namesOf(present))
 }
 
@@ -91,7 +103,7 @@ func copyNotes(applied *wire.SlurmConfCopy, copies []*wire.SlurmConfCopy) (notes
 	}
 	others := where(copies, func(c *wire.SlurmConfCopy) bool { return c.GetPath() != "" && c.GetDigest() != applied.GetDigest() })
 	if len(others) > 0 {
-		notes = append(notes, fmt.Sprintf("%s, which is outdated or missing on %s: copy it there", read, namesOf(others)))
+		notes = append(notes, fmt.Sprintf("%s, which is outdated or missing on %s: copy it there, and reconfigure again", read, namesOf(others)))
 	}
 	return notes
 }
