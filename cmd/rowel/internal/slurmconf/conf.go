@@ -120,6 +120,9 @@ func (r *confReader) include(s *Setting) error {
 			r.Relocated = append(r.Relocated, s)
 		}
 		for _, path := range paths {
+			if err := RefusePipe(path); err != nil {
+				return err
+			}
 			if err := r.read(path); err != nil {
 				return err
 			}

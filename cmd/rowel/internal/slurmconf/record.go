@@ -4,6 +4,7 @@ package slurmconf
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -48,6 +49,14 @@ func ReadText(path string) (string, error) {
 		return "", Position{path, problem.Line}.Errorf("%s", problem.Text)
 	}
 	return string(inputfile.TrimBOM(src)), nil
+}
+
+// RefusePipe returns an error for a named pipe, whose reader would wait for a writer without end.
+func RefusePipe(path string) error {
+	if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+		return fmt.Errorf("%s is a named pipe: replace it with a file", path)
+	}
+	return nil
 }
 
 // CheckCharacters refuses the invisible characters and typographic quotes that word processors put into a text.

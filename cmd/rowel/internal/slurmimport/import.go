@@ -91,6 +91,7 @@ type importer struct {
 	topologyKeys topologyKeys
 
 	partitionPower []powerTimes
+	submitScript   string
 	ctldParameters *setting // SlurmctldParameters, once a converter has taken it
 }
 
@@ -109,6 +110,7 @@ func Import(in Input) (*Result, error) {
 		im.useClusterAccounting()
 	}
 	im.convertAccounting()
+	im.keepAssociationsOptional(given)
 	if in.Live != nil {
 		im.useLivePartitions()
 	}

@@ -29,15 +29,23 @@ func (im *importer) convertSite() {
 	if s := im.take(im.global, "jobsubmitplugins"); s != nil {
 		for _, name := range split(lower(s)) {
 			if name = strings.TrimPrefix(name, "job_submit/"); name == "lua" {
-				script := im.beside("job_submit.lua")
-				im.read[absolute(script)] = true
-				im.note(Restriction, s, `the script is not active: after "rowel apply", run "rowel plugin activate lua --file %s", `+
-					`with your slurm_version in --config, then "rowel export" to keep it in the specification`, script)
+				im.reportSubmitScript(s)
 			} else {
 				im.note(Restriction, s, "%s is not enforced: replace it with an admission rule (docs/plugins/admissions.md)", name)
 			}
 		}
 	}
+}
+
+// reportSubmitScript says how to activate job_submit.lua, unless the cluster runs such a script.
+func (im *importer) reportSubmitScript(s *setting) {
+	im.submitScript = im.beside("job_submit.lua")
+	im.read[absolute(im.submitScript)] = true
+	if im.Cluster != nil && slices.ContainsFunc(im.Cluster.Plugins, func(use core.PluginUse) bool { return use.Name == "lua" }) {
+		return
+	}
+	im.note(Restriction, s, `the script is not active: after "rowel apply", run "rowel plugin activate lua --file %s", `+
+		`with your slurm_version in --config, then "rowel export" to keep it in the specification`, im.submitScript)
 }
 
 // convertFirstJobID warns unless the ID comes from a running Slurm: slurm.conf does not tell how far Slurm has counted.

@@ -17,6 +17,8 @@ type Source struct {
 	Nodes  []string // of the NodeName lines
 	Closed []string // the partitions that are inactive because one of their rules cannot be expressed
 
+	SubmitScript string // the path of job_submit.lua, if JobSubmitPlugins has lua
+
 	KeepPartInfo, KeepPartState, KeepPowerSaveSettings bool // of ReconfigFlags
 
 	Faults error // that stop a reconfiguration, although an import gets past them; it may be nil
@@ -26,6 +28,7 @@ func (im *importer) source(given settings, notes []Note) Source {
 	flags := split(lower(given["reconfigflags"]))
 	source := Source{
 		Files:                 slices.Sorted(maps.Keys(im.read)),
+		SubmitScript:          im.submitScript,
 		KeepPartInfo:          slices.Contains(flags, "keeppartinfo"),
 		KeepPartState:         slices.Contains(flags, "keeppartstate"),
 		KeepPowerSaveSettings: slices.Contains(flags, "keeppowersavesettings"),
@@ -76,14 +79,21 @@ func (im *importer) useClusterAccounting() {
 	for _, a := range im.Cluster.Accounts {
 		im.accounts[a.Name] = &account{association: association{name: a.Name}}
 	}
-	if len(im.accounts) == 0 { // so that the first "sacctmgr add user" locks nobody out
-		enforced := lower(im.global["accountingstorageenforce"])
-		im.spec.Slurm.OptionalAssociations = enforced == "" || inList(unset, enforced)
+	if len(im.accounts) == 0 {
 		return
 	}
 	enforce := im.unwritten(im.SlurmConf, "AccountingStorageEnforce", "none")
 	im.handled[enforce] = true
 	im.accounts[rootAccount] = &account{association: association{name: rootAccount, at: enforce}}
+}
+
+// keepAssociationsOptional follows AccountingStorageEnforce in a cluster without accounts whose source stays slurm.conf, so
+// that the first "sacctmgr add user" locks nobody out.
+func (im *importer) keepAssociationsOptional(given settings) {
+	if isSource := im.KeepSource || im.Cluster != nil; isSource && len(im.accounts) == 0 {
+		enforced := lower(given["accountingstorageenforce"])
+		im.spec.Slurm.OptionalAssociations = enforced == "" || inList(unset, enforced)
+	}
 }
 
 // Reword returns the reason of a note for a cluster that has its own accounts, and so imports no dump.

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/spectree"
@@ -137,4 +138,19 @@ Include ./*.later
 	}
 	newSite(t).reconfigure(powerSaving, "SuspendExcNodes=n[1-9]")
 	newSite(t).reconfigure(powerSaving, "SuspendExcNodes=dynamic", "MaxNodeCount=9")
+}
+
+func TestNamedPipeIsRefusedUnread(t *testing.T) {
+	for _, file := range []string{"slurm.conf", "gres.conf", "included"} {
+		s := newSite(t)
+		if err := syscall.Mkfifo(filepath.Join(s.dir, file), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if file != "slurm.conf" {
+			s.write("slurm.conf", "PartitionName=p Nodes=ALL\nInclude include*\n")
+		}
+		if _, err := s.apply(); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), file+" is a named pipe") {
+			t.Errorf("%s gives %v", file, err)
+		}
+	}
 }

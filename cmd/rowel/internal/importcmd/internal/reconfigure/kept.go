@@ -1,6 +1,7 @@
 package reconfigure
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -74,6 +75,17 @@ func keepUsers(next, own *core.Partition) {
 		next.Deny.Users = own.Deny.Users
 	} else {
 		next.Deny.Users = append(denied, next.Deny.Users...)
+	}
+}
+
+// keepLicenses keeps the licenses that came from slurmdbd. Their names end in @SERVER, and slurm.conf has not listed them.
+func (p *pass) keepLicenses(next, ours *core.ClusterSpec) {
+	written := next.Licenses.Plus(p.last.Licenses)
+	for _, item := range ours.Licenses.Items() {
+		if strings.Contains(item.Name, "@") && written.Count(item.Name) == 0 {
+			name := strings.TrimSuffix(item.Name+":"+item.Type, ":")
+			next.Licenses = next.Licenses.Plus(core.Gres(fmt.Sprintf("%s:%d", name, item.Count)))
+		}
 	}
 }
 

@@ -63,8 +63,10 @@ func (p *pass) plan(ours *core.ClusterSpec, installed []*core.Plugin) (*core.Clu
 	if next, err = p.mergePlugins(next, ours, installed); err != nil {
 		return nil, err
 	}
+	p.keepLicenses(next, ours)
 	p.keepPartitions(next, ours)
 	p.notePreemption(next, ours)
+	p.noteSubmitScript(ours)
 	keepAccounting(next, ours)
 	next.Normalize()
 	return next, nil
@@ -164,6 +166,7 @@ func (p *pass) remember() memory {
 		versions: p.last.after(p.copy, p.copies),
 		Imported: p.imported,
 		Nodes:    core.FoldHosts(p.result.Source.Nodes),
+		Licenses: p.result.Spec.Licenses,
 		Held:     slices.Concat(p.result.Source.Closed, p.retired),
 	}
 }

@@ -336,3 +336,23 @@ func TestPartitionsHaveTheOrderOfTheFile(t *testing.T) {
 		s.want(order, c.want)
 	}
 }
+
+func TestEachReconfigurationNamesAScriptThatIsNotTheActiveOne(t *testing.T) {
+	s := newSite(t)
+	const lines, inactive, differs = "PartitionName=p Nodes=ALL\nJobSubmitPlugins=lua", "is not active", "keeps its script"
+	said := func() []bool {
+		notes := s.reconfigure(lines)
+		return []bool{strings.Contains(notes, inactive), strings.Contains(notes, differs)}
+	}
+	path := s.write("job_submit.lua", "old")
+	s.want(said(), "[true false]")
+	s.last.Reported = nil
+	s.spec.Plugins = []core.PluginUse{{Name: "lua", Version: "1.0.0", Config: []byte(`{"files":{"slurm/job_submit.lua":"old"}}`)}}
+	s.want(said(), "[false false]")
+	s.write("job_submit.lua", "new")
+	s.want([]any{said(), said()}, "[[false true] [false true]]")
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	s.want(said(), "[false true]")
+}

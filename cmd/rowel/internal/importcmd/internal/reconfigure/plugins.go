@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	specs "github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/config"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/wire"
@@ -142,6 +144,29 @@ func (p *pass) lacksCommand(use core.PluginUse, ours *core.ClusterSpec) bool {
 		}
 	}
 	return false
+}
+
+// noteSubmitScript reports a job_submit.lua that the plugin lua does not run. It is not applied, because the active script may
+// have been adapted to Rowel, and its modules and trial jobs need a person.
+func (p *pass) noteSubmitScript(ours *core.ClusterSpec) {
+	path, active := p.result.Source.SubmitScript, specs.FindPlugin(ours, "lua")
+	if path == "" || active == nil {
+		return
+	}
+	text, err := slurmconf.ReadText(path)
+	if err != nil {
+		p.always = append(p.always, fmt.Sprintf("the plugin lua keeps its script: %v", err))
+		return
+	}
+	var config struct {
+		Files map[string]string `json:"files"`
+	}
+	_ = json.Unmarshal(active.Config, &config) // without files, it differs
+	stored := string([]rune(text))             // as JSON has replaced invalid UTF-8
+	if !slices.Contains(slices.Collect(maps.Values(config.Files)), stored) {
+		p.always = append(p.always, fmt.Sprintf(`the plugin lua keeps its script, from which %s differs: `+
+			`repeat "rowel plugin activate lua" with its --file and --config options`, path))
+	}
 }
 
 // without removes keys from a plugin's configuration.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -46,6 +47,7 @@ type memory struct {
 	versions
 	Imported core.ClusterSpec `json:"imported"` // only what withShared copies
 	Nodes    string           `json:"nodes"`    // the host list of the NodeName lines
+	Licenses core.Gres        `json:"licenses"` // of the file
 	Held     []string         `json:"held"`     // the partitions whose state neither the file nor a command has chosen
 	Reported []string         `json:"reported"` // digests of the notes that still apply
 
@@ -58,6 +60,9 @@ func digestOf(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]
 func read(path string, cluster *core.ClusterSpec) (_ *slurmimport.Result, digest string, _ error) {
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
 		return nil, "", err
+	}
+	if err := refusePipes(path); err != nil {
+		return nil, digestOf(err.Error()), err
 	}
 	result, err := slurmimport.Import(slurmimport.Input{SlurmConf: path, Port: anyPort, Cluster: cluster})
 	if err == nil {
@@ -72,6 +77,18 @@ func read(path string, cluster *core.ClusterSpec) (_ *slurmimport.Result, digest
 		}
 	}
 	return result, digest, nil
+}
+
+// refusePipes checks slurm.conf and the files beside it that an import may open. A person may give an import a pipe.
+func refusePipes(path string) error {
+	entries, _ := os.ReadDir(filepath.Dir(path)) // the import reports the error
+	problems := []error{slurmconf.RefusePipe(path)}
+	for _, entry := range entries {
+		if name := entry.Name(); name != filepath.Base(path) && slices.Contains([]string{".conf", ".lua", ".yaml"}, filepath.Ext(name)) {
+			problems = append(problems, slurmconf.RefusePipe(filepath.Join(filepath.Dir(path), name)))
+		}
+	}
+	return errors.Join(problems...)
 }
 
 // Describe returns the path and the digest of the copy.

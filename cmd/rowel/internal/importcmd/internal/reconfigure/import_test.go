@@ -1,0 +1,54 @@
+package reconfigure
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move/spectree"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
+)
+
+func TestReconfigurationAfterAnImportChangesNothing(t *testing.T) {
+	const withAccounts = "../../../slurmimport/testdata/site"
+	remote := slurmlive.Record{{Key: "LicenseName", Value: "lm@flex"}, {Key: "Total", Value: "10"}, {Key: "Remote", Value: "yes"}}
+	for _, dir := range []string{"testdata/cloud", "testdata/blocks", withAccounts} {
+		for _, dump := range []string{"", withAccounts + "/cluster.cfg"} {
+			s := newSite(t)
+			if err := os.CopyFS(s.dir, os.DirFS(dir)); err != nil {
+				t.Fatal(err)
+			}
+			s.write("plugstack.conf", "") // one of them includes a directory of another machine
+			in := slurmimport.Input{
+				SlurmConf: filepath.Join(s.dir, "slurm.conf"), Dump: dump, Port: anyPort, FirstJobID: 1000, LoginNodes: "login", KeepSource: true,
+				Live: &slurmimport.Live{PartitionsHidden: true, Licenses: []slurmlive.Record{remote}},
+			}
+			if dump != "" {
+				in.QOS = withAccounts + "/qos.txt"
+			}
+			imported, err := slurmimport.Import(in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.spec = imported.Spec
+			for range 2 {
+				if _, err := s.apply(); err != nil {
+					t.Fatal(err)
+				}
+				if changes := spectree.Compare(imported.Spec, s.spec); len(changes) > 0 {
+					t.Errorf("%s with the dump %q: %v", dir, dump, changes)
+				}
+			}
+		}
+	}
+}
+
+func TestLicensesOfSlurmdbdStayAndThoseOfTheFileFollowIt(t *testing.T) {
+	s := newSite(t)
+	s.spec.Licenses = "both@flex:1,lm@flex:10,local:1"
+	s.reconfigure("PartitionName=p Nodes=ALL", "Licenses=both@flex:2,file@flex:3")
+	s.want(s.spec.Licenses, "both@flex:2,file@flex:3,lm@flex:10")
+	s.reconfigure("PartitionName=p Nodes=ALL")
+	s.want(s.spec.Licenses, "lm@flex:10")
+}
