@@ -109,6 +109,29 @@ func TestPartitionWithAnUndefinedTopologyStopsOnlyAReconfiguration(t *testing.T)
 	}
 }
 
+func TestKeyTopologyMovesNodesAndLeavesOutImpossiblePlaces(t *testing.T) {
+	result := importFiles(t, map[string]string{
+		"slurm.conf": `TopologyPlugin=topology/tree
+NodeName=a1 Topology=default:top:s2
+NodeName=a2 Topology=default:top
+NodeName=a3 Topology=default:s1:below
+NodeName=a4 Topology=default:top:bad;name
+NodeName=a5 Topology=default:top:mid:s3
+NodeName=a6 Topology=default:s3,default:s2` + anyPartition,
+		"topology.conf": "SwitchName=s1 Nodes=a[1-2]\nSwitchName=top Switches=s1",
+	})
+	const want = "[{s1 a2  0} {top  s1,s2,mid 0} {s2 a[1,6]  0} {mid  s3 0} {s3 a5  0}]"
+	var lines []int
+	for _, n := range result.Notes {
+		if n.Key == "Topology" {
+			lines = append(lines, n.Line)
+		}
+	}
+	if got := fmt.Sprint(result.Spec.Topologies[0].Switches); got != want || !slices.Equal(lines, []int{3, 4, 5}) {
+		t.Errorf("got %s, with notes on the lines %v", got, lines)
+	}
+}
+
 func TestTopologyYAML(t *testing.T) {
 	result := importFiles(t, map[string]string{
 		"slurm.conf": nodes + "NodeName=x1 Topology=t:top:s2\nTopologyParam=SwitchAsNodeRank\nPartitionName=a Nodes=ALL Topology=t\n" +

@@ -165,61 +165,6 @@ func (im *importer) topologyNamed(name string) *core.Topology {
 	return nil
 }
 
-// placeNodes adds the nodes that have the key Topology to their switches or blocks.
-func (im *importer) placeNodes() {
-	for _, key := range im.topologyKeys.nodes {
-		for _, item := range split(key.at.Value) {
-			names := strings.Split(item, ":")
-			t := im.topologyNamed(names[0])
-			if t == nil || len(names) < 2 {
-				im.note(Unsupported, key.at, "%s is left out: expected TOPOLOGY:UNIT, with a topology that has switches or blocks", item)
-				continue
-			}
-			placed := withNodes(*t, names[1:], key.names)
-			if _, err := placed.Resolve(); err != nil {
-				im.note(Unsupported, key.at, "%s is left out: %v", item, err)
-				continue
-			}
-			*t = placed
-		}
-	}
-}
-
-// withNodes returns a topology in which some nodes are only in the last unit of a path. It adds the missing units.
-func withNodes(t core.Topology, path, nodes []string) core.Topology {
-	changed := func(list string, adds bool) string {
-		names, _ := core.ExpandHosts(list) // none if it is empty
-		names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(nodes, name) })
-		if adds {
-			names = append(names, nodes...)
-		}
-		return core.FoldHosts(names)
-	}
-	leaf := path[len(path)-1]
-	t.Switches, t.Blocks = slices.Clone(t.Switches), slices.Clone(t.Blocks)
-	if len(t.Blocks) > 0 && !slices.ContainsFunc(t.Blocks, func(b core.Block) bool { return b.Name == leaf }) {
-		t.Blocks = append(t.Blocks, core.Block{Name: leaf})
-	}
-	parent := -1
-	for _, name := range path {
-		at := slices.IndexFunc(t.Switches, func(s core.Switch) bool { return s.Name == name })
-		if at < 0 && len(t.Blocks) == 0 {
-			at, t.Switches = len(t.Switches), append(t.Switches, core.Switch{Name: name})
-			if parent >= 0 {
-				t.Switches[parent].Switches = strings.TrimPrefix(t.Switches[parent].Switches+","+name, ",")
-			}
-		}
-		parent = at
-	}
-	for i, s := range t.Switches {
-		t.Switches[i].Nodes = changed(s.Nodes, s.Name == leaf)
-	}
-	for i, b := range t.Blocks {
-		t.Blocks[i].Nodes = changed(b.Nodes, b.Name == leaf)
-	}
-	return t
-}
-
 // usePartitionTopologies converts the partitions' keys Topology and ExclusiveTopo.
 func (im *importer) usePartitionTopologies() {
 	partition := func(key topologyKey) *core.Partition {
