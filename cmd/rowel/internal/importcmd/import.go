@@ -192,9 +192,6 @@ func importSlurm(c *cli.Context) error {
 		return names, err
 	}
 	result, err := slurmimport.Import(in)
-	if err == nil && c.Bool("keep-source") { // the controllers would refuse the file
-		err = result.Source.Faults
-	}
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}

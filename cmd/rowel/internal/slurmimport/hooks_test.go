@@ -102,10 +102,11 @@ func TestSpecificationTakesLoginNodes(t *testing.T) {
 	}
 }
 
-func TestPartitionWithAnUndefinedTopologyStopsOnlyAReconfiguration(t *testing.T) {
+func TestPartitionWithAnUndefinedTopologyDoesNotStopAnImport(t *testing.T) {
 	result := importFiles(t, map[string]string{"slurm.conf": nodes + "PartitionName=a Nodes=ALL Topology=gone"})
-	if result.Spec.Partitions[0].Topology != "" || result.Source.Faults == nil {
-		t.Errorf("partition %+v, faults %v", result.Spec.Partitions[0], result.Source.Faults)
+	isReported := slices.ContainsFunc(result.Notes, func(n Note) bool { return n.Value == "gone" })
+	if result.Spec.Partitions[0].Topology != "" || !isReported {
+		t.Errorf("partition %+v, notes %v", result.Spec.Partitions[0], result.Notes)
 	}
 }
 

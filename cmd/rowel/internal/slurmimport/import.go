@@ -73,8 +73,6 @@ type importer struct {
 	spec    core.ClusterSpec
 	read    map[string]bool // files, by absolute path
 
-	faults report // only its problems, which become Source.Faults
-
 	nodes       []*node
 	nodeNamed   map[string]*node
 	setFeatures settings // by node set
@@ -95,7 +93,8 @@ type importer struct {
 	ctldParameters *setting // SlurmctldParameters, once a converter has taken it
 }
 
-// Import converts a cluster. Syntax errors and invalid values give an error with a line for each.
+// Import converts a cluster. Syntax errors and invalid values give an error with a line for each. With KeepSource or
+// Cluster, so do unknown keys and lost files.
 func Import(in Input) (*Result, error) {
 	im, err := readNodes(in)
 	if err != nil {
@@ -165,14 +164,14 @@ func readNodes(in Input) (*importer, error) {
 		setFeatures: settings{}, dynamic: settings{}, read: map[string]bool{absolute(in.Dump): true, absolute(in.QOS): true},
 	}
 	records := im.readConf(in.SlurmConf, keyword.SlurmConf())
+	for _, record := range records {
+		im.sort(record)
+	}
 	if err := im.err(); err != nil {
 		return nil, err
 	}
 	if len(records) == 0 {
 		return nil, errors.New(in.SlurmConf + ": the file has no settings")
-	}
-	for _, record := range records {
-		im.sort(record)
 	}
 	im.spec.Slurm.Strict = true
 	if s := im.take(im.global, "clustername"); s != nil {

@@ -20,8 +20,6 @@ type Source struct {
 	SubmitScript string // the path of job_submit.lua, if JobSubmitPlugins has lua
 
 	KeepPartInfo, KeepPartState, KeepPowerSaveSettings bool // of ReconfigFlags
-
-	Faults error // that stop a reconfiguration, although an import gets past them; it may be nil
 }
 
 func (im *importer) source(given settings, notes []Note) Source {
@@ -32,7 +30,6 @@ func (im *importer) source(given settings, notes []Note) Source {
 		KeepPartInfo:          slices.Contains(flags, "keeppartinfo"),
 		KeepPartState:         slices.Contains(flags, "keeppartstate"),
 		KeepPowerSaveSettings: slices.Contains(flags, "keeppowersavesettings"),
-		Faults:                im.faults.err(),
 	}
 	for _, n := range im.nodes {
 		source.Nodes = append(source.Nodes, n.name)
@@ -46,15 +43,23 @@ func (im *importer) source(given settings, notes []Note) Source {
 	return source
 }
 
-// refuse records a fault that stops only a reconfiguration.
+// isSource reports whether reconfigurations apply the files. No person reads a report before they do.
+func (im *importer) isSource() bool { return im.KeepSource || im.Cluster != nil }
+
+// refuse records an error for a fault that other imports only report.
 func (im *importer) refuse(s *setting, format string, args ...any) {
-	im.faults.fail(s.Errorf(format, args...))
+	if im.isSource() {
+		im.fail(s.Errorf(format, args...))
+	}
 }
 
-// checkSpelling records the unknown keys and values as such faults.
+// checkSpelling likewise refuses unknown keys and values.
 func (im *importer) checkSpelling(syntax *keyword.Syntax, records ...slurmconf.Record) {
+	if !im.isSource() {
+		return
+	}
 	for _, fault := range syntax.Check(records...) {
-		im.faults.fail(fault)
+		im.fail(fault)
 	}
 }
 
@@ -90,7 +95,7 @@ func (im *importer) useClusterAccounting() {
 // keepAssociationsOptional follows AccountingStorageEnforce in a cluster without accounts whose source stays slurm.conf, so
 // that the first "sacctmgr add user" locks nobody out.
 func (im *importer) keepAssociationsOptional(given settings) {
-	if isSource := im.KeepSource || im.Cluster != nil; isSource && len(im.accounts) == 0 {
+	if im.isSource() && len(im.accounts) == 0 {
 		enforced := lower(given["accountingstorageenforce"])
 		im.spec.Slurm.OptionalAssociations = enforced == "" || inList(unset, enforced)
 	}

@@ -78,6 +78,8 @@ func TestFaultNamesTheFileLineWordAndRemedy(t *testing.T) {
 		{"slurm.conf", "fixed,spot1", "fxied,spot1", `slurm.conf:26: SuspendExcNodes: unknown node or node set "fxied": did you mean fixed?`},
 		{"slurm.conf", "Include nodes", "Include more.d/*.conf\nInclude nodes", "slurm.conf:35: Include: directory not found: more.d"},
 		{"partitions.conf", "TRESBilling", "Cost", "partitions.conf:3: unknown key CostWeights: correct or remove it"},
+		{"partitions.conf", "PartitionName", "PartitionNmae", "partitions.conf:1: unknown key PartitionNmae: did you mean PartitionName?"},
+		{"partitions.conf", "burst Nodes", "burst\nNodes", "partitions.conf:3: Nodes is outside a NodeName or PartitionName line"},
 		{"cgroup.conf", "ConstrainCores", "ConstrainCore", "cgroup.conf:2: unknown key ConstrainCore: did you mean ConstrainCores?"},
 	} {
 		s, files := copySite(t, "cloud")

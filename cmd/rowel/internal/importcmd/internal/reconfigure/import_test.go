@@ -20,12 +20,10 @@ func TestReconfigurationAfterAnImportChangesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.write("plugstack.conf", "") // one of them includes a directory of another machine
-			in := slurmimport.Input{
-				SlurmConf: filepath.Join(s.dir, "slurm.conf"), Dump: dump, Port: anyPort, FirstJobID: 1000, LoginNodes: "login", KeepSource: true,
-				Live: &slurmimport.Live{PartitionsHidden: true, Licenses: []slurmlive.Record{remote}},
-			}
+			in := slurmimport.Input{SlurmConf: filepath.Join(s.dir, "slurm.conf"), Port: anyPort, LoginNodes: "login", KeepSource: dump == ""}
 			if dump != "" {
-				in.QOS = withAccounts + "/qos.txt"
+				in.Dump, in.QOS, in.FirstJobID = dump, withAccounts+"/qos.txt", 1000
+				in.Live = &slurmimport.Live{PartitionsHidden: true, Licenses: []slurmlive.Record{remote}}
 			}
 			imported, err := slurmimport.Import(in)
 			if err != nil {

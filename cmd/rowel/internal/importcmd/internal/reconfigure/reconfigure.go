@@ -65,9 +65,6 @@ func read(path string, cluster *core.ClusterSpec) (_ *slurmimport.Result, digest
 		return nil, digestOf(err.Error()), err
 	}
 	result, err := slurmimport.Import(slurmimport.Input{SlurmConf: path, Port: anyPort, Cluster: cluster})
-	if err == nil {
-		err = result.Source.Faults
-	}
 	if err != nil {
 		return nil, digestOf(err.Error()), err
 	}
