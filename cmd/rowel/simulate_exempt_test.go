@@ -254,6 +254,19 @@ func TestConclusionBeginsWithARuleThatFails(t *testing.T) {
 	}
 }
 
+func mainAndOther(keyOfMain string) string {
+	return "partition \"main\" {\n default = true\n nodes = \"n1\"\n" + keyOfMain + "\n}\npartition \"other\" { nodes = \"n2\" }\n"
+}
+
+func TestExemptionFollowsAJobToAnotherPartition(t *testing.T) {
+	qos := "qos \"normal\" {\n" + limits(`per_job { wall = "30m" }`) + "\n}"
+	c := replayCase{spec: mainAndOther("") + qos, jobs: "ann 0 100 -t60 -q normal"}
+	r := compareSpecs(t, c, mainAndOther("state = \"drain\"\nalternate = \"other\"")+qos, "--runs=1")
+	if r.All.Changed.Runs[0].Finished != 1 {
+		t.Error(fatesOf(r.All.Changed))
+	}
+}
+
 func TestRecordOutranksTheConfiguration(t *testing.T) {
 	const header = "JobID|Partition|Submit|Start|End|NodeList|ReqTRES\n"
 	for _, c := range []replayCase{
@@ -279,7 +292,29 @@ func TestRecordOutranksTheConfiguration(t *testing.T) {
 			name: "shorter default time", spec: "partition \"main\" {\n default = true\n time_limit = \"1m\"\n}",
 			jobs: "ann 0 500 -n8\nann 1 50 -n8", waits: "1:0 2:499", says: "longer than the time limit of 1m",
 		},
-		{name: "removed feature", jobs: "ann 0 100 -n8 -C gone\nann 1 50 -n8", waits: "1:0 2:99", says: "a partition of all nodes"},
+		{name: "removed feature", jobs: "ann 0 100 -n8 -C gone\nann 1 50 -n8", waits: "1:0 2:99", says: "they lose their constraints"},
+		{
+			name: "removed feature in a small partition", spec: "partition \"main\" {\n default = true\n nodes = \"n1\"\n}",
+			jobs: "ann 0 100 -n4\nann 1 50 -n4 -C gone", waits: "1:0 2:99",
+		},
+		{
+			name: "removed feature beside a license", spec: "licenses = \"matlab:1\"\n" + mainPartition,
+			jobs: "ann 0 100 -L matlab\nann 1 50 -L matlab -C gone", waits: "1:0 2:99",
+		},
+		{
+			name: "larger than its partition", spec: "partition \"main\" {\n default = true\n nodes = \"n1\"\n}",
+			jobs: "ann 0 100 -n8\nann 1 50 -n4", waits: "1:0 2:99", says: "a partition of all nodes",
+		},
+		{
+			name: "list under a limit of the QOS", spec: mainAndOther("") + "qos \"normal\" {\n" + limits(`per_job { wall = "30m" }`) + "\n}",
+			jobs: "ann 0 100 -n4 -p main -t5 -q normal\nann 1 50 -n4 -p main,other -t60 -q normal", waits: "1:0 2:0",
+		},
+		{
+			name: "list whose recorded partition has a limit", spec: mainAndOther(`max_time = "30m"`), waits: "1:0 2:0",
+			jobs: `JobID|Partition|Submit|ElapsedRaw|ReqTRES|SubmitLine
+				1|other|@0|100|cpu=4,node=1|srun -n4 -p other -t5 true
+				2|main|@1|50|cpu=4,node=1|srun -n4 -p main,other -t60 true`,
+		},
 		{name: "deadline that the replay misses", jobs: "ann 0 600 -n8\nann 1 50 -n8 -t1 --deadline=now+5minutes", waits: "1:0 2:599"},
 		{
 			name: "prerequisite that only the replay kills", spec: preemption("cancel", ""),

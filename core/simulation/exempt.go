@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -15,20 +16,27 @@ import (
 // could not run gets the smallest exemption with which it can, also on every side (exempt_twins.go).
 
 // exemption is a set of things that do not bind a request.
-type exemption uint8
+type exemption uint16
 
 const (
-	fromAdmission exemption = 1 << iota // the admission rules
-	fromLimits                          // the limits and access lists that keep exempt jobs from running; see bound
-	fromAllLimits                       // all that the baseline has, and the budgets
-	fromNodes                           // its partition's nodes, constraints, node lists, licenses and reservation
-	fromRules                           // the baseline's scheduling rules, and its deadline
-	fromTimeLimit                       // its time limit, which the scheduler still plans with
+	fromAdmission   exemption = 1 << iota // the admission rules
+	fromLimits                            // the limits and access lists that keep exempt jobs from running; see bound
+	fromAllLimits                         // all that the baseline has, and the budgets
+	fromConstraints                       // its features and node lists
+	fromLicenses                          // that it requests
+	fromList                              // the partitions of its list in which it did not run
+	fromNodes                             // its partition's nodes, constraints, node lists, licenses and reservation
+	fromRules                             // the baseline's scheduling rules, and its deadline
+	fromTimeLimit                         // its time limit, which the scheduler still plans with
 )
 
 // exemptionLadder returns the exemptions to try, the smallest first.
 func exemptionLadder(hasAdmissionRules bool) (ladder []exemption) {
-	for _, e := range []exemption{0, fromLimits, fromLimits | fromNodes} {
+	var steps []exemption
+	for _, e := range []exemption{0, fromConstraints, fromLicenses, fromConstraints | fromLicenses} {
+		steps = append(steps, e, e|fromLimits, e|fromList, e|fromLimits|fromList)
+	}
+	for _, e := range append(steps, fromLimits|fromNodes) {
 		ladder = append(ladder, e)
 		if hasAdmissionRules {
 			ladder = append(ladder, e|fromAdmission)
@@ -38,6 +46,24 @@ func exemptionLadder(hasAdmissionRules bool) (ladder []exemption) {
 		ladder = append(ladder, e|fromTimeLimit)
 	}
 	return ladder
+}
+
+// needless returns the parts of an exemption that would change nothing for a request.
+func (r *Request) needless(e exemption) exemption {
+	needless := e & (fromConstraints | fromLicenses | fromList)
+	for _, part := range r.Parts {
+		terms := part.Spec.On()
+		if cmp.Or(terms.Constraint, terms.Prefer, terms.NodeList, terms.Exclude) != "" || terms.TmpMiB > 0 {
+			needless &^= fromConstraints
+		}
+		if terms.Licenses != "" {
+			needless &^= fromLicenses
+		}
+		if terms.Partitions != "" {
+			needless &^= fromList
+		}
+	}
+	return needless
 }
 
 // exemptions is what Workload.Exempt has found. Replays only read it.
@@ -59,8 +85,6 @@ type exemptions struct {
 	twins  map[twinKey]bool // that the granted exemptions require
 	bounds map[bound]bool   // the baseline's kinds of limits
 	lifted map[bound]bool   // those of fromLimits
-
-	widenings int // by ExemptLost
 }
 
 // ran reports whether the record shows that a job of the request has started.
@@ -86,7 +110,7 @@ func (w *Workload) Exempt(ctx context.Context, baseline Config) error {
 		if !r.ran() {
 			continue
 		}
-		v, err := today.verdictOn(ctx, position, r.Parts, 0)
+		v, err := today.verdictOnRecord(ctx, position, 0)
 		if err != nil {
 			return err
 		}
@@ -165,7 +189,10 @@ func (x *exemptions) chooseAll(ctx context.Context, w *Workload, baseline Config
 		r := &w.Requests[position]
 		x.unfit[position] = true
 		for _, e := range ladder {
-			v, err := p.verdictOn(ctx, position, r.Parts, e)
+			if r.needless(e) != 0 {
+				continue
+			}
+			v, err := p.verdictOnRecord(ctx, position, e)
 			if err != nil {
 				return err
 			}
@@ -190,23 +217,11 @@ func (x *exemptions) grant(position int, r *Request, e exemption) {
 // ExemptLost widens the exemptions for the jobs that a run of the baseline has not started, as under a budget that has
 // been lowered since. It reports whether there are any, in which case the earlier runs are void. It requires Exempt.
 func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
-	x, lost := w.exemptions, w.lostRequests(runs)
-	lostAccounts := map[string]bool{}
-	for position := range lost {
-		lostAccounts[w.Requests[position].recordedKey(0).Account] = true
-	}
-	if len(lost) > 0 {
-		x.widenings++
-	}
-	for position := range w.Requests {
+	x := w.exemptions
+	for position := range w.lostRequests(runs) {
 		r, before := &w.Requests[position], x.granted[position]
-		// The jobs that have become exempt spend a budget too, so each further replay would lose others of their account.
-		isAtRisk := x.widenings > 1 && lostAccounts[r.recordedKey(0).Account] && r.ran() && !x.unfit[position]
-		if !lost[position] && !isAtRisk {
-			continue
-		}
 		wider := before | fromAllLimits | fromAdmission | fromRules // a replay does not tell which of them it was
-		if wider == before && lost[position] {
+		if wider == before {
 			wider |= fromNodes
 		}
 		if x.causes[position] == "" {
@@ -253,6 +268,12 @@ func (w *Workload) Exempted() []Count {
 	var exempted Tally
 	for position, e := range w.exemptions.granted {
 		text := w.exemptions.causes[position]
+		if e&(fromConstraints|fromNodes) == fromConstraints {
+			text += "; they lose their constraints and node lists"
+		}
+		if e&(fromLicenses|fromNodes) == fromLicenses {
+			text += "; they lose their licenses"
+		}
 		if e&fromNodes != 0 {
 			text += "; they get a partition of all nodes, and lose their constraints, node lists, licenses and reservations"
 		}
@@ -267,7 +288,7 @@ func (w *Workload) Exemptions() (encoded []uint64) {
 		return nil
 	}
 	for _, position := range slices.Sorted(maps.Keys(w.exemptions.granted)) {
-		encoded = append(encoded, uint64(position)<<8|uint64(w.exemptions.granted[position]))
+		encoded = append(encoded, uint64(position)<<16|uint64(w.exemptions.granted[position]))
 	}
 	return encoded
 }

@@ -190,7 +190,7 @@ func (x *exemptions) hindersAny(ctx context.Context, w *Workload, baseline Confi
 	}
 	for _, position := range positions {
 		r := &w.Requests[position]
-		v, err := p.verdictOn(ctx, position, r.Parts, x.granted[position])
+		v, err := p.verdictOnRecord(ctx, position, x.granted[position])
 		if err != nil || v.hindrance(r) != nil {
 			return true, err
 		}

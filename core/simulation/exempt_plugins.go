@@ -32,13 +32,13 @@ func (s *simulation) recordedPartition(a *arrival, partition string) string {
 
 // withoutTwins returns a scheduling rule's request with the recorded names.
 func (s *simulation) withoutTwins(request *abi.GateRequest) *abi.GateRequest {
-	if len(s.twins.submitAs) == 0 {
+	if len(s.twins.all) == 0 {
 		return request
 	}
 	shown := *request
 	shown.Jobs, shown.Running = s.gateJobsWithoutTwins(request.Jobs), s.gateJobsWithoutTwins(request.Running)
 	isTwin := func(partition string) bool {
-		_, found := s.twins.isWide[partition]
+		_, found := s.twins.all[partition]
 		return found
 	}
 	shown.Nodes = slices.Clone(request.Nodes)
@@ -53,7 +53,10 @@ func (s *simulation) gateJobsWithoutTwins(jobs []abi.GateJob) []abi.GateJob {
 	for i := range jobs {
 		job := &jobs[i]
 		if a := s.arrivalOf(core.JobID(job.ID)); a != nil && a.exemption != 0 {
-			job.Partition = s.recordedPartition(a, job.Partition)
+			job.Partition, job.Partitions = s.recordedPartition(a, job.Partition), slices.Clone(job.Partitions)
+			for i, name := range job.Partitions {
+				job.Partitions[i] = s.recordedPartition(a, name)
+			}
 		}
 	}
 	return jobs
@@ -124,7 +127,7 @@ func (s *simulation) applyAdmissionRules(ctx context.Context, a *arrival, job *c
 		excused = s.workload.exemptions.objections[a.position]
 	}
 	reviewed := *job
-	reviewed.Spec.Partition = s.recordedPartition(a, job.Spec.Partition)
+	renamePartitions(a, &reviewed.Spec, func(name string) string { return s.recordedPartition(a, name) })
 	before := reviewed.Spec
 	notes, err := s.registry.Admit(ctx, job.Spec.User, &reviewed)
 	if err != nil {
@@ -137,11 +140,22 @@ func (s *simulation) applyAdmissionRules(ctx context.Context, a *arrival, job *c
 		}
 		a.objection.amended = append(a.objection.amended, reviewed.Spec)
 	}
-	if reviewed.Spec.Partition == before.Partition {
-		reviewed.Spec.Partition = job.Spec.Partition
-	}
+	offset := int(job.Spec.On().HetOffset)
+	renamePartitions(a, &reviewed.Spec, func(name string) string { return s.partitionFor(a, offset, name) })
 	*job = reviewed
 	return notes, nil
+}
+
+// renamePartitions is replacePartitions for a job of a request that has twins. Its terms may be shared.
+func renamePartitions(a *arrival, spec *core.JobSpec, replace func(string) string) {
+	if a.exemption&needsTwins == 0 {
+		return
+	}
+	terms := *spec.On()
+	replacePartitions(spec, &terms, replace)
+	if spec.Terms != nil {
+		spec.Terms = &terms
+	}
 }
 
 // admissionBinds reports whether admission rules review a request that is exempt from those of the baseline.

@@ -2,8 +2,11 @@ package simulation
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -14,81 +17,97 @@ import (
 // priority and preemption, fewer limits, and a cluster.Waiver for those of QOS and accounts. Each side makes its twins
 // from its own specification.
 
-// twinKey is a submitted key, with the part of an exemption that selects its twin.
+// twin describes a copy of a partition.
+type twin struct {
+	of       string
+	isWide   bool // for fromAllLimits
+	keepsOwn bool // it has all limits of the partition itself, because its jobs did not run there
+}
+
+// allNodesPartition takes the jobs that are exempt from their nodes.
+const allNodesPartition = "all-nodes-exempt"
+
+func (t twin) name() string {
+	suffix := "-exempt"
+	if t.keepsOwn {
+		suffix = "-waived"
+	}
+	if t.isWide {
+		suffix += "-all"
+	}
+	if name := t.of + suffix; isValidName(name) {
+		return name
+	}
+	return fmt.Sprintf("p%.6x%s", sha256.Sum256([]byte(t.of)), suffix)
+}
+
+// twinKey is a submitted key, with the part of an exemption that selects its twins.
 type twinKey struct {
 	cluster.Key
 	exemption exemption
 }
 
-const (
-	twinSuffix     = "-exempt"
-	wideTwinSuffix = "-exempt-all" // with fromAllLimits
-
-	// allNodesPartition takes the jobs that are exempt from their nodes.
-	allNodesPartition = "all-nodes" + twinSuffix
-)
-
-func twinKeyOf(r *Request, offset int, e exemption) twinKey {
-	return twinKey{Key: r.recordedKey(offset), exemption: e & (fromLimits | fromAllLimits | fromNodes)}
-}
+const needsTwins = fromLimits | fromAllLimits | fromNodes
 
 func (x *exemptions) requireTwins(r *Request, e exemption) {
-	for offset := range r.Parts {
-		if key := twinKeyOf(r, offset, e); key.exemption != 0 {
-			x.twins[key] = true
-		}
+	if e&needsTwins == 0 {
+		return
 	}
-}
-
-func compareTwinKeys(a, b twinKey) int {
-	return cmp.Or(
-		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.QOS, b.QOS), cmp.Compare(a.Account, b.Account),
-		cmp.Compare(a.User, b.User), cmp.Compare(a.exemption, b.exemption),
-	)
+	for offset := range r.Parts {
+		x.twins[twinKey{Key: r.recordedKey(offset), exemption: e & needsTwins}] = true
+	}
 }
 
 // twins are those of one side.
 type twins struct {
-	submitAs  map[twinKey]cluster.Key
+	all       map[string]twin // by name
 	originals originals
-	isWide    map[string]bool // by the name of each twin
 
 	waived *cluster.Rules // the rules that have their waivers
 }
 
-// addTwins returns a specification with the twins.
+// of returns the name of a twin, or that of the partition if this side has removed it.
+func (t *twins) of(wanted twin) string {
+	if _, found := t.all[wanted.name()]; found {
+		return wanted.name()
+	}
+	return wanted.of
+}
+
+// addTwins returns a specification with the twins. Every partition gets one, since a list, a rule or an alternate may
+// take an exempt job there.
 func (x *exemptions) addTwins(spec core.ClusterSpec) (core.ClusterSpec, twins) {
 	e := newSpecEditor(spec)
-	added := twins{submitAs: map[twinKey]cluster.Key{}, originals: originals{}, isWide: map[string]bool{}}
-	for _, twin := range slices.SortedFunc(maps.Keys(x.twins), compareTwinKeys) {
-		recorded := assigned(e.before, twin.Key)
-		key, isWide := recorded, twin.exemption&(fromAllLimits|fromNodes) != 0
-		if p := partitionOf(&e.spec, recorded.Partition); p == nil && partitionOf(x.baseline.Spec(), recorded.Partition) != nil {
-			continue // this side has removed the partition, and refuses its jobs
+	added := twins{all: map[string]twin{}, originals: originals{}}
+	users := map[string]bool{}
+	for key := range x.twins {
+		users[key.User] = true
+		if key.exemption&fromNodes != 0 {
+			added.all[allNodesPartition] = twin{isWide: true}
+			continue
 		}
-		if twin.exemption&fromNodes != 0 {
-			key.Partition = e.addAllNodesPartition()
-		} else {
-			key.Partition = twinName(recorded.Partition, isWide)
-			added.originals[key.Partition] = recorded.Partition
-			e.addPartitionTwin(recorded.Partition, key.Partition, x.baseline.Spec(), x.liftedIn(isWide))
+		recorded := assigned(e.before, key.Key).Partition
+		for _, p := range e.before.Spec().Partitions {
+			t := twin{of: p.Name, isWide: key.exemption&fromAllLimits != 0, keepsOwn: true}
+			added.all[t.name()] = t
+			if p.Name == recorded {
+				t.keepsOwn = false
+				added.all[t.name()] = t
+			}
 		}
-		e.copyMembership(recorded, key)
-		added.submitAs[twin], added.isWide[key.Partition] = key, isWide
+	}
+	for _, name := range slices.Sorted(maps.Keys(added.all)) {
+		if name == allNodesPartition {
+			e.addAllNodesPartition()
+			continue
+		}
+		t := added.all[name]
+		added.originals[name] = t.of
+		e.addPartitionTwin(t, x)
+		e.copyMemberships(users, t)
 	}
 	e.spec.Normalize()
 	return e.spec, added
-}
-
-func twinName(partition string, isWide bool) string {
-	suffix := twinSuffix
-	if isWide {
-		suffix = wideTwinSuffix
-	}
-	if !isValidName(partition + suffix) {
-		return "other" + suffix
-	}
-	return partition + suffix
 }
 
 // liftedIn returns the kinds of limits that a twin lacks.
@@ -99,25 +118,31 @@ func (x *exemptions) liftedIn(isWide bool) map[bound]bool {
 	return x.lifted
 }
 
-func (e *specEditor) addAllNodesPartition() string {
-	if partitionOf(&e.spec, allNodesPartition) == nil {
-		twin := core.Partition{Name: allNodesPartition}
-		twin.Jobs.DefaultMemory = core.MemoryRule{PerCPU: 1}
-		twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
-		e.spec.Partitions = append(e.spec.Partitions, twin)
-	}
-	return allNodesPartition
+func (e *specEditor) addAllNodesPartition() {
+	all := core.Partition{Name: allNodesPartition}
+	all.Jobs.DefaultMemory = core.MemoryRule{PerCPU: 1}
+	all.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
+	e.spec.Partitions = append(e.spec.Partitions, all)
 }
 
-func (e *specEditor) addPartitionTwin(of, name string, baseline *core.ClusterSpec, lifted map[bound]bool) {
-	if partitionOf(&e.spec, name) != nil {
-		return
+func (e *specEditor) addPartitionTwin(t twin, x *exemptions) {
+	copied := *partitionOf(&e.spec, t.of)
+	copied.Name, copied.Default = t.name(), false
+	if copied.Alternate != "" {
+		copied.Alternate = twin{of: copied.Alternate, isWide: t.isWide, keepsOwn: true}.name()
 	}
-	twin := withMaxMemory(&e.spec, partitionOf(&e.spec, of))
+	if !t.keepsOwn {
+		copied = e.withoutOwnLimits(copied, withMaxMemory(x.baseline.Spec(), partitionOf(x.baseline.Spec(), t.of)), x.liftedIn(t.isWide))
+	}
+	e.spec.Partitions = append(e.spec.Partitions, copied)
+}
+
+// withoutOwnLimits returns a partition without the lifted bounds, and without its default time limit.
+func (e *specEditor) withoutOwnLimits(p, baseline core.Partition, lifted map[bound]bool) core.Partition {
+	twin := withMaxMemory(&e.spec, &p)
 	twin.Jobs.DefaultMemory = e.spec.JobRulesOf(&twin).DefaultMemory
-	twin.Name, twin.Default = name, false
 	twin.TimeLimit, twin.MemPerCPU = 0, 0
-	lift(&twin, withMaxMemory(baseline, partitionOf(baseline, of)), partitionBounds, ofPartition, lifted)
+	lift(&twin, baseline, partitionBounds, ofPartition, lifted)
 	var none core.MemoryRule
 	if inherited := e.spec.Jobs.MaxMemory; twin.Jobs.MaxMemory == none && inherited != none {
 		twin.Jobs.MaxMemory = core.MemoryRule{PerNode: core.MaxMemoryMiB}
@@ -125,52 +150,96 @@ func (e *specEditor) addPartitionTwin(of, name string, baseline *core.ClusterSpe
 			twin.Jobs.DefaultMemory = inherited
 		}
 	}
-	e.spec.Partitions = append(e.spec.Partitions, twin)
+	return twin
 }
 
-// copyMembership gives a twin the membership that applies only in the recorded partition.
-func (e *specEditor) copyMembership(recorded, twin cluster.Key) {
-	original, present := e.before.Membership(recorded), e.membership(twin)
-	if original == nil || original.Partition == "" || (present != nil && present.Partition != "") {
-		return
+// copyMemberships gives a twin the memberships of some users that apply only in its original.
+func (e *specEditor) copyMemberships(users map[string]bool, t twin) {
+	for name := range users {
+		at, found := e.users[name]
+		if !found {
+			continue
+		}
+		user := &e.spec.Users[at]
+		for _, membership := range user.Accounts {
+			if membership.Partition == t.of {
+				membership.Partition = t.name()
+				user.Accounts = append(slices.Clip(user.Accounts), membership)
+			}
+		}
 	}
-	copied, user := *original, &e.spec.Users[e.users[recorded.User]]
-	copied.Partition = twin.Partition
-	user.Accounts = append(user.Accounts, copied)
 }
 
 // waiveLimits gives the state's rules the waivers of the twins, unless they have them.
 func (s *simulation) waiveLimits() {
 	rules := s.store.View().Rules()
-	if len(s.twins.isWide) == 0 || rules == s.twins.waived {
+	if len(s.twins.all) == 0 || rules == s.twins.waived {
 		return
 	}
 	x, waivers := s.workload.exemptions, map[string]cluster.Waiver{}
-	byWidth := map[bool]*cluster.Rules{}
-	for name, isWide := range s.twins.isWide {
-		if byWidth[isWide] == nil {
-			byWidth[isWide] = cluster.New(withoutLimits(*rules.Spec(), x.baseline, x.liftedIn(isWide), s.twins.originals))
+	narrow := cluster.New(withoutLimits(*rules.Spec(), x.baseline, x.lifted, s.twins.originals))
+	wide := cluster.New(withoutLimits(*rules.Spec(), x.baseline, x.bounds, s.twins.originals))
+	for name, t := range s.twins.all {
+		waiver := cluster.Waiver{Original: t.of, Limits: narrow}
+		if t.isWide {
+			waiver.Limits, waiver.Allowances = wide, true
 		}
-		waivers[name] = cluster.Waiver{Original: s.twins.originals[name], Limits: byWidth[isWide], Allowances: isWide}
+		waivers[name] = waiver
 	}
 	rules.Waive(waivers)
 	s.twins.waived = rules
 }
 
+// partitionFor returns the partition that a part of a request uses in place of a given one.
+func (s *simulation) partitionFor(a *arrival, offset int, partition string) string {
+	switch {
+	case a.exemption&needsTwins == 0:
+		return partition
+	case a.exemption&fromNodes != 0:
+		return allNodesPartition
+	}
+	recorded := assigned(s.store.View().Rules(), a.request.recordedKey(offset)).Partition
+	wanted := twin{of: cmp.Or(partition, recorded), isWide: a.exemption&fromAllLimits != 0}
+	wanted.keepsOwn = wanted.of != recorded
+	return s.twins.of(wanted)
+}
+
+// replacePartitions changes each partition of a job. terms are its own.
+func replacePartitions(spec *core.JobSpec, terms *core.Terms, replace func(string) string) {
+	spec.Partition = replace(spec.Partition)
+	if terms.Partitions == "" {
+		return
+	}
+	names := strings.Split(terms.Partitions, ",")
+	for i := range names {
+		names[i] = replace(names[i])
+	}
+	terms.Partitions = strings.Join(names, ",")
+}
+
 // applyExemption changes a copy of a request's part, and its terms, as the request's exemption says.
 func (s *simulation) applyExemption(a *arrival, offset int, spec *core.JobSpec, terms *core.Terms) {
-	if key, replaced := s.twins.submitAs[twinKeyOf(a.request, offset, a.exemption)]; replaced {
-		spec.Partition, spec.QOS, spec.Account = key.Partition, key.QOS, key.Account
-		terms.Partitions = ""
+	if a.exemption&(fromList|fromNodes) != 0 {
+		spec.Partition, terms.Partitions = a.request.recordedKey(offset).Partition, ""
+	}
+	if a.exemption&needsTwins != 0 {
+		recorded := assigned(s.store.View().Rules(), a.request.recordedKey(offset))
+		spec.QOS, spec.Account = recorded.QOS, recorded.Account
+		replacePartitions(spec, terms, func(name string) string { return s.partitionFor(a, offset, name) })
 	}
 	if a.exemption&(fromRules|fromNodes) != 0 {
 		terms.End = time.Time{}
 	}
-	if a.exemption&fromNodes != 0 {
+	if a.exemption&(fromConstraints|fromNodes) != 0 {
 		terms.Constraint, terms.Prefer = "", ""
 		terms.NodeList, terms.Exclude = "", ""
-		terms.Reservation, terms.Licenses = "", ""
-		terms.TmpMiB, terms.CPUsPerNode = 0, 0
+		terms.TmpMiB = 0
+	}
+	if a.exemption&(fromLicenses|fromNodes) != 0 {
+		terms.Licenses = ""
+	}
+	if a.exemption&fromNodes != 0 {
+		terms.Reservation, terms.CPUsPerNode = "", 0
 		terms.Layout = core.CPULayout{}
 	}
 }

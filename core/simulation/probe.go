@@ -72,6 +72,20 @@ func (p *probe) verdictOn(ctx context.Context, position int, parts []*core.Submi
 	return v, err
 }
 
+// verdictOnRecord returns the verdict on a request as recorded. One with a list must also run where it did.
+func (p *probe) verdictOnRecord(ctx context.Context, position int, e exemption) (verdict, error) {
+	r := &p.workload.Requests[position]
+	v, err := p.verdictOn(ctx, position, r.Parts, e)
+	if err != nil || v.hindrance(r) != nil || r.needless(e|fromList)&fromList != 0 {
+		return v, err
+	}
+	alone, err := p.verdictOn(ctx, position, r.Parts, e|fromList|fromAdmission)
+	if err != nil || alone.hindrance(r) != nil {
+		return alone, err
+	}
+	return v, nil
+}
+
 // maxProbedTerms bounds the search among the earlier requests with one key.
 const maxProbedTerms = 16
 

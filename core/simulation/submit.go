@@ -229,8 +229,8 @@ func (s *simulation) startAsRecorded(a *arrival, element int) error {
 		run := &a.request.Runs[element+offset]
 		nodes, _ := core.ExpandHosts(run.Nodes) // Apply refuses a start without nodes
 		start := core.Start{Job: a.id + core.JobID(offset), Nodes: nodes}
-		if a.request.Parts[offset].Spec.On().Partitions != "" {
-			start.Partition = run.Partition
+		if a.request.Parts[offset].Spec.On().Partitions != "" && a.exemption&(fromList|fromNodes) == 0 {
+			start.Partition = s.partitionFor(a, offset, run.Partition)
 		}
 		plan.Starts = append(plan.Starts, start)
 	}

@@ -202,8 +202,9 @@ func (r *replayer) checkAcceptance() error {
 	return r.withConfig(r.baseline, func(_ *policyLoader, config simulation.Config) error { return r.Exempt(r.c.Context, config) })
 }
 
-// maxRepeats bounds how often the baseline starts again with wider exemptions.
-const maxRepeats = 3
+// maxRepeats bounds how often the baseline starts again with wider exemptions. The jobs that become exempt from a budget
+// spend it too, so the next run may lose others.
+const maxRepeats = 12
 
 // replay fills the comparison's input. The baseline comes first, because a job that it loses changes the exemptions.
 func (r *replayer) replay() error {
