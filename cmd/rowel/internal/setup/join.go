@@ -157,10 +157,20 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 	if m.has(Controller) || m.hasData {
 		q.Role = string(pki.Controller)
 	}
+	mayBeEnrolled := exists(m.nextKeyFile()) // by an interrupted run
 	key, err := m.nextKey()
 	if err != nil {
 		return err
 	}
+	err = m.enrolKey(ctx, q, key)
+	if isRefused := core.KindOf(err) == core.Denied; isRefused && !mayBeEnrolled {
+		_ = m.Disk.Remove(m.nextKeyFile()) // otherwise the next run uses it
+	}
+	return err
+}
+
+// enrolKey tries each name that the machine may have, and saves the certificate.
+func (m *Machine) enrolKey(ctx context.Context, q *wire.EnrolRequest, key []byte) (err error) {
 	for _, q.Name = range m.names {
 		enrolled, refusal := m.cluster.Enrol(ctx, q, key)
 		switch code := core.MessageOf(refusal).Code(); {

@@ -79,3 +79,17 @@ func TestJoinReplacesOnlyControllersThatCannotBeReached(t *testing.T) {
 		t.Errorf("after the controllers have moved, the agent has %v", got)
 	}
 }
+
+func TestRefusedTokenLeavesNoKey(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	first, node := newTestHost(t, "ctl"), newTestHost(t, "stranger")
+	invitations, err := first.found(t, map[string][]string{Node: {"n2"}})
+	must(t, err)
+	if err := node.join(t, invitations[0], Node); err == nil {
+		t.Fatal("the token of n[1-2] admits another name")
+	}
+	if files, _ := os.ReadDir(node.path(tlsName)); len(files) > 0 {
+		t.Errorf("it leaves %v", files)
+	}
+}
