@@ -83,7 +83,7 @@ func TestJoinReplacesOnlyControllersThatCannotBeReached(t *testing.T) {
 func TestRefusedTokenLeavesNoKey(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	first, node := newTestHost(t, "ctl"), newTestHost(t, "stranger")
+	first, node := newTestHost(t, "ctl"), newTestHost(t, "n9")
 	invitations, err := first.found(t, map[string][]string{Node: {"n2"}})
 	must(t, err)
 	if err := node.join(t, invitations[0], Node); err == nil {
