@@ -134,7 +134,7 @@ func TestOperatorChangesTheMembership(t *testing.T) {
 		other = followers[1]
 	}
 	gone.kill()
-	for _, r := range []*replica{c.leader(), other} {
+	for _, r := range slices.DeleteFunc(slices.Clone(c.replicas), func(r *replica) bool { return r == gone }) { // leader and follower
 		eventually(t, hangTimeout, r.name+" warns of who is silent", func() bool {
 			stdout, _, _ := cli(t, c, "", "status", "--address", r.api)
 			namesIt := strings.Contains(stdout, "controller "+gone.name+" at "+gone.raft+" has been unreachable for")
