@@ -100,3 +100,12 @@ func TestFaultsAfterTheTimeLimitAreNeitherCaughtNorSurvivors(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 }
+
+func TestSurvivorRemainsOneUntilAnotherPackageCatchesIt(t *testing.T) {
+	o := outcome{survived: []fault{{id: 1}, {id: 2}}}
+	o.addCaught(nil) // the time limit has passed
+	o.addCaught([]fault{{id: 2}})
+	if len(o.caught) != 1 || len(o.survived) != 1 || o.survived[0].id != 1 {
+		t.Errorf("got %+v", o)
+	}
+}

@@ -52,6 +52,14 @@ type outcome struct {
 	caught, survived []fault
 }
 
+// addCaught moves some of the survivors to the caught faults.
+func (o *outcome) addCaught(caught []fault) {
+	o.caught = append(o.caught, caught...)
+	o.survived = slices.DeleteFunc(o.survived, func(survivor fault) bool {
+		return slices.ContainsFunc(caught, func(f fault) bool { return f.id == survivor.id })
+	})
+}
+
 func (e experiment) run(t *testing.T) []*outcome {
 	ctx, cancel := context.WithTimeout(t.Context(), e.limit)
 	defer cancel()
@@ -62,12 +70,12 @@ func (e experiment) run(t *testing.T) []*outcome {
 	for _, o := range outcomes {
 		o.caught, o.survived = tr.try(o.dir, o.sampled)
 	}
-	// Other packages' tests get the time that is left.
+	// Other packages' tests get the time that is left. A survivor that they have no time for remains one.
 	for _, o := range outcomes {
 		for _, dir := range slices.Concat(e.also, owners(o.dir)) {
 			if len(o.survived) > 0 {
-				caught, survived := tr.try(dir, o.survived)
-				o.caught, o.survived = append(o.caught, caught...), survived
+				caught, _ := tr.try(dir, o.survived)
+				o.addCaught(caught)
 			}
 		}
 	}
