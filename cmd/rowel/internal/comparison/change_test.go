@@ -34,3 +34,47 @@ func TestOutcomes(t *testing.T) {
 		expect(t, c.before+" to "+c.after, [2]string{all.Outcome, strings.Join(all.Notes(), "; ")}, [2]string{c.want, c.notes})
 	}
 }
+
+// The third job is as large as the first two together, so the finished jobs and their work can change independently.
+func TestOutcomeWeighsFinishedJobsAndTheirWork(t *testing.T) {
+	w := weekly("ann ann ann ann")
+	w.Requests[2].Runs[0].CPUs = 8
+	for name, c := range map[string]struct{ before, after, want string }{
+		"more jobs":              {before: "r r 5 9, r r 5 9", after: "5 5 r 9, 5 5 r 9", want: gains},
+		"more work":              {before: "5 r r 9, 5 r r 9", after: "r r 5 9, r r 5 9", want: gains},
+		"sooner, fewer jobs":     {before: "5 5 r 9, 5 5 r 9", after: "r r 5 2, r r 5 2", want: loses},
+		"sooner, less work":      {before: "r r 5 9, r r 5 9", after: "5 r r 2, 5 r r 2", want: loses},
+		"sooner, once fewer":     {before: "5 5 r 9, 5 5 r 9", after: "5 5 r 2, r r 5 2", want: mixed},
+		"sooner, once less work": {before: "r r 5 9, r r 5 9", after: "r r 5 2, 5 r r 2", want: mixed},
+		"once fewer jobs":        {before: "5 5 r 9, 5 5 r 9", after: "5 5 r 9, r r 5 9", want: chance},
+		"once lost work":         {before: "5 5 5 9, 5 5 5 9", after: "5 5 5 9, 5 5 5 9-1", want: chance},
+		"no job ever starts":     {before: "r r r r, r r r r", after: "w w w w, w w w w"},
+	} {
+		expect(t, name, compare(w, c.before, c.after).All.Outcome, c.want)
+	}
+}
+
+func TestChangeIsBeyondChanceIfTheRunsDoNotOverlap(t *testing.T) {
+	for _, c := range []struct {
+		before, after string
+		want          *bool
+	}{
+		{before: "200, 400", after: "100, 199", want: new(true)},
+		{before: "200, 400", after: "401, 500", want: new(true)},
+		{before: "200, 400", after: "100, 200", want: new(false)},
+		{before: "200, 400", after: "400, 500", want: new(false)},
+		{before: "200", after: "500"},
+	} {
+		expect(t, c.before+" to "+c.after, compare(weekly("ann"), c.before, c.after).All.Change.BeyondChance, c.want)
+	}
+}
+
+// The mean of three times 0.1 is above 0.1 in floating point, and that of three times 0.7 is below 0.7.
+func TestRoundingOfAMeanIsNoDifference(t *testing.T) {
+	for _, value := range []float64{0, 0.1, 0.7} {
+		runs := []float64{value, value, value}
+		if got := differenceOf(runs, runs); got != (difference{}) {
+			t.Errorf("equal runs of %v differ: %+v", value, got)
+		}
+	}
+}

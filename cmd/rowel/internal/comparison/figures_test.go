@@ -58,3 +58,9 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 }
 
 const mayBe = ", which may be chance"
+
+func TestJobThatStartsAtOnceCountsInTheMean(t *testing.T) {
+	waits := New(&Input{Workload: weekly("ann ann"), Simulated: *sideOf("old", "0 672")}).All.Simulated
+	expect(t, "the mean wait", waits.MeanSeconds, (2 * week).Seconds())
+	expect(t, "the jobs that did not start", waits.NotStarted, 0)
+}

@@ -1,7 +1,10 @@
 package comparison
 
 import (
+	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sitedir"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/simulation"
 )
@@ -82,3 +87,52 @@ func expect[T any](t *testing.T, what string, got, want T) {
 }
 
 func hours(n float64) float64 { return 3600 * n }
+
+// compare reports on a workload under the configurations "old" and "new", whose runs are given as to sideOf.
+func compare(w *simulation.Workload, before, after string) *Report {
+	return New(&Input{Workload: w, Simulated: *sideOf("old", before), Changed: sideOf("new", after)})
+}
+
+// fiveWeeks is an assessment with a change that is better for ann and worse for bob, and refuses a job of cy.
+// The site's summer time begins before the last submission.
+func fiveWeeks() *Input {
+	in := &Input{
+		Workload:    weekly("ann ann bob cy cy", 11*hour, 21*hour, 31*hour, 41*hour, 51*hour),
+		Differences: []string{"Slurm backfills every 30 s."},
+		Shift:       time.Minute,
+		Simulated:   *sideOf("old", "9 13 3 25 w, 11 15 5 49 7"),
+		Changed:     sideOf("new", "2 4 30 r 9, 2 6 32-6 r 9"),
+		Paced:       sideOf("", "11 21 31 37 51"),
+		SpecDiff:    " partition \"main\" {\n-  max_time = \"48h\"\n+  max_time = \"24h\"\n }\n",
+		Changes:     []string{"2 more nodes"},
+		Assessment: &sitedir.Assessment{
+			Cluster: "site",
+			Hidden:  []string{"the usage of other users"},
+			Settings: []slurmimport.Note{
+				{Kind: slurmimport.Unneeded, File: "slurm.conf", Line: 3, Key: "SlurmdPort", Value: "1", Reason: "none"},
+				{Kind: slurmimport.Unsupported, File: "etc/slurm.conf", Key: "MaxJobs", Value: "9", Reason: "no limit"},
+			},
+		},
+	}
+	in.Workload.Zone = "CET-1CEST,M3.5.0,M10.5.0/3"
+	in.Workload.Gaps.Add("the memory is unknown", 2)
+	in.Simulated.Runs[0].Curve = simulation.Curve{Step: week, Busy: []float64{4}, Queued: []float64{3}}
+	return in
+}
+
+var update = flag.Bool("update", false, "rewrite the files in testdata")
+
+func expectGolden(t *testing.T, name, got string) {
+	t.Helper()
+	path := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, path+", which -update rewrites", got, string(want))
+}
