@@ -72,3 +72,91 @@ func TestDistanceFromTheRecord(t *testing.T) {
 		expect(t, "the paced mean", r.Paced.MeanSeconds, r.Fidelity.Paced.MeanSeconds+hours(1))
 	}
 }
+
+func TestDoubtsNameEachReasonToDistrustTheWaits(t *testing.T) {
+	const ruleFails = ", so the results are not those of a working rule. The assumptions have the error."
+	runs := []Fates{{Finished: 9}, {Killed: 2, Refused: 1, Cancelled: 2, Waiting: 4}, {Finished: 8, Waiting: 1}}
+	for name, c := range map[string]struct {
+		report Report
+		want   string
+	}{
+		"enough runs":        {report: Report{Changed: "new", Runs: DefaultRuns, ChangedAcceptance: &Acceptance{}}},
+		"one run":            {report: Report{Changed: "new", Runs: 1}},
+		"few runs, one side": {report: Report{Runs: 2}},
+		"missing jobs": {
+			report: Report{All: Group{Jobs: 9, Simulated: Waits{Runs: runs}}},
+			want:   "The baseline does not start 7 of the 9 jobs. Their load is missing, and the means leave them out.",
+		},
+		"the baseline's rule": {
+			report: Report{RuleErrors: 1},
+			want:   "In the baseline, a scheduling rule fails for 1 job" + ruleFails,
+		},
+		"the change's rule": {
+			report: Report{ChangedRuleErrors: 3},
+			want:   "Under the change, a scheduling rule fails for 3 jobs" + ruleFails,
+		},
+		"unseen options": {
+			report: Report{ChangedAcceptance: &Acceptance{RefusedUnseen: 2}},
+			want: "The change's admission rules refuse 2 submissions whose options are only partly known. " +
+				"If a rule reads an option that Slurm has not recorded, such as --comment, " +
+				"those refusals and the losses below are not real.",
+		},
+	} {
+		expect(t, name, strings.Join(c.report.Doubts(), "\n"), c.want)
+	}
+}
+
+func TestRecordWithoutACommonJobGivesNoFinding(t *testing.T) {
+	r := New(&Input{Workload: weekly("ann", day), Simulated: *sideOf("old", "r")})
+	expect(t, "the fidelity", r.Fidelity, nil)
+	expect(t, "the findings", r.Findings(), nil)
+}
+
+func TestFindingsCountTheExemptJobs(t *testing.T) {
+	r := Report{All: Group{Recorded: &Waits{}}, Exempt: []Count{{Text: "too long", Jobs: 3}, {Text: "too wide", Jobs: 1}}}
+	expect(t, "the findings", r.Findings(), []string{
+		"The replay exempts 4 jobs from limits and rules that would not let them run as recorded.",
+	})
+}
+
+func TestAcceptanceSentenceNamesOnlyAChangeOfTheCount(t *testing.T) {
+	for accepted, want := range map[int]string{
+		3: " That is the baseline; under new, it would accept 2 fewer.",
+		5: "",
+		6: " That is the baseline; under new, it would accept 1 more.",
+	} {
+		r := Report{
+			Changed:           "new",
+			Acceptance:        Acceptance{Submissions: 6, Accepted: 5, AcceptedWhole: 5},
+			ChangedAcceptance: &Acceptance{Accepted: accepted},
+		}
+		expect(t, fmt.Sprint(accepted), r.AcceptanceSentence(), "Rowel would accept 5 of 6 submissions."+want)
+	}
+}
+
+func TestVerdictNamesTwoOrThreeAccountsInFull(t *testing.T) {
+	for users, want := range map[string]string{
+		"a b b": "It is better for 2 accounts (of-a, of-b).",
+		"a b c": "It is better for 3 accounts (of-a, of-b, of-c).",
+	} {
+		expect(t, users, compare(weekly(users), "9 9 9, 9 9 9", "2 3 4, 2 3 4").winnersAndLosers(), want)
+	}
+}
+
+func TestCompletionIsNotedIfItDiffersFromTheWaitByAQuarterAndASecond(t *testing.T) {
+	for _, c := range []struct {
+		wait, completion float64
+		want             []string
+	}{
+		{wait: hours(-400), completion: hours(-300)},
+		{wait: hours(-400), completion: hours(-288), want: []string{"completion -12.0 d"}},
+		{wait: 0, completion: 1},
+		{wait: 0, completion: 2, want: []string{"completion +2 s"}},
+	} {
+		g := Group{
+			Simulated: Waits{CompletionSeconds: new(hours(900))},
+			Change:    &Change{EligibleSeconds: c.wait, CompletionSeconds: c.completion},
+		}
+		expect(t, fmt.Sprint(c.wait, " and ", c.completion), g.Notes(), c.want)
+	}
+}
