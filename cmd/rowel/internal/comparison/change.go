@@ -134,7 +134,7 @@ func (in *Input) outcomeOf(jobs selection) string {
 		return mixed
 	case better:
 		return gains
-	case finished.mean != 0, lost.mean != 0, delay.mean != 0:
+	case finished.mean != 0, work.mean != 0, lost.mean != 0, delay.mean != 0:
 		return chance
 	}
 	return ""

@@ -47,6 +47,7 @@ func TestOutcomeWeighsFinishedJobsAndTheirWork(t *testing.T) {
 		"sooner, once fewer":     {before: "5 5 r 9, 5 5 r 9", after: "5 5 r 2, r r 5 2", want: mixed},
 		"sooner, once less work": {before: "r r 5 9, r r 5 9", after: "r r 5 2, 5 r r 2", want: mixed},
 		"once fewer jobs":        {before: "5 5 r 9, 5 5 r 9", after: "5 5 r 9, r r 5 9", want: chance},
+		"once less work":         {before: "r r 5 9, r r 5 9", after: "r r 5 9, 5 r r 9", want: chance},
 		"once lost work":         {before: "5 5 5 9, 5 5 5 9", after: "5 5 5 9, 5 5 5 9-1", want: chance},
 		"no job ever starts":     {before: "r r r r, r r r r", after: "w w w w, w w w w"},
 	} {

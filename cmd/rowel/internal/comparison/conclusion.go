@@ -241,7 +241,7 @@ func (g *Group) effects() []effect {
 
 // workEffects says how the change alters a group's finished jobs and lost work.
 func (g *Group) workEffects() (effects []effect) {
-	if more := g.moreFinished(); math.Abs(more) == 1 {
+	if more := g.moreFinished(); amount(math.Abs(more)) == "1" {
 		effects = append(effects, effect{text: moreOrFewer(more) + " job finishes", certainty: g.sure.finished})
 	} else if math.Abs(more) >= 0.05 {
 		effects = append(effects, effect{text: moreOrFewer(more) + " jobs finish", certainty: g.sure.finished})
