@@ -156,11 +156,15 @@ func TestOtherChangesBindAnExemptJob(t *testing.T) {
 		"new limit of a parent":      {below(withKey("guests", limits(wall))), below(withKey("guests", limits(wall+"\n"+cpus)))},
 		"new limit of its user":      {withKey("bob", limits(wall)), withKey("bob", limits(wall+"\nmax { cpus = 2 }"))},
 		"new limit of its partition": {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\ndeny { users = [\"bob\"] }")},
-		"its partition is closed":    {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\nstate = \"drain\"")},
-		"its partition is removed":   {withKey("old", `max_time = "30m"`), withoutBlock(intactSite, `partition "old"`)},
-		"its user is removed":        {withKey("guests", limits(wall)), withoutBlock(withKey("guests", limits(wall)), `user "bob"`)},
-		"its QOS is taken away":      {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#bob", `qos = ["normal"]`, 1)},
-		"its QOS is denied":          {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#old", `deny { qos = ["long"] }`, 1)},
+		"new limit of its partition's QOS": {
+			withKey("old", `qos = "p"`) + "qos \"p\" {\n" + limits(wall) + "\n}",
+			withKey("old", `qos = "p"`) + "qos \"p\" {\n" + limits(wall+"\n"+cpus) + "\n}",
+		},
+		"its partition is closed":  {withKey("old", `max_time = "30m"`), withKey("old", "max_time = \"30m\"\nstate = \"drain\"")},
+		"its partition is removed": {withKey("old", `max_time = "30m"`), withoutBlock(intactSite, `partition "old"`)},
+		"its user is removed":      {withKey("guests", limits(wall)), withoutBlock(withKey("guests", limits(wall)), `user "bob"`)},
+		"its QOS is taken away":    {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#bob", `qos = ["normal"]`, 1)},
+		"its QOS is denied":        {withKey("long", limits(wall)), strings.Replace(withKey("long", limits(wall)), "#old", `deny { qos = ["long"] }`, 1)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := compareSpecs(t, replayCase{spec: sides[0], jobs: queueOfThree}, sides[1], "--runs=1")

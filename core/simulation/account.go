@@ -37,6 +37,8 @@ type account struct {
 	messages       firstMessages
 	notes          Tally
 
+	unknownDefaults, sharingJobs int // as in Replayed
+
 	inconsistent error // a job has got two fates
 }
 
@@ -92,6 +94,9 @@ func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 	j.attempts++
 	if j.attempts == 1 {
 		a.outcomes[j.number].Eligible = s.eligibility(j)
+		if view := s.store.View(); view.Rules().JobsPerCPU(view.Job(j.id).Spec) > 1 {
+			a.sharingJobs++
+		}
 	}
 	before := max(s.opens-s.elapsed(), 0)
 	for offset, record := range s.records(j.id) {
@@ -201,6 +206,7 @@ func (s *simulation) replayed(ctx context.Context) *Replayed {
 		GPUs: a.gpus.result(a.gpus.untilLastEnd, a.last), Heterogeneous: len(a.hetWaits), HeterogeneousWait: spreadOf(a.hetWaits),
 	}}
 	r.RuleErrors = len(s.ruleFailures.jobs)
+	r.UnknownDefaults, r.SharingJobs = a.unknownDefaults, a.sharingJobs
 	s.closeOutcomes()
 	own := len(a.outcomes) // the injected jobs come last
 	if at := slices.IndexFunc(s.arrivals.all, func(of arrival) bool { return of.request.injected }); at >= 0 {

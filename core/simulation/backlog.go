@@ -86,6 +86,10 @@ func (s *simulation) trySubmit(ctx context.Context, a *arrival) (waitsIn *line, 
 			return before, nil
 		}
 	}
+	if s.lacksPrerequisite(a.request) {
+		s.account.refuse(a, core.Errorf(core.Denied, "it depends on a job that is refused"))
+		return nil, nil
+	}
 	jobs := s.submissionsOf(a)
 	id, refusal, err := s.enqueue(ctx, a, jobs)
 	switch {

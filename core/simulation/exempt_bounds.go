@@ -34,7 +34,6 @@ var partitionBounds = []func(*core.Partition){
 	func(p *core.Partition) { p.MaxNodes = 0 },
 	func(p *core.Partition) { p.MaxCPUsPerNode = 0 },
 	func(p *core.Partition) { p.Jobs.MaxMemory = core.MemoryRule{} },
-	func(p *core.Partition) { p.QOS, p.QOSOverrides = "", false },
 	func(p *core.Partition) { p.RequiresReservation = false },
 	func(p *core.Partition) { p.Allow.Accounts = nil },
 	func(p *core.Partition) { p.Allow.Users = nil },

@@ -185,7 +185,10 @@ func allowsQOS(rules *cluster.Rules, key cluster.Key) bool {
 func (x *exemptions) restorePartition(e *specEditor, name string) {
 	switch today, own := partitionOf(x.baseline.Spec(), name), partitionOf(&e.spec, name); {
 	case today == nil && own == nil && isValidName(name):
-		e.spec.Partitions = append(e.spec.Partitions, core.Partition{Name: name, Nodes: x.usedNodes[name]})
+		restored, ordinary := core.Partition{Name: name, Nodes: x.usedNodes[name]}, e.before.Default()
+		restored.Tier = min(ordinary.Tier, 1) // Slurm's default, which an import writes once any partition has another
+		restored.Priority = min(ordinary.Priority, 1)
+		e.spec.Partitions = append(e.spec.Partitions, restored)
 	case today != nil && own != nil && cmp.Or(today.State, core.PartitionUp) != core.PartitionUp:
 		own.State = ""
 	}

@@ -54,6 +54,12 @@ type Replayed struct {
 
 	RuleErrors int // the jobs for which a scheduling rule has failed
 
+	// UnknownDefaults counts the jobs that keep a recorded value which is the baseline's default and not this side's,
+	// because their options were not all seen.
+	UnknownDefaults int
+
+	SharingJobs int // that started with oversubscribed CPUs, and ran as fast as recorded
+
 	Stuck []Count // the jobs that are still pending at the end, by reason
 	Notes []Count // what the simulation had to assume
 }

@@ -30,7 +30,8 @@ type simulation struct {
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
 
-	twins twins // for the exempt requests
+	twins    twins // for the exempt requests
+	defaults map[cluster.Key]defaultsPair
 
 	arrivals arrivals
 	backlog  backlog
@@ -95,6 +96,7 @@ func begin(workload *Workload, config Config) (*simulation, error) {
 	s := &simulation{
 		config: config, workload: config.Operations.withFailingJobs(workload), store: state.NewScratch(),
 		policies: newPolicies(&config), tracker: newTracker(), cancellations: map[time.Duration][]core.JobRef{},
+		defaults: map[cluster.Key]defaultsPair{},
 	}
 	s.addRemovedNodes()
 	s.config.Pace = config.Pace.inSteps(config.TimeStep)

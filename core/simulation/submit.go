@@ -85,6 +85,9 @@ func (s *simulation) submissionsOf(a *arrival) []core.Submission {
 		if a.heldBack != nil { // its first try has counted
 			noted = 0
 		}
+		if s.followDefaults(a, i, spec) && i == 0 {
+			s.account.unknownDefaults += noted
+		}
 		s.chooseReservation(&terms, noted)
 		s.assumeGroups(spec, &terms, noted)
 		if spec.Terms = nil; part.Spec.Terms != nil || !terms.Empty() {
@@ -132,6 +135,20 @@ func (s *simulation) dependenciesOf(r *Request) (list []core.Dependency, anyOf b
 		list = append(list, p.Dependency)
 	}
 	return list, r.AnyOf && len(list) > 1
+}
+
+// lacksPrerequisite reports whether a request depends on one that ran in the baseline, and that this side has refused.
+// Its user would have had no job ID to name.
+func (s *simulation) lacksPrerequisite(r *Request) bool {
+	x := s.workload.exemptions
+	isMissing := func(p Prerequisite) bool {
+		_, isRefused := s.account.refusals[p.Request]
+		return p.Kind != core.Singleton && isRefused && s.workload.Requests[p.Request].ran() && !x.unfit[p.Request]
+	}
+	if x == nil || !slices.ContainsFunc(r.After, isMissing) {
+		return false
+	}
+	return !r.AnyOf || !slices.ContainsFunc(r.After, func(p Prerequisite) bool { return !isMissing(p) })
 }
 
 // chooseReservation gives a job the period of its reservation that ends next. Without one, the job runs outside.

@@ -93,6 +93,15 @@ func (r *Report) Doubts() (sentences []string) {
 			"If a rule reads an option that Slurm has not recorded, such as --comment, those refusals and the losses below are not real.",
 			counted(changed.RefusedUnseen, "submission")))
 	}
+	if r.UnknownDefaults > 0 {
+		sentences = append(sentences, fmt.Sprintf("The change replaces a default time limit, QOS, account or partition, and %s with that value "+
+			"may not have asked for it. Their scripts were not seen, so they keep it, and their refusals or gains may not be real.",
+			counted(r.UnknownDefaults, "job")))
+	}
+	if r.Changed != "" && !r.Optional && r.SharingJobs+r.ChangedSharingJobs > 0 {
+		sentences = append(sentences, fmt.Sprintf("With oversubscription, %s may share CPUs in the baseline, and %d under the change. "+
+			"The replay does not slow them down, so a gain from more sharing is too large.", counted(r.SharingJobs, "job"), r.ChangedSharingJobs))
+	}
 	if r.Changed != "" && r.Runs > 1 && r.Runs < DefaultRuns {
 		sentences = append(sentences, fmt.Sprintf("With only %d runs of each side, one chance difference in %d is marked as beyond chance. "+
 			"Use --runs %d before you decide.", r.Runs, falseMarkOdds(r.Runs), DefaultRuns))

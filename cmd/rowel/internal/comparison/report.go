@@ -83,6 +83,10 @@ type Report struct {
 	RuleErrors        int `json:"rule_errors"`         // jobs for which a scheduling rule has failed in the baseline's first run
 	ChangedRuleErrors int `json:"changed_rule_errors"` // likewise under the change
 
+	UnknownDefaults    int `json:"unknown_defaults"`     // jobs that may have relied on a default which the change replaces
+	SharingJobs        int `json:"sharing_jobs"`         // jobs that may share their CPUs in the baseline's first run
+	ChangedSharingJobs int `json:"changed_sharing_jobs"` // likewise under the change
+
 	Assumptions []Count            `json:"assumptions"`           // what the input cannot tell
 	Differences []string           `json:"differences,omitempty"` // known reasons why the baseline differs from the record
 	Hidden      []string           `json:"hidden,omitempty"`      // what the assessment could not read
@@ -129,9 +133,10 @@ func New(in *Input) *Report {
 	if in.Changed != nil {
 		r.Changed, r.SpecDiff, r.Changes, r.Optional = in.Changed.Name, in.SpecDiff, in.Changes, in.Optional
 		r.ChangedAcceptance, r.ChangedTotals = new(acceptanceOf(in.Workload, in.Changed)), new(in.Changed.totals())
-		r.ChangedRuleErrors = in.Changed.Runs[0].RuleErrors
+		first := in.Changed.Runs[0]
+		r.ChangedRuleErrors, r.UnknownDefaults, r.ChangedSharingJobs = first.RuleErrors, first.UnknownDefaults, first.SharingJobs
 	}
-	r.RuleErrors = in.Simulated.Runs[0].RuleErrors
+	r.RuleErrors, r.SharingJobs = in.Simulated.Runs[0].RuleErrors, in.Simulated.Runs[0].SharingJobs
 	r.addGroups(in, jobs)
 	r.Fidelity = fidelityOf(in, jobs)
 	if in.Paced != nil {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -27,6 +28,7 @@ func (s *side) open(c *cli.Context, spec string) error {
 			return err
 		}
 		s.Cluster, s.specName, s.direct = *cluster, cluster.Path, true
+		s.specNodes = *cluster
 	}
 	switch {
 	case c.String("nodes") != "":
@@ -46,7 +48,8 @@ func (s *side) open(c *cli.Context, spec string) error {
 	return nil
 }
 
-// replaceSpec takes another specification. The nodes stay, unless it has its own and no flag gives any.
+// replaceSpec takes another specification. The nodes stay, unless it has its own. Those of --nodes and --inventory always
+// stay, and those of --slurm-conf unless the two specifications come with different ones.
 func (s *side) replaceSpec(c *cli.Context, path string) error {
 	cluster, err := sitedir.ReadSpec(path)
 	if err != nil {
@@ -58,10 +61,12 @@ func (s *side) replaceSpec(c *cli.Context, path string) error {
 	}
 	maps.Copy(feeds, cluster.Feeds)
 	s.Spec, s.Path, s.specName, s.Feeds, s.installed = cluster.Spec, cluster.Path, cluster.Path, feeds, false
+	hasSameNodes := reflect.DeepEqual(cluster.Nodes, s.specNodes.Nodes) && reflect.DeepEqual(cluster.Identities, s.specNodes.Identities)
 	switch {
 	case c.IsSet("nodes"):
 		s.generateNodes(c, s.Nodes)
-	case cluster.Nodes != nil && !c.IsSet("slurm-conf") && !c.IsSet("inventory"):
+	case cluster.Nodes == nil, c.IsSet("inventory"), c.IsSet("slurm-conf") && hasSameNodes:
+	default:
 		s.Nodes, s.Identities = cluster.Nodes, cluster.Identities
 	}
 	return s.labelNodes(c)

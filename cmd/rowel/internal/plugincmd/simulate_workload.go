@@ -54,6 +54,8 @@ type side struct {
 	policy, config string // of the flags; empty: the specification's policy
 
 	pace *simulation.Pace // without Between; nil: Rowel's own
+
+	specNodes sitedir.Cluster // has the nodes that came with the specification, even if a flag replaces them
 }
 
 // openWorkload reads the jobs and the baseline from a trace, an assessment, the cluster's history or the generator.

@@ -1,0 +1,94 @@
+package simulation
+
+import (
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// A record has a partition, an account, a QOS and a time limit, whether the user gave them or not. A value that the
+// user is known to have left out, and that equals the baseline's default, follows the default of each side.
+
+// defaults are the values that a job of some key gets for those that it leaves out.
+type defaults struct {
+	partition, account, qos string
+	timeLimit               time.Duration
+}
+
+// defaultsPair has those of the baseline, and those of the side that is replayed.
+type defaultsPair struct{ baseline, own defaults }
+
+func defaultsOf(rules *cluster.Rules, recorded *core.JobSpec) defaults {
+	key := assigned(rules, cluster.KeyOf(recorded))
+	d := defaults{
+		partition: rules.Default().Name,
+		account:   assigned(rules, cluster.Key{User: key.User}).Account,
+		qos:       assigned(rules, cluster.Key{User: key.User, Account: key.Account, Partition: key.Partition}).QOS,
+	}
+	if class := rules.Class(key); class.Partition != nil {
+		d.timeLimit = class.DefaultTime(recorded)
+	}
+	return d
+}
+
+// takenBy returns those of the defaults that a recorded job has. The others are zero.
+func (d defaults) takenBy(job *core.JobSpec) defaults {
+	return defaults{
+		partition: ifEqual(d.partition, job.Partition),
+		account:   ifEqual(d.account, job.Account),
+		qos:       ifEqual(d.qos, job.QOS),
+		timeLimit: ifEqual(d.timeLimit, job.TimeLimit),
+	}
+}
+
+func ifEqual[T comparable](a, b T) (common T) {
+	if a == b {
+		return a
+	}
+	return common
+}
+
+// followDefaults takes from a copy of a request's part what it got by default. If its options were not all seen, it
+// stays as recorded, and the result reports whether this side's defaults might have changed it.
+func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (isInDoubt bool) {
+	x := s.workload.exemptions
+	if x == nil || a.exemption != 0 || job.On().Partitions != "" {
+		return false
+	}
+	key := cluster.KeyOf(job)
+	pair, known := s.defaults[key]
+	if !known {
+		pair = defaultsPair{baseline: defaultsOf(x.baseline, job), own: defaultsOf(s.store.View().Rules(), job)}
+		s.defaults[key] = pair
+	}
+	taken := pair.baseline.takenBy(job)
+	stays := pair.own.takenBy(job)
+	if taken == stays {
+		return false
+	}
+	if a.request.Submitted == nil {
+		return isLost(taken.partition, stays.partition) || isLost(taken.account, stays.account) ||
+			isLost(taken.qos, stays.qos) || isLost(taken.timeLimit, stays.timeLimit)
+	}
+	given := &a.request.Submitted[offset].Spec
+	leaveOut(&job.Partition, taken.partition, given.Partition)
+	leaveOut(&job.Account, taken.account, given.Account)
+	leaveOut(&job.QOS, taken.qos, given.QOS)
+	leaveOut(&job.TimeLimit, taken.timeLimit, given.TimeLimit)
+	return false
+}
+
+// isLost reports whether a value is the baseline's default, and not this side's.
+func isLost[T comparable](taken, stays T) bool {
+	var none T
+	return taken != none && stays == none
+}
+
+// leaveOut clears a value that is the baseline's default, unless the user has given it.
+func leaveOut[T comparable](value *T, taken, given T) {
+	var none T
+	if *value == taken && given == none {
+		*value = none
+	}
+}
