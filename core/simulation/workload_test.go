@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -10,18 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 )
-
-const (
-	day  = 24 * time.Hour
-	week = 7 * day
-)
-
-func expect[T any](t *testing.T, what string, got, want T, options ...cmp.Option) {
-	t.Helper()
-	if diff := cmp.Diff(want, got, options...); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", what, diff)
-	}
-}
 
 // ranOn returns a request whose times count from epoch.
 func ranOn(nodes string, cpus uint32, submit, start, run time.Duration) Request {
@@ -102,6 +89,8 @@ func TestReuseGapIsThatOfJobsThatWaitedForTheirNodes(t *testing.T) {
 	expect(t, "just enough", chain(times(21, time.Second)...).ReuseGap(), time.Second)
 	mixed := chain(slices.Concat(times(11, time.Second), times(10, 4*time.Second), times(9, 5*time.Second), times(50, time.Hour))...)
 	expect(t, "beside longer waits", mixed.ReuseGap(), 2500*time.Millisecond)
+	expect(t, "after longer waits",
+		chain(slices.Concat(times(11, time.Minute), times(20, time.Second))...).ReuseGap(), time.Second)
 	for i := range mixed.Requests {
 		run := &mixed.Requests[i].Runs[0]
 		run.Eligible = run.Started
@@ -167,24 +156,151 @@ func TestCheckFindsAJobThatIsNotAccountedFor(t *testing.T) {
 	}
 }
 
-func TestRemovedNodesGetTheSizesOfTheirJobs(t *testing.T) {
-	nodes := []Nodes{
-		{Count: 1, Capacity: core.Resources{CPUs: 4, MemoryMiB: 50, Gres: "gpu:1"}},
-		{Count: 1, Capacity: core.Resources{CPUs: 16, MemoryMiB: 100}},
-		{Count: 1, Capacity: core.Resources{CPUs: 8, MemoryMiB: 70}},
+func TestCutKeepsTheJobsThatReachIntoThePeriod(t *testing.T) {
+	recorded := func() *Workload {
+		return workloadOf(
+			testJob{user: "over", started: day, run: 6 * day},
+			testJob{user: "running", started: day, run: week},
+			testJob{user: "pending", started: week, run: day},
+			testJob{user: "first", submit: week},
+			testJob{user: "late", submit: 3 * week},
+		)
 	}
-	w := &Workload{Start: epoch, Requests: []Request{
-		ranOn("n1", 1, 0, 0, day),
-		ranOn("old1", 3, 0, 0, week),
-		ranOn("old2", 8, 0, 0, week), ranOn("old2", 8, 0, week, week), // one after the other
-		ranOn("old3", 12, 0, 0, 2*week), ranOn("old3", 12, 0, week, day), // at once
-		ranOn("old4", 1, 0, 0, day),
-	}}
-	w.Requests[6].Runs[0].Partition = "gone"
-	restored := w.RestoreNodes(nodes, []Identity{{Name: "n1"}})
-	expect(t, "the nodes", restored, []Nodes{nodes[2], nodes[2], {Count: 1, Capacity: core.Resources{CPUs: 24, MemoryMiB: 100}}, nodes[2]})
-	expect(t, "the drains", w.Outages, []core.Outage{{Node: "old1", Start: epoch.Add(week)}, {Node: "old2", Start: epoch.Add(2 * week)}})
-	spec := core.ClusterSpec{Partitions: []core.Partition{{Name: "a", Default: true, Nodes: "n1,old1"}, {Name: "b", Nodes: "n1"}, {Name: "gone"}}}
-	w.listRemovedNodes(&spec)
-	expect(t, "the partitions", fmt.Sprint(spec.Partitions[0].Nodes, spec.Partitions[1].Nodes, spec.Partitions[2].Nodes), "n1,old[1-3]n1")
+	measured := func(w *Workload) map[string]bool {
+		users := map[string]bool{}
+		for r, run := range w.Jobs() {
+			users[r.Parts[0].Spec.User] = !run.Background
+		}
+		return users
+	}
+	w := recorded()
+	w.Cut(onDay(7), onDay(21))
+	expect(t, "the jobs", measured(w), map[string]bool{"running": false, "pending": true, "first": true})
+	expect(t, "the start", w.Start, onDay(7))
+	expect(t, "the measured and the other jobs", []int{w.Measured(), w.LeftOut}, []int{2, 1})
+	expectGap(t, "cut", w, ranAtStart, 1)
+
+	w = recorded()
+	w.Cut(time.Time{}, time.Time{})
+	expect(t, "without bounds", w, recorded(), unexported)
+}
+
+func TestSiteNamesAreDroppedFromCopies(t *testing.T) {
+	site := core.Terms{
+		Constraint: "a", Prefer: "b", NodeList: "n1", Exclude: "n2", Reservation: "r", Licenses: "sim:1", WCKey: "kept",
+	}
+	w := workloadOf(testJob{terms: site, indices: []uint32{1, 2}}, testJob{}, testJob{})
+	shared, plain := w.Requests[0].Parts[0], w.Requests[2].Parts[0]
+	w.Requests[1].Parts[0] = shared
+	w.DropSiteNames()
+	expect(t, "the terms", *w.Requests[0].Parts[0].Spec.Terms, core.Terms{WCKey: "kept"})
+	expect(t, "the original", *shared.Spec.Terms, site)
+	expect(t, "the copy is shared", w.Requests[1].Parts[0] == w.Requests[0].Parts[0], true)
+	expect(t, "an unchanged part stays", w.Requests[2].Parts[0] == plain, true)
+	const gap = "constraints, node lists, licenses or reservations are dropped because there is no specification"
+	expectGap(t, "dropped", w, gap, 3)
+}
+
+func TestWorkloadAdaptsEachFractionOfASharedRequest(t *testing.T) {
+	w := gpuTrace("gpu:1", "gpu:1", "gpu:1").Workload(nil, nil)
+	w.Requests[0].Runs[0].MilliGPU, w.Requests[1].Runs[0].MilliGPU = 300, 750
+	w.AdaptGres(gpuNodes("gpu:1,shard:4"))
+	var got []core.Gres
+	for part := range w.parts() {
+		got = append(got, part.Spec.Gres)
+	}
+	expect(t, "the requests", got, []core.Gres{"shard:2", "shard:3", "gpu:1"})
+	expectGap(t, "adapted", w, "requests for part of a GPU rounded up to whole shards", 1)
+}
+
+func TestRecordedOutcomeKeepsItsTimesInOrder(t *testing.T) {
+	wait, outcome := (&Execution{Started: onDay(6), Eligible: onDay(5), Time: week}).recordedOutcome(onDay(7))
+	expect(t, "a start before the submission", wait, 0)
+	expect(t, "its outcome", outcome, Outcome{Fate: FateFinished, End: week})
+	_, outcome = (&Execution{Started: onDay(7), Eligible: onDay(8)}).recordedOutcome(epoch)
+	expect(t, "eligibility after the start", outcome.Eligible, week)
+}
+
+func TestPresenceIsTheTimeWithinTheSpan(t *testing.T) {
+	for name, c := range map[string]struct {
+		job              testJob
+		pending, running time.Duration
+	}{
+		"within": {
+			job:     testJob{submit: 8 * day, started: 10 * day, run: 3 * day},
+			pending: 2 * day,
+			running: 3 * day,
+		},
+		"from before":   {job: testJob{started: day, run: week}, running: day},
+		"beyond":        {job: testJob{started: 20 * day, run: week}, pending: 13 * day, running: day},
+		"unknown start": {job: testJob{submit: week, run: week}, running: week},
+		"cancelled":     {job: testJob{background: true, run: week, cancel: 9 * day}, pending: 2 * day},
+		"still pending": {job: testJob{background: true, run: week}, pending: 2 * week},
+		"still running": {job: testJob{background: true, run: week, started: 8 * day}, pending: day, running: week},
+		"array": {
+			job:     testJob{started: 8 * day, run: day, indices: []uint32{1, 2}},
+			pending: day,
+			running: 2 * day,
+		},
+	} {
+		pending, running := (&Workload{Start: onDay(7)}).presence(c.job.request(), 2*week)
+		expect(t, name, []float64{pending, running}, []float64{c.pending.Seconds(), c.running.Seconds()})
+	}
+}
+
+func TestEffortOfDegenerateWorkloadsIsFinite(t *testing.T) {
+	expect(t, "no jobs and no nodes", workloadOf().Effort(nil), Effort{Span: time.Second}, unexported)
+	w := workloadOf(testJob{run: 3 * week}, testJob{run: week}, testJob{run: day}, testJob{submit: week, run: 2 * day})
+	nodes := func(cpus uint32) []Nodes { return []Nodes{{Count: 1, Capacity: core.Resources{CPUs: cpus}}} }
+	expect(t, "the median of unsorted runs", w.Effort(nodes(100)).medianRun, week)
+	expect(t, "the rows of running jobs", w.Effort(nodes(100)).Rows, 1+2)
+	expect(t, "the rows without CPUs", w.Effort(nodes(0)).Rows, 1)
+	expect(t, "the span without CPUs", w.Effort(nodes(0)).Span, 31*day)
+	const century = 36500 * day
+	endless := workloadOf(testJob{run: century}, testJob{run: century}, testJob{run: century})
+	expect(t, "the span of centuries", endless.Effort(nodes(1)).Span, (hanging / 2).Truncate(time.Second))
+}
+
+func TestTimeStepBeginsAtItsBounds(t *testing.T) {
+	e := Effort{Events: 1000, Rows: longReplay / 1000, Span: 499 * time.Minute, medianRun: week, turnover: week}
+	expect(t, "the step", e.TimeStep(), time.Minute)
+}
+
+func TestReuseGapIsSinceTheLastEndOnAnyNodeOfAJob(t *testing.T) {
+	w := workloadOf(
+		testJob{nodes: "n1", started: 3 * week, run: day, submit: 3 * week}, // it did not wait
+		testJob{nodes: "n1", started: day, run: 6 * day},
+		testJob{nodes: "n2", started: day, run: day},
+		testJob{nodes: "n2", started: week + time.Minute, submit: week}, // it took no time
+		testJob{nodes: "n[1-2]", started: week + maxReuseGap, run: day},
+		testJob{nodes: "n1", started: 8*day + 2*maxReuseGap, submit: 8*day + maxReuseGap, run: day},
+	)
+	expect(t, "the gaps", w.reuseGaps(), []time.Duration{maxReuseGap})
+}
+
+func TestTallyListsTheLargestFirst(t *testing.T) {
+	var tally Tally
+	tally.Add("b", 1)
+	tally.Add("a", 1)
+	tally.Add("c", 2)
+	expect(t, "the list", tally.List(), []Count{{Text: "c", Jobs: 2}, {Text: "a", Jobs: 1}, {Text: "b", Jobs: 1}})
+}
+
+func TestWorkloadsIteratorsStopWhenAsked(t *testing.T) {
+	w, yielded := workloadOf(testJob{}, testJob{}), 0
+	stop := func() bool {
+		yielded++
+		return false
+	}
+	w.Jobs()(func(*Request, *Execution) bool { return stop() })
+	w.executions()(func(*core.Submission, *Execution) bool { return stop() })
+	w.parts()(func(*core.Submission) bool { return stop() })
+	(&Trace{Jobs: []Job{{Next: &Job{}}, {}}}).requests()(func(*Job) bool { return stop() })
+	expect(t, "the values of all four", yielded, 4)
+}
+
+func TestCheckNeedsAWaitAndAnOutcomeForEachJob(t *testing.T) {
+	w := workloadOf(testJob{})
+	expectError(t, (&Replayed{Waits: waits{0}}).Check(w), "has no outcome")
+	expectError(t, (&Replayed{Outcomes: []Outcome{{Fate: FateFinished}}}).Check(w), "has no outcome")
 }
