@@ -135,3 +135,48 @@ func TestActionsWithUnknownEffectsEndASimulation(t *testing.T) {
 		}
 	}
 }
+
+func TestFailingJobsComeInBurstsWithinTheSpan(t *testing.T) {
+	w := workloadOf(testJob{account: "lab", submit: week, run: week})
+	more := (&Operations{FailingJobs: 2000}).withFailingJobs(w)
+	expect(t, "the requests", []int{len(w.Requests), len(more.Requests)}, []int{1, 2001})
+	expect(t, "the span", more.span(), 2*week)
+	bursts, following, latest := 0, 0, epoch
+	for i, r := range more.Requests[1:] {
+		spec, run, before := r.Parts[0].Spec, r.Runs[0], more.Requests[i]
+		isTypical := strings.HasPrefix(spec.User, "failing") && spec.Account == "lab" && spec.TimeLimit == 10*time.Minute
+		if !isTypical || run.Time < time.Second || run.Time > 10*time.Second || r.Submit.Before(epoch) {
+			t.Fatalf("a failing job is %+v, with %+v", r, spec)
+		}
+		if r.Parts[0] != before.Parts[0] {
+			bursts++
+		}
+		if gap := r.Submit.Sub(before.Submit); gap > 0 && gap < time.Minute {
+			following++
+		}
+		if r.Submit.After(latest) {
+			latest = r.Submit
+		}
+	}
+	if bursts < 2000/maxBurst || following < bursts/3 || following > 2*bursts/3 || latest.Before(onDay(12)) {
+		t.Errorf("%d of %d bursts follow another, and the last comes at %v", following, bursts, latest)
+	}
+	expect(t, "those of an empty workload", (&Operations{FailingJobs: 1}).withFailingJobs(workloadOf()).Requests, nil)
+}
+
+func TestFailingJobsHaveNoOutcomes(t *testing.T) {
+	got := replay(t, workloadOf(testJob{run: week}), siteWith(t, "", Operations{FailingJobs: 3}))
+	expect(t, "the outcomes", got.Outcomes, []Outcome{{Fate: FateFinished, End: week}})
+	expect(t, "the failed jobs", got.Operations.Failed, 3)
+	expect(t, "the restarts", got.Operations.Restarts, 0)
+}
+
+func TestSharedOutageReachesEachNodeWithinAMinute(t *testing.T) {
+	w, site := workloadOf(testJob{run: week}), siteWith(t, "", Operations{Outages: 1, OutageNodes: 2, OutageTime: hour})
+	events := begun(t, w, site).ops.nodes.events
+	start := events[0].at
+	if len(events) != 5 || start <= 0 || events[2].at-start >= time.Minute || events[4].at-events[2].at != hour {
+		t.Errorf("the events are %+v", events)
+	}
+	expect(t, "the outages", replay(t, w, site).Operations.Outages, 1)
+}

@@ -3,9 +3,11 @@ package simulation
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -194,4 +196,24 @@ func FuzzReadFaults(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestFaultEndsTheOldestOfItsNodeWithinTheBounds(t *testing.T) {
+	event := func(kind string, days int) string {
+		return fmt.Sprintf(`{"node_id": "a", "event_time": %d, "event_type": "fault_%s"}`, days, kind)
+	}
+	read := func(events ...string) ([]Fault, error) {
+		return ReadFaults(strings.NewReader("\ufeff[" + strings.Join(events, ",") + "]"))
+	}
+	got, err := read(event("start", 0), event("start", 7), event("end", 14), event("end", maxFaultDays))
+	must(t, err)
+	expect(t, "the faults", got, []Fault{faultOf("a", 0, 2*week), faultOf("a", week, maxFaultDays*day)})
+	for _, days := range []int{-1, maxFaultDays + 1} {
+		_, err = read(event("start", days))
+		expectError(t, err, "invalid event_time")
+	}
+	_, err = read(event("start", 0), "")
+	expectError(t, err, "trailing comma")
+	_, err = ReadFaults(iotest.ErrReader(errors.New("broken pipe")))
+	expectError(t, err, "broken pipe")
 }
