@@ -88,3 +88,70 @@ func TestAdaptGresWarnsOfEachChange(t *testing.T) {
 		}
 	}
 }
+
+// The node has two GPUs of ten shards, 4 CPUs and 100 MiB.
+func TestFreeGPUsAreFragmentsForAJobThatDoesNotFit(t *testing.T) {
+	capacity := core.Resources{CPUs: 4, MemoryMiB: 100, Gres: "gpu:2,shard:20"}.Divided()
+	for name, c := range map[string]struct {
+		spec core.JobSpec
+		want float64
+	}{
+		"the whole node": {spec: core.JobSpec{Nodes: 2, Tasks: 4, CPUsPerTask: 2, MemPerCPU: 25, Gres: "gpu:2"}},
+		"more CPUs":      {spec: core.JobSpec{Nodes: 1, Tasks: 5, CPUsPerTask: 1, Gres: "gpu:1"}, want: 2},
+		"more memory":    {spec: core.JobSpec{Nodes: 1, MemoryMiB: 101, Gres: "gpu:1"}, want: 2},
+		"more memory per CPU": {
+			spec: core.JobSpec{Nodes: 1, Tasks: 4, CPUsPerTask: 1, MemPerCPU: 26, Gres: "gpu:1"},
+			want: 2,
+		},
+		"all shards of a GPU": {spec: core.JobSpec{Nodes: 1, Gres: "shard:10"}},
+		"more shards":         {spec: core.JobSpec{Nodes: 1, Gres: "shard:11"}, want: 2},
+	} {
+		m := gpuMeter{samples: []gpuShape{gpuShapeOf(&c.spec)}}
+		expect(t, name, m.measure(&core.Node{Capacity: capacity}).fragmented, c.want)
+	}
+}
+
+func TestGPUFiguresCoverAllNodesAndOnlyTheJobsWithGPUs(t *testing.T) {
+	site := siteOf(t, "")
+	site.Nodes[0].Capacity.Gres = "gpu:3"
+	got, err := Run(t.Context(), &Trace{Jobs: []Job{
+		{Run: week, Nodes: 2, Tasks: 2, CPUsPerTask: 1, User: "ann", Gres: "gpu:2"},
+		{Run: 2 * week, Tasks: 1, CPUsPerTask: 1, User: "ann"},
+	}}, site)
+	must(t, err)
+	expect(t, "the figures", got.GPUs, GPUResult{Count: 6, Allocation: 2.0 / 3 / 2, Fragmentation: 1.0 / 3 / 2}, nearly)
+	expect(t, "those without jobs", replay(t, workloadOf(), site).GPUs, GPUResult{Count: 6})
+}
+
+func TestAdaptGresChangesOnlyWhatTheNodesLack(t *testing.T) {
+	for name, c := range map[string]struct {
+		offered   core.Gres
+		job, want Job
+	}{
+		"shards":              {offered: "gpu:1,shard:4", job: Job{Gres: "shard:3"}, want: Job{Gres: "shard:3"}},
+		"shards without GPUs": {offered: "nic:1", job: Job{Gres: "shard:3"}, want: Job{Gres: "shard:3"}},
+		"another resource":    {offered: "gpu:1", job: Job{Gres: "nic:2"}, want: Job{Gres: "nic:2"}},
+		"more than one GPU": {
+			offered: "gpu:1,shard:4",
+			job:     Job{Gres: "gpu:1", MilliGPU: 2000},
+			want:    Job{Gres: "shard:4"},
+		},
+		"a fraction of two resources": {
+			offered: "gpu:1,nic:1,shard:4",
+			job:     Job{Gres: "gpu:1,nic:1", MilliGPU: 500},
+			want:    Job{Gres: "gpu:1,nic:1", MilliGPU: 500},
+		},
+		"per task and per job": {
+			offered: "gpu:4",
+			job:     Job{Terms: &core.Terms{GresPerTask: "gpu:t4:1", GresPerJob: "gpu:t4:2"}},
+			want:    Job{Terms: &core.Terms{GresPerTask: "gpu:1", GresPerJob: "gpu:2"}},
+		},
+	} {
+		trace := &Trace{Jobs: []Job{c.job}}
+		trace.AdaptGres(gpuNodes(c.offered))
+		expect(t, name, trace.Jobs[0], c.want)
+		if c.job.Terms != nil {
+			expect(t, name+": the shared terms", c.job.Terms.GresPerJob, "gpu:t4:2")
+		}
+	}
+}
