@@ -300,8 +300,7 @@ func TestExemptJobKeepsTheDefaultsOfItsPartition(t *testing.T) {
 	expect(t, "the account and the QOS", []string{got.Account, got.QOS}, []string{"lab", "long"})
 }
 
-// The job runs without the partition's QOS, and also without that QOS's limit, so neither alone looks needed.
-func TestLimitThatHidesAnotherStaysLifted(t *testing.T) {
+func TestJobIsExemptFromALimitOfItsPartitionsQOS(t *testing.T) {
 	site := siteOf(t, mainPartition(`qos = "short"`)+block(`qos "normal"`)+block(`qos "short"`, limits(oneDay)))
 	w := exempted(t, workloadOf(testJob{qos: "normal", limit: week}), site)
 	expect(t, "the exemptions", w.exemptions.granted, map[int]exemption{0: fromLimits})

@@ -68,12 +68,12 @@ func TestTwinLosesEachLimitOfItsPartition(t *testing.T) {
 	access := core.Access{Accounts: some, Users: some, QOS: some, Groups: some}
 	limited := core.Partition{
 		Name: "main", Tier: 2, MaxTime: 2, TimeLimit: 1, MinNodes: 1, MaxNodes: 2, MaxCPUsPerNode: 3,
-		QOS: "q", QOSOverrides: true,
+		QOS:                 "q",
 		RequiresReservation: true, Allow: access, Deny: access, Jobs: core.JobRules{MaxMemory: core.MemoryRule{PerNode: 9}},
 	}
 	spec := core.ClusterSpec{Partitions: []core.Partition{limited}}
 	got := (&specEditor{spec: spec}).withoutOwnLimits(limited, limited, boundsOf(&spec))
-	expect(t, "the twin", got, core.Partition{Name: "main", Tier: 2})
+	expect(t, "the twin", got, core.Partition{Name: "main", Tier: 2, QOS: "q"})
 }
 
 func TestTwinLosesTheClustersMemoryLimitButKeepsItsDefault(t *testing.T) {

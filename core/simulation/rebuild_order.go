@@ -78,12 +78,14 @@ func recordedLimit(elements []*life) uint32 {
 		running int
 	}
 	var changes []change
+	var first time.Time // of the elements that ran, since one that was cancelled may have no such time
 	staggered := false
 	for _, l := range elements {
 		if l.Started.IsZero() || l.first.Eligible.IsZero() {
 			continue
 		}
-		staggered = staggered || l.first.Eligible.Sub(elements[0].first.Eligible) > clockSlack
+		first = cmp.Or(first, l.first.Eligible)
+		staggered = staggered || l.first.Eligible.Sub(first) > clockSlack
 		changes = append(changes, change{at: l.Started, running: 1}, change{at: l.end(), running: -1})
 	}
 	if !staggered {
