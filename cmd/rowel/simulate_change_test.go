@@ -73,3 +73,55 @@ func TestChangeKeepsItsOwnNodesBesideSlurmConf(t *testing.T) {
 		t.Errorf("the mean wait is %v s, and %v s with three times the nodes", r.All.Simulated.MeanSeconds, r.All.Changed.MeanSeconds)
 	}
 }
+
+func TestDependentsOfAKilledJobDoNotRun(t *testing.T) {
+	const limit = "partition \"main\" {\ndefault = true\ntime_limit = %q\n%s\n}\n"
+	const chain = "ann 0 3000 -n1\nann 1 10 -t1 -dafterok:1\nann 2 10 -t1 -dafterok:2\nann 3 10 -t1 -dafterany:1\nann 4000 10 -t1 -dafterok:1"
+	for _, more := range []string{"", `preempt = "cancel"`} {
+		jobs := strings.Replace(chain, "\nann 4000 10 -t1 -dafterok:1", "\nann 1000 10 -t1 -dafterok:1", len(more))
+		r := compareSpecs(t, replayCase{spec: fmt.Sprintf(limit, "2h", more), jobs: jobs}, fmt.Sprintf(limit, "30m", more), "--runs=1")
+		if !strings.HasPrefix(fatesOf(&r.All.Simulated), "5 finished") || !strings.HasPrefix(fatesOf(r.All.Changed), "1 finished, 1 killed") {
+			t.Errorf("with %q: %s, and under the change %s", more, fatesOf(&r.All.Simulated), fatesOf(r.All.Changed))
+		}
+	}
+	const contested = "ann 0 100 -n8 -p spare\nann 1 10 -n1 -d afterok:1\nbob 20 50 -n8"
+	r := compareSpecs(t, replayCase{spec: preemption("off", ""), jobs: contested}, preemption("cancel", ""), "--runs=1")
+	if got := fatesOf(r.All.Changed); !strings.HasPrefix(got, "1 finished, 1 killed") {
+		t.Errorf("with preemption: %s", got)
+	}
+}
+
+func TestJobWaitsForTheOtherPrerequisiteIfOneIsRefused(t *testing.T) {
+	const jobs = "ann 0 100 -t60\nann 0 100 -t5\nann 1 10 -t1 -dafterok:1?afterok:2"
+	r := compareSpecs(t, replayCase{jobs: jobs}, "partition \"main\" {\ndefault = true\nmax_time = \"30m\"\n}\n", "--runs=1")
+	if verdict := strings.Join(r.Conclusion, " "); strings.Contains(verdict, "better") {
+		t.Error(verdict)
+	}
+}
+
+func TestConclusionStatesWhatTheRecordCannotTell(t *testing.T) {
+	const jobs = `JobID|User|Partition|Submit|Start|End|State|TimelimitRaw|NodeList|ReqTRES|SubmitLine
+		1|ann|%s|@0|@0|@620|%s|10|n1|cpu=1,mem=1000M,node=1|%s`
+	site := func(keys string) string { return "partition \"main\" {\ndefault = true\n" + keys + "\n}\n" }
+	for name, c := range map[string]struct{ partition, state, line, before, after, want string }{
+		"default memory": {
+			partition: "main", state: "COMPLETED", line: "sbatch job.sh",
+			before: site("mem_per_cpu_mib = 1000"), after: site("mem_per_cpu_mib = 500"), want: "whether 1 job with that value",
+		},
+		"timeout": {
+			partition: "main", state: "TIMEOUT", line: "srun true",
+			before: site(`max_time = "10m"`), after: site(`max_time = "1h"`), want: "1 job that timed out",
+		},
+		"removed partition": {
+			partition: "old", state: "COMPLETED", line: "srun true",
+			before: site(""), after: site("tier = 10") + `partition "spare" {}`, want: "ranks old like the default partition",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := compareSpecs(t, replayCase{spec: c.before, jobs: fmt.Sprintf(jobs, c.partition, c.state, c.line)}, c.after, "--runs=1")
+			if said := strings.Join(r.Conclusion, " "); !strings.Contains(r.Conclusion[0], c.want) || !strings.Contains(said, "the mean wait changes by 0 s") {
+				t.Error(said)
+			}
+		})
+	}
+}

@@ -37,7 +37,7 @@ type account struct {
 	messages       firstMessages
 	notes          Tally
 
-	unknownDefaults, sharingJobs int // as in Replayed
+	unknownDefaults, sharingJobs, movedTimeouts int // as in Replayed
 
 	inconsistent error // a job has got two fates
 }
@@ -96,6 +96,9 @@ func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 		a.outcomes[j.number].Eligible = s.eligibility(j)
 		if view := s.store.View(); view.Rules().JobsPerCPU(view.Job(j.id).Spec) > 1 {
 			a.sharingJobs++
+		}
+		if s.movesTimeout(j) {
+			a.movedTimeouts++
 		}
 	}
 	before := max(s.opens-s.elapsed(), 0)
@@ -207,6 +210,7 @@ func (s *simulation) replayed(ctx context.Context) *Replayed {
 	}}
 	r.RuleErrors = len(s.ruleFailures.jobs)
 	r.UnknownDefaults, r.SharingJobs = a.unknownDefaults, a.sharingJobs
+	r.MovedTimeouts, r.GuessedRanks = a.movedTimeouts, s.workload.exemptions.guessedRanks(s.store.View().Rules().Spec())
 	s.closeOutcomes()
 	own := len(a.outcomes) // the injected jobs come last
 	if at := slices.IndexFunc(s.arrivals.all, func(of arrival) bool { return of.request.injected }); at >= 0 {

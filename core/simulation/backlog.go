@@ -87,7 +87,7 @@ func (s *simulation) trySubmit(ctx context.Context, a *arrival) (waitsIn *line, 
 		}
 	}
 	if s.lacksPrerequisite(a.request) {
-		s.account.refuse(a, core.Errorf(core.Denied, "it depends on a job that is refused"))
+		s.account.refuse(a, core.Errorf(core.Denied, "it depends on a job that is refused or killed"))
 		return nil, nil
 	}
 	jobs := s.submissionsOf(a)

@@ -14,6 +14,7 @@ import (
 type defaults struct {
 	partition, account, qos string
 	timeLimit               time.Duration
+	memory                  core.MemoryRule
 }
 
 // defaultsPair has those of the baseline, and those of the side that is replayed.
@@ -27,7 +28,7 @@ func defaultsOf(rules *cluster.Rules, recorded *core.JobSpec) defaults {
 		qos:       assigned(rules, cluster.Key{User: key.User, Account: key.Account, Partition: key.Partition}).QOS,
 	}
 	if class := rules.Class(key); class.Partition != nil {
-		d.timeLimit = class.DefaultTime(recorded)
+		d.timeLimit, d.memory = class.DefaultTime(recorded), rules.JobRules(key.Partition).DefaultMemory
 	}
 	return d
 }
@@ -50,10 +51,11 @@ func ifEqual[T comparable](a, b T) (common T) {
 }
 
 // followDefaults takes from a copy of a request's part what it got by default. If its options were not all seen, it
-// stays as recorded, and the result reports whether this side's defaults might have changed it.
+// stays as recorded, and the result reports whether this side's defaults might have changed it. Memory that equals the
+// baseline's default is no request in any case.
 func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (isInDoubt bool) {
 	x := s.workload.exemptions
-	if x == nil || a.exemption != 0 || job.On().Partitions != "" {
+	if x == nil {
 		return false
 	}
 	key := cluster.KeyOf(job)
@@ -62,9 +64,12 @@ func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (
 		pair = defaultsPair{baseline: defaultsOf(x.baseline, job), own: defaultsOf(s.store.View().Rules(), job)}
 		s.defaults[key] = pair
 	}
+	if a.request.Submitted == nil && !job.RequestsMemory() && pair.baseline.memory != pair.own.memory {
+		return true
+	}
 	taken := pair.baseline.takenBy(job)
 	stays := pair.own.takenBy(job)
-	if taken == stays {
+	if taken == stays || a.exemption != 0 || job.On().Partitions != "" {
 		return false
 	}
 	if a.request.Submitted == nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -291,14 +290,4 @@ func (w *Workload) Exemptions() (encoded []uint64) {
 		encoded = append(encoded, uint64(position)<<16|uint64(w.exemptions.granted[position]))
 	}
 	return encoded
-}
-
-// dependencyKind returns the kind that a recorded dependency has in the replay. A job that ran had its dependencies met, so
-// it also runs after a prerequisite that only the replay has killed.
-func (x *exemptions) dependencyKind(r *Request, kind string) string {
-	dependsOnExitStatus := kind == core.AfterOK || kind == core.AfterNotOK
-	if x != nil && dependsOnExitStatus && !r.AnyOf && r.ran() {
-		return core.AfterAny
-	}
-	return kind
 }

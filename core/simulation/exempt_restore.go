@@ -185,13 +185,23 @@ func allowsQOS(rules *cluster.Rules, key cluster.Key) bool {
 func (x *exemptions) restorePartition(e *specEditor, name string) {
 	switch today, own := partitionOf(x.baseline.Spec(), name), partitionOf(&e.spec, name); {
 	case today == nil && own == nil && isValidName(name):
-		restored, ordinary := core.Partition{Name: name, Nodes: x.usedNodes[name]}, e.before.Default()
-		restored.Tier = min(ordinary.Tier, 1) // Slurm's default, which an import writes once any partition has another
-		restored.Priority = min(ordinary.Priority, 1)
+		ordinary := e.before.Default()
+		restored := core.Partition{Name: name, Nodes: x.usedNodes[name], Tier: ordinary.Tier, Priority: ordinary.Priority}
 		e.spec.Partitions = append(e.spec.Partitions, restored)
 	case today != nil && own != nil && cmp.Or(today.State, core.PartitionUp) != core.PartitionUp:
 		own.State = ""
 	}
+}
+
+// guessedRanks returns the partitions that were restored on a side, if their tiers and priorities matter there.
+func (x *exemptions) guessedRanks(spec *core.ClusterSpec) []string {
+	isRanked := slices.ContainsFunc(spec.Partitions, func(p core.Partition) bool {
+		return p.Tier != spec.Partitions[0].Tier || p.Priority != spec.Partitions[0].Priority
+	})
+	if x == nil || !isRanked {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(x.usedNodes))
 }
 
 // nodesOfLostPartitions returns, for each partition that the rules lack, the known nodes on which its jobs ran.

@@ -220,19 +220,6 @@ func TestExemptionsWidenForJobsThatTheBaselineLoses(t *testing.T) {
 }
 
 func TestJobThatRanRunsAfterAnyEndOfItsPrerequisite(t *testing.T) {
-	x := &exemptions{}
-	for name, c := range map[string]struct {
-		job        testJob
-		kind, want string
-	}{
-		"success":     {kind: core.AfterOK, want: core.AfterAny},
-		"failure":     {kind: core.AfterNotOK, want: core.AfterAny},
-		"start":       {kind: core.After, want: core.After},
-		"one of some": {job: testJob{anyOf: true}, kind: core.AfterOK, want: core.AfterOK},
-		"did not run": {job: testJob{background: true}, kind: core.AfterOK, want: core.AfterOK},
-	} {
-		expect(t, name, x.dependencyKind(c.job.request(), c.kind), c.want)
-	}
 	site := siteOf(t, "")
 	w := exempted(t, workloadOf(testJob{run: week, fails: true}, testJob{after: dependsOn(core.AfterOK, 0)}), site)
 	expect(t, "the waits", replay(t, w, site).Waits, waits{0, week})

@@ -54,11 +54,14 @@ type Replayed struct {
 
 	RuleErrors int // the jobs for which a scheduling rule has failed
 
-	// UnknownDefaults counts the jobs that keep a recorded value which is the baseline's default and not this side's,
+	// UnknownDefaults counts the jobs that may or may not have asked for a value which is the baseline's default and not this side's,
 	// because their options were not all seen.
 	UnknownDefaults int
 
 	SharingJobs int // that started with oversubscribed CPUs, and ran as fast as recorded
+
+	MovedTimeouts int      // jobs that timed out in the record, and have another time limit than in the baseline
+	GuessedRanks  []string // restored partitions beside others of different tiers or priorities
 
 	Stuck []Count // the jobs that are still pending at the end, by reason
 	Notes []Count // what the simulation had to assume

@@ -119,38 +119,6 @@ func arrayOf(r *Request) *core.ArraySpec {
 	return &core.ArraySpec{Indices: indices, MaxAtOnce: r.MaxAtOnce, Description: description[:min(len(description), core.MaxNameBytes)]}
 }
 
-// dependenciesOf gives a request's prerequisites the IDs of this simulation. One that was refused, or has ended so long
-// ago that the state has forgotten it, counts as met.
-func (s *simulation) dependenciesOf(r *Request) (list []core.Dependency, anyOf bool) {
-	for _, p := range r.After {
-		if p.Kind != core.Singleton {
-			p.On.ID = s.arrivals.all[p.Request].id
-			if _, err := s.store.View().Resolve(p.On); err != nil && r.AnyOf {
-				return nil, false
-			} else if err != nil {
-				continue
-			}
-		}
-		p.Kind = s.workload.exemptions.dependencyKind(r, p.Kind)
-		list = append(list, p.Dependency)
-	}
-	return list, r.AnyOf && len(list) > 1
-}
-
-// lacksPrerequisite reports whether a request depends on one that ran in the baseline, and that this side has refused.
-// Its user would have had no job ID to name.
-func (s *simulation) lacksPrerequisite(r *Request) bool {
-	x := s.workload.exemptions
-	isMissing := func(p Prerequisite) bool {
-		_, isRefused := s.account.refusals[p.Request]
-		return p.Kind != core.Singleton && isRefused && s.workload.Requests[p.Request].ran() && !x.unfit[p.Request]
-	}
-	if x == nil || !slices.ContainsFunc(r.After, isMissing) {
-		return false
-	}
-	return !r.AnyOf || !slices.ContainsFunc(r.After, func(p Prerequisite) bool { return !isMissing(p) })
-}
-
 // chooseReservation gives a job the period of its reservation that ends next. Without one, the job runs outside.
 func (s *simulation) chooseReservation(terms *core.Terms, jobs int) {
 	if terms.Reservation == "" {

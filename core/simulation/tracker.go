@@ -110,40 +110,6 @@ func (s *simulation) inGrace() bool {
 	return len(s.victims) > 0
 }
 
-// runTime returns for how long a record that has just started will run, and whether its time limit ends it.
-func (s *simulation) runTime(record *core.Job, of *arrival, run *Execution) (_ time.Duration, timesOut bool) {
-	if s.ranAtStart(run) && record.Attempt <= 1 {
-		return max(run.Started.Add(run.Time).Sub(s.now), 0), false
-	}
-	unlimited := record.Spec.TimeLimit == core.Unlimited || of.exemption&fromTimeLimit != 0
-	if unlimited || run.Time <= record.Spec.TimeLimit {
-		return run.Time, false
-	}
-	allowed := s.allowedTime(record)
-	return min(run.Time, allowed), run.Time > allowed
-}
-
-// allowedTime returns after how long a job is ended, or 0.
-func (s *simulation) allowedTime(record *core.Job) time.Duration {
-	if record.Spec.TimeLimit == core.Unlimited {
-		return 0
-	}
-	return record.Spec.TimeLimit + time.Duration(*s.store.View().Rules().JobRules(record.Spec.Partition).OverTimeLimit)
-}
-
-// timeoutSlack is how long a job may have outlived its time limit in the record.
-const timeoutSlack = 2 * time.Minute
-
-// isCutShort reports whether an allowed time takes work from a job.
-func isCutShort(r *Request, run *Execution, allowed time.Duration) bool {
-	requested, slack := r.Parts[0].Spec.TimeLimit, time.Duration(0)
-	isOwnLimit := requested != core.Unlimited && allowed >= requested
-	if run.Fails || isOwnLimit {
-		slack = timeoutSlack
-	}
-	return allowed > 0 && run.Time > allowed+slack
-}
-
 // start notes a job that has its nodes.
 func (s *simulation) start(j *job) {
 	run, timesOut := s.runTime(s.store.View().Job(j.id), j.arrival, j.run)
@@ -164,7 +130,8 @@ func (s *simulation) end(now time.Duration) error {
 	for len(s.ends) > 0 && s.ends[0].at <= now {
 		j := s.jobs[heap.Pop(&s.ends).(end).job]
 		exit := s.report(j.id, core.JobCompleted)
-		if j.running = false; j.timesOut && j.run.Fails {
+		j.running = false
+		if (j.timesOut && j.run.Fails) || s.losesWork(j) {
 			exit.State = core.JobTimeout
 		} else if j.run.Fails {
 			exit.State, exit.ExitCode = core.JobFailed, 1
@@ -206,7 +173,7 @@ func (s *simulation) finish(j *job) {
 		return
 	}
 	fate := FateFinished
-	if j.timesOut && isCutShort(j.arrival.request, j.run, s.allowedTime(s.store.View().Job(j.id))) {
+	if s.losesWork(j) {
 		fate = FateKilled
 	}
 	s.ops.finish(j)

@@ -94,9 +94,17 @@ func (r *Report) Doubts() (sentences []string) {
 			counted(changed.RefusedUnseen, "submission")))
 	}
 	if r.UnknownDefaults > 0 {
-		sentences = append(sentences, fmt.Sprintf("The change replaces a default time limit, QOS, account or partition, and %s with that value "+
-			"may not have asked for it. Their scripts were not seen, so they keep it, and their refusals or gains may not be real.",
-			counted(r.UnknownDefaults, "job")))
+		sentences = append(sentences, fmt.Sprintf("The change replaces a default, and the record does not show whether %s with that value "+
+			"asked for it. They get a new default memory, and keep their time limit, QOS, account and partition. "+
+			"So their refusals or gains may not be real.", counted(r.UnknownDefaults, "job")))
+	}
+	if r.MovedTimeouts > 0 {
+		sentences = append(sentences, fmt.Sprintf("The change moves the time limit of %s that timed out in the record. "+
+			"The replay runs them no longer than recorded, and cannot tell which would finish.", counted(r.MovedTimeouts, "job")))
+	}
+	if len(r.GuessedRanks) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The tier and priority of a removed partition are not recorded, so the replay ranks %s like "+
+			"the default partition. If that is wrong, add it to the specification of each side.", strings.Join(r.GuessedRanks, ", ")))
 	}
 	if r.Changed != "" && !r.Optional && r.SharingJobs+r.ChangedSharingJobs > 0 {
 		sentences = append(sentences, fmt.Sprintf("With oversubscription, %s may share CPUs in the baseline, and %d under the change. "+

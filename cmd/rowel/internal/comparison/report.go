@@ -86,6 +86,9 @@ type Report struct {
 	UnknownDefaults    int `json:"unknown_defaults"`     // jobs that may have relied on a default which the change replaces
 	SharingJobs        int `json:"sharing_jobs"`         // jobs that may share their CPUs in the baseline's first run
 	ChangedSharingJobs int `json:"changed_sharing_jobs"` // likewise under the change
+	MovedTimeouts      int `json:"moved_timeouts"`       // jobs that timed out in the record, and get another time limit from the change
+
+	GuessedRanks []string `json:"guessed_ranks,omitempty"` // removed partitions whose unknown tier or priority may matter
 
 	Assumptions []Count            `json:"assumptions"`           // what the input cannot tell
 	Differences []string           `json:"differences,omitempty"` // known reasons why the baseline differs from the record
@@ -135,6 +138,10 @@ func New(in *Input) *Report {
 		r.ChangedAcceptance, r.ChangedTotals = new(acceptanceOf(in.Workload, in.Changed)), new(in.Changed.totals())
 		first := in.Changed.Runs[0]
 		r.ChangedRuleErrors, r.UnknownDefaults, r.ChangedSharingJobs = first.RuleErrors, first.UnknownDefaults, first.SharingJobs
+		r.MovedTimeouts, r.GuessedRanks = first.MovedTimeouts, first.GuessedRanks
+	}
+	if guessed := in.Simulated.Runs[0].GuessedRanks; len(guessed) > 0 {
+		r.GuessedRanks = guessed
 	}
 	r.RuleErrors, r.SharingJobs = in.Simulated.Runs[0].RuleErrors, in.Simulated.Runs[0].SharingJobs
 	r.addGroups(in, jobs)
