@@ -119,6 +119,7 @@ const (
 	ExitUnavailable = 69 // no controller is reachable, or none can serve now
 	ExitCoreDied    = 70 // fatal error in the Raft core
 	ExitCannotOpen  = 73 // cannot create or lock the data directory
+	ExitRestart     = 75 // a controller under systemd applies the shared settings with its next start
 	ExitBadConfig   = 78 // bad configuration
 )
 

@@ -222,6 +222,9 @@ func (a *Agent) Run(ctx context.Context) error {
 	} else {
 		defer stop()
 	}
+	if a.cfg.SharedSettings != nil {
+		a.cfg.SharedSettings.Started()
+	}
 	// The link outlives ctx, because the last reports are sent over it.
 	linked, unlink := context.WithCancel(context.WithoutCancel(ctx))
 	var tasks sync.WaitGroup

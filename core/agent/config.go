@@ -45,6 +45,9 @@ type Config struct {
 	// LeanShim, if set, is called before each shim starts. A result other than nil is used in place of Shim.
 	LeanShim func() []string
 
+	// SharedSettings is nil unless the agent follows them.
+	SharedSettings SharedSettings
+
 	// UnkillableTimeout is how long processes may survive SIGKILL before the node is drained; 0: a minute.
 	UnkillableTimeout time.Duration
 

@@ -143,7 +143,10 @@ func (a *Agent) hello() *wire.AgentHello {
 
 		LooksUpUsers: true,
 		Obstacles:    a.obstacles.message(),
-		TimeLimits:   a.timeLimitSupport(),
+
+		SharedSettings: a.settingsReport(),
+
+		TimeLimits: a.timeLimitSupport(),
 		Settings: &wire.AgentSettings{
 			KillWaitSeconds: uint32(a.killWait.Seconds()), Uid: uint32(os.Geteuid()), Cgroups: a.groups,
 		},
@@ -280,6 +283,10 @@ func (c *session) receive(ctx context.Context) (err error) {
 			if err := c.agent.bind(welcome); err != nil {
 				return err
 			}
+			if unseen := welcome.GetSharedSettings(); unseen != nil && c.agent.cfg.SharedSettings != nil {
+				c.agent.cfg.SharedSettings.Offer(unseen)
+				return fmt.Errorf("version %d of the shared settings comes before any work", unseen.GetVersion())
+			}
 			welcomed = true
 			if !welcome.GetStepJobs() {
 				c.agent.relay.forgetJobs()
@@ -355,6 +362,10 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 	case *wire.ControllerMessage_Controllers:
 		if a.cfg.Discovery != nil {
 			a.obstacles.awaitSpool(func() { a.cfg.Discovery.Learn(kind.Controllers.GetAddresses()) })
+		}
+	case *wire.ControllerMessage_SharedSettings:
+		if a.cfg.SharedSettings != nil {
+			a.cfg.SharedSettings.Offer(kind.SharedSettings)
 		}
 	case *wire.ControllerMessage_LeaderTime:
 		a.readClock(kind.LeaderTime, time.Now())

@@ -156,7 +156,7 @@ func (a *Agent) heartbeat(now time.Time) *wire.Heartbeat {
 		SentAt: timestamppb.New(now), LoadAverage: loadAverage(), Lacks: a.lacks, Checks: wire.FromCheckReports(reports, now),
 		FreeMemoryMib: freeMemoryMiB(), Measured: wire.FromMeasurements(v.usage.Load(), now),
 		Facts: v.forLeader, AskTime: now.Sub(v.offsetAt) >= clockInterval,
-		Obstacles: a.obstacles.message(), NoSurvivors: a.survivors.areGone(),
+		Obstacles: a.obstacles.message(), NoSurvivors: a.survivors.areGone(), SharedSettings: a.settingsReport(),
 	}
 	v.forLeader = nil
 	return beat

@@ -75,6 +75,10 @@ func (s accessService) mayCreate(id identity, token *core.Token) error {
 		if id.Role < core.RoleAdmin {
 			return core.Refuse(core.Denied, "join_token_needs_admin", id.User, id.Role)
 		}
+		sharesSettings := s.server.config.View().SharedSettings().Version > 0
+		if sharesSettings && token.Role != core.TokenAgent && !id.OwnsController {
+			return core.Refuse(core.Denied, "controller_token_needs_root")
+		}
 		return s.server.prepareJoinToken(token)
 	}
 	if token.Name != id.User && id.Role < core.RoleAdmin {

@@ -122,6 +122,8 @@ func targetOf(command core.Command) (target string, audited bool) {
 		return fmt.Sprintf("%s table of %s", c.Table.Automation, c.Table.User), true
 	case core.RecordBackup:
 		return fmt.Sprintf("backup on %.255s", c.Host), true
+	case core.PublishSettings:
+		return fmt.Sprintf("shared settings, version %d", c.Seen+1), true
 	case core.PutFeed:
 		return "feed " + c.Name, true
 	case core.RemoveFeed:

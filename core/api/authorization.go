@@ -22,11 +22,12 @@ type callRule struct {
 	role   core.Role // the lowest that is allowed; unset with public or controllers
 	scope  scope
 
-	public      bool // needs no authentication
-	controllers bool // only for controllers
-	agents      bool // also for agents
-	feedWriters bool // also for the users that the specification lets write feeds
-	recovery    bool // served before the controller has caught up
+	public         bool // needs no authentication
+	controllers    bool // only for controllers
+	controllerRoot bool // only for admins that own a controller
+	agents         bool // also for agents
+	feedWriters    bool // also for the users that the specification lets write feeds
+	recovery       bool // served before the controller has caught up
 
 	alwaysAudited bool // Audit.ALWAYS
 	ownEvent      bool // Audit.OWN_EVENT
@@ -51,7 +52,7 @@ func (s *Server) authorize(call string, id identity) error {
 // checkRole applies a call's rule. It returns nil, or a Denied error that names the missing role.
 func checkRole(call string, id identity) error {
 	r, known := callRules[call]
-	hasRole := id.Role >= r.role
+	hasRole := id.Role >= r.role && (id.OwnsController || !r.controllerRoot)
 	if r.controllers {
 		hasRole = id.controller
 	}
@@ -66,6 +67,8 @@ func checkRole(call string, id identity) error {
 		return core.Refuse(core.Denied, "call_not_for_agents", id.agent, r.action)
 	case id.User == anonymous.User:
 		return core.Refuse(core.Denied, "authentication_required", r.action, r.role)
+	case r.controllerRoot:
+		return core.Refuse(core.Denied, "call_for_controller_root", id.User, r.action)
 	}
 	return core.Refuse(core.Denied, "role_required", id.User, r.action, r.role, id.Role)
 }

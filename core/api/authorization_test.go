@@ -118,7 +118,7 @@ func TestRightsOfEveryRole(t *testing.T) {
 		}
 		for i, who := range people {
 			replica, job := populated(t, "")
-			may := who.role >= r.role && !r.controllers
+			may := who.role >= r.role && !r.controllers && !r.controllerRoot
 			if names := namesJobs(method); may && names && r.scope == owned {
 				may = who.role >= core.RoleOperator || who.uid == ownerUID || i == coordinator
 			}
@@ -127,7 +127,7 @@ func TestRightsOfEveryRole(t *testing.T) {
 			if denied == may {
 				t.Errorf("%s may %s: the table says %v, the answer %.200q", who.name, r.action, may, answer)
 			}
-			if denied && !r.controllers && who.role < r.role && !strings.Contains(answer, "without the "+r.role.String()+" role") {
+			if denied && !r.controllers && !r.controllerRoot && who.role < r.role && !strings.Contains(answer, "without the "+r.role.String()+" role") {
 				t.Errorf("%s is not told which role it takes to %s: %.200q", who.name, r.action, answer)
 			}
 		}
@@ -332,6 +332,9 @@ func rightsTable(t *testing.T) string {
 	for _, method := range calls(t) {
 		r := callRules[procedure(method)]
 		role := r.role.String()
+		if r.controllerRoot {
+			role = "root on a controller"
+		}
 		if r.feedWriters {
 			role += ", or its `feed_writer`"
 		}

@@ -30,6 +30,9 @@ var callRules = map[string]callRule{
 	wireconnect.CertificateServiceRenewProcedure:            {action: "renew a machine's own certificate", role: core.RoleAdmin, agents: true},
 	wireconnect.CertificateServiceRevokeProcedure:           {action: "revoke certificates", role: core.RoleAdmin},
 	wireconnect.CertificateServiceListRevokedProcedure:      {action: "list revoked certificates", role: core.RoleOperator},
+	wireconnect.SettingsServiceGetProcedure:                 {action: "read the shared settings", role: core.RoleAdmin, recovery: true},
+	wireconnect.SettingsServicePublishProcedure:             {action: "change the shared settings", role: core.RoleAdmin, controllerRoot: true},
+	wireconnect.SettingsServiceSyncProcedure:                {action: "report a daemon's own settings", role: core.RoleAdmin, controllerRoot: true, agents: true},
 	wireconnect.SpecServiceGetProcedure:                     {action: "read the specification", role: core.RoleViewer},
 	wireconnect.SpecServiceReplaceProcedure:                 {action: "change the specification", role: core.RoleAdmin},
 	wireconnect.SpecServiceLimitsProcedure:                  {action: "list limits", role: core.RoleViewer, scope: shown},
@@ -135,6 +138,7 @@ var writes = map[string]writeKind{
 	wireconnect.DataServiceRemoveFeedProcedure:          replicated,
 	wireconnect.DataServiceClearStateProcedure:          replicated,
 	wireconnect.CertificateServiceRevokeProcedure:       replicated,
+	wireconnect.SettingsServicePublishProcedure:         replicated,
 	wireconnect.SpecServiceReplaceProcedure:             replicated,
 	wireconnect.SpecEditServiceEditProcedure:            replicated,
 	wireconnect.SpecEditServiceReloadProcedure:          repeatable,
@@ -182,6 +186,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewAccessServiceHandler(accessService{s}, options...))
 	handle(wireconnect.NewDataServiceHandler(newDataService(s), options...))
 	handle(wireconnect.NewCertificateServiceHandler(certificateService{s}, options...))
+	handle(wireconnect.NewSettingsServiceHandler(settingsService{s}, options...))
 	handle(wireconnect.NewSpecServiceHandler(specService{s}, options...))
 	handle(wireconnect.NewSpecEditServiceHandler(specEditService{s}, options...))
 	handle(wireconnect.NewSlurmConfServiceHandler(slurmConfService{s}, options...))
@@ -258,6 +263,16 @@ func (s certificateService) Revoke(ctx context.Context, request *connect.Request
 
 func (s certificateService) ListRevoked(ctx context.Context, request *connect.Request[wire.ListRevokedRequest]) (*connect.Response[wire.ListRevokedResponse], error) {
 	return read(ctx, s.server, false, request, wireconnect.CertificateServiceClient.ListRevoked, s.listRevoked)
+}
+
+type settingsService struct{ server *Server }
+
+func (s settingsService) Get(ctx context.Context, request *connect.Request[wire.GetSettingsRequest]) (*connect.Response[wire.GetSettingsResponse], error) {
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SettingsServiceClient.Get, s.get)
+}
+
+func (s settingsService) Publish(ctx context.Context, request *connect.Request[wire.PublishSettingsRequest]) (*connect.Response[wire.PublishSettingsResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.SettingsServiceClient.Publish, s.publish)
 }
 
 type specService struct{ server *Server }

@@ -44,6 +44,7 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Warnings = append(status.Warnings, s.server.jobTableWarnings()...)
 	status.Warnings = append(status.Warnings, externalWarnings(view)...)
 	status.Warnings = append(status.Warnings, view.Backups().Warnings(time.Now())...)
+	status.Warnings = append(status.Warnings, s.server.settingsWarnings()...)
 	if _, stale := s.server.staleness(); stale != nil {
 		status.Warnings = append(status.Warnings, "this controller's state is not up to date: its counts may be wrong, and it accepts no token or certificate")
 	}

@@ -28,6 +28,9 @@ type identity struct {
 	SubmitsForAnyone bool      `json:"anybody"` // may submit jobs as any user
 	ByToken          bool      `json:"by_token"`
 
+	// OwnsController is set for a controller, and for root and the controller's user on its socket, who can edit its files anyway.
+	OwnsController bool `json:"owns_controller,omitempty"`
+
 	Node      string            `json:"node,omitempty"`      // whose agent authenticated the user; empty: none did
 	NodeRoot  bool              `json:"node_root,omitempty"` // root on that node, unless it is an admin node
 	NodeTrust cluster.NodeTrust `json:"node_trust,omitempty"`
@@ -122,6 +125,7 @@ func (s *Server) credentialIdentity(ctx context.Context, holder pki.Holder, head
 	switch holder.Role {
 	case pki.Controller:
 		id.User, id.Role, id.controller = string(pki.Controller)+" "+holder.Name, core.RoleAdmin, true
+		id.OwnsController = true
 	case pki.Agent:
 		id.agent = holder.Name
 	case pki.User:
@@ -171,7 +175,7 @@ func (s *Server) localIdentity(conn *connection) identity {
 	id := identity{User: found.name, UID: found.uid, GID: conn.credentials.Gid, From: "socket", local: true, unverified: found.unverified}
 	id.Role, id.RoleFromSpec = s.config.View().Rules().RoleOf(id.User), true
 	if s.privileged(id.UID) {
-		id.Role, id.RoleFromSpec = core.RoleAdmin, false
+		id.Role, id.RoleFromSpec, id.OwnsController = core.RoleAdmin, false, true
 	}
 	id.SubmitsForAnyone = id.UID == 0
 	return id
@@ -249,7 +253,7 @@ func claimedIdentity(header http.Header) identity {
 	id.UID = toID(header.Get(rpc.UIDHeader))
 	id.Role = core.RoleAdmin
 	id.SubmitsForAnyone = true
-	id.controller = true
+	id.controller, id.OwnsController = true, true
 	return id
 }
 

@@ -21,6 +21,8 @@ import (
 
 // lossySite is two controllers with TLS and one state. It records every effect of a write, and can lose a reply.
 type lossySite struct {
+	asked []string // the controller of the last admin
+
 	*replica // the first leader
 	pki      *site
 	other    *replica
@@ -109,6 +111,7 @@ func (s *lossySite) takeEffects() []string {
 }
 
 func (s *lossySite) admin(address string) *Client {
+	s.asked = []string{address}
 	c, err := NewClient([]string{address}, time.Minute, s.pki.as(pki.User, "root", time.Now()))
 	if err != nil {
 		s.t.Fatal(err)

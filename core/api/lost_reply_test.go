@@ -32,7 +32,7 @@ import (
 // them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers. A purge is not in the log,
 // and its repetition deletes nothing else.
 var noWrites = regexp.MustCompile(`HistoryPurgeService/|QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
-	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|RecordEvents|ApplySlurmConf)$|HistoryService/`)
+	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|Sync|RecordEvents|ApplySlurmConf)$|HistoryService/`)
 
 // What populate creates.
 const (
@@ -198,6 +198,14 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 				return nil, err
 			}
 			return feed.SHA256, nil
+		},
+		wireconnect.SettingsServicePublishProcedure: func() (any, error) {
+			controller, err := NewClient(s.asked, time.Minute, s.pki.as(pki.Controller, "ctl-3", time.Now()))
+			if err != nil {
+				return nil, err
+			}
+			defer controller.Close()
+			return nil, controller.PublishSettings(ctx, 0, "log {}")
 		},
 		wireconnect.DataServiceRemoveFeedProcedure: func() (any, error) { return nil, c.RemoveFeed(ctx, "racks") },
 		wireconnect.DataServiceClearStateProcedure: func() (any, error) { return nil, c.ClearPluginState(ctx, "strict") },

@@ -93,7 +93,7 @@ func TestRightsThroughEveryKindOfNode(t *testing.T) {
 			if r.public {
 				continue
 			}
-			may := who.role >= r.role && !r.controllers
+			may := who.role >= r.role && !r.controllers && !r.controllerRoot
 			if may && r.scope == owned && namesJobs(method) {
 				may = who.role >= core.RoleOperator || who.uid == ownerUID
 			}

@@ -28,6 +28,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/reach"
+	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/internal/wallclock"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/pki"
@@ -115,6 +116,8 @@ type Config struct {
 	SyncedAt func() time.Time
 	// AgentPaths is told of redirected and connected agents; it may be nil.
 	AgentPaths *reach.Agents
+	// Rollout has the daemons' reports on the shared settings; nil: the server has a table of its own.
+	Rollout *rollout.Table
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Attend serves AttachedJobService.Attend; nil: no job needs it.
@@ -215,6 +218,9 @@ func NewServer(config Config) *Server {
 	}
 	if config.AgentPaths == nil {
 		config.AgentPaths = new(reach.Agents)
+	}
+	if config.Rollout == nil {
+		config.Rollout = new(rollout.Table)
 	}
 	if config.Steps == nil {
 		config.Steps = &StepConfig{noSteps{}, noSteps{}, noSteps{}, noSteps{}.ended}

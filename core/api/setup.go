@@ -14,12 +14,13 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/bounded"
+	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // getSetup tells an enrolled machine how to configure itself. The settings name programs that run as root, so they come from
-// the controller's own files and not from the state.
+// the controller's own files and from the shared settings, which no admin can change.
 func (s setupService) getSetup(ctx context.Context, _ *wire.GetSetupRequest) (*wire.GetSetupResponse, error) {
 	answer, err := bounded.Call(ctx, &s.server.joinFiles, func() (*wire.GetSetupResponse, error) { return s.readSetup(ctx) })
 	if err != nil {
@@ -55,8 +56,15 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 	answer := &wire.GetSetupResponse{Time: wire.FromTime(time.Now()), Uids: ordinaryUsers(), Files: map[string][]byte{}}
 	answer.ApiAddresses, answer.RaftAddresses = s.server.memberAddresses()
 	answer.LoginNode = view.Rules().TrustOf(id.agent) != cluster.ComputeNode
-	if fleet.JoinDir == "" || (id.agent == "" && !id.controller) {
+	if id.agent == "" && !id.controller {
 		return answer, nil
+	}
+	answer.SharedSettings = rollout.Unseen(view.SharedSettings(), &wire.SettingsReport{})
+	if fleet.JoinDir == "" {
+		return answer, nil
+	}
+	if id.controller {
+		answer.Secrets = readableFiles(fleet.SecretFiles)
 	}
 	entries, err := os.ReadDir(fleet.JoinDir)
 	for _, entry := range entries {
@@ -74,6 +82,17 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 		return nil, core.Refuse(core.Conflict, "join_files_unreadable", s.server.config.Name, err)
 	}
 	return answer, nil
+}
+
+// readableFiles leaves out the others, of which the status warns.
+func readableFiles(paths []string) map[string][]byte {
+	files := map[string][]byte{}
+	for _, path := range paths {
+		if contents, err := inputfile.ReadSmall(path); err == nil {
+			files[path] = contents
+		}
+	}
+	return files
 }
 
 // listRunning returns those of the names whose controller or agent the leader hears.

@@ -83,6 +83,8 @@ func (k *checker) identity() {
 		k.addf("tls", "requires ca, cert and key: create them with rowel tls init and rowel tls issue")
 	case t.Enabled() && k.Insecure:
 		k.addf("insecure", "conflicts with the tls block: remove one of them")
+	case k.SharedSettings && !t.Enabled():
+		k.addf("shared_settings", "requires the tls block, because these settings name programs that run as root")
 	}
 }
 

@@ -18,6 +18,9 @@ type Config struct {
 	Insecure bool   `hcl:"insecure"`
 	JoinDir  string `hcl:"join_dir"` // settings for joining machines; with it, joining controllers also get TLS.CAKey
 
+	// SharedSettings has a controller or an agent take the keys that this file does not set from the cluster.
+	SharedSettings bool `hcl:"shared_settings"`
+
 	TLS       TLS       `hcl:"tls"`
 	OIDC      OIDC      `hcl:"oidc"`
 	API       API       `hcl:"api"`

@@ -23,6 +23,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/oidc"
@@ -43,6 +44,10 @@ type Controller struct {
 	Reload func() ([]string, error)
 	// SlurmConf applies slurm.conf after Reload; nil: this controller cannot. Set it before Run.
 	SlurmConf api.SlurmConf
+
+	// Settled closes once the controller runs the shared settings that it is going to keep; nil: it follows none. Until then
+	// it deletes no history, and at first it does no work as a leader. Set it before Run.
+	Settled <-chan struct{}
 
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)
@@ -90,6 +95,7 @@ type Controller struct {
 	seeder       *seeder
 	mail         *mail.Office
 	network      network
+	rollout      rollout.Table
 
 	automations automations
 
@@ -175,7 +181,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", c.repairHistory)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
-	parts.AddTask("retention", func(ctx context.Context) error { return c.history.Prune(ctx, c.retention()) })
+	parts.AddTask("retention", c.pruneHistory)
 	parts.AddTask("api", func(ctx context.Context) error {
 		return c.api.Serve(ctx, c.listeners.API, c.listeners.Socket)
 	})

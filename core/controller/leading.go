@@ -58,6 +58,9 @@ func (c *Controller) leads(ctx context.Context) <-chan bool {
 		for {
 			now, changed := c.member.Leadership()
 			if now.Leading != last {
+				if now.Leading {
+					c.awaitSettings(ctx)
+				}
 				if !chans.Send(ctx, changes, now.Leading) {
 					return
 				}

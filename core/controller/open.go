@@ -161,7 +161,7 @@ func (c *Controller) openComponents(context.Context) error {
 	}, view, c.proposer(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
-		Members: members{c}, Records: c.history, Names: c.names,
+		Members: members{c}, Records: c.history, Names: c.names, Rollout: &c.rollout,
 	}, view, c.proposer(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
@@ -171,7 +171,7 @@ func (c *Controller) openComponents(context.Context) error {
 	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{
 		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
-		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,
+		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey, SecretFiles: c.config.SecretFiles(),
 	}
 	configFile := &bounded.Gate{Resource: "the configuration file of controller " + c.config.Name, Limit: 10 * time.Second}
 	c.api = api.NewServer(api.Config{
@@ -195,6 +195,7 @@ func (c *Controller) openComponents(context.Context) error {
 		SyncedAt:       c.member.SyncedAt,
 		Agents:         c.dispatch,
 		AgentPaths:     &c.network.agents,
+		Rollout:        &c.rollout,
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Attend:         c.dispatch.Attend,
 		Plugins:        pluginsWithChecks{c.registry, c.health},

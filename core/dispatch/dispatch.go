@@ -20,6 +20,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -65,7 +66,8 @@ type Config struct {
 	Members   Members       // nil: agents discover no controllers
 	Records   Records       // nil: after a rebuild, the nodes are not asked for the results that they have kept
 
-	Names *nameservice.Resolver // nil: it has a resolver of its own
+	Names   *nameservice.Resolver // nil: it has a resolver of its own
+	Rollout *rollout.Table        // gets the agents' reports on the shared settings; it may be nil
 }
 
 // Records knows which results the job history has.

@@ -91,7 +91,9 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	s.lastReceived.Store(int64(time.Since(s.began))) // no message was read during the registration
 	s.spool.awaitReports()
 	s.checks = checksFor(s.term.view(), s.node)
-	s.outbox.begin(welcome(s.term.config, s.term.binding(), s.checks), &s.welcomed)
+	first := welcome(s.term.config, s.term.binding(), s.checks)
+	first.GetWelcome().SharedSettings = s.takeSettingsReport(hello.GetSharedSettings())
+	s.outbox.begin(first, &s.welcomed)
 	join := joinRequest{session: s, stepJobs: hello.GetSteps().GetJobs()}
 	for _, run := range hello.GetRunning() {
 		join.running = append(join.running, attempt{core.JobID(run.GetJob()), run.GetAttempt()})

@@ -54,7 +54,8 @@ type session struct {
 	done   chan struct{} // closed by end
 	cause  error         // why, set before done closes
 
-	removed bool // the node was missing at the last tick; only serve's goroutine
+	removed      bool   // the node was missing at the last tick; only serve's goroutine
+	sentSettings string // the ID of the shared settings that the agent has, or was sent; only serve's goroutine
 
 	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
 
@@ -231,6 +232,9 @@ func (s *session) handle(message *wire.AgentMessage) error {
 	case *wire.AgentMessage_Heartbeat:
 		s.term.heartbeats.Heard(s.node, s.agent, vitals(kind.Heartbeat))
 		s.takeObstacles(kind.Heartbeat.GetObstacles())
+		if unseen := s.takeSettingsReport(kind.Heartbeat.GetSharedSettings()); unseen != nil {
+			s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_SharedSettings{SharedSettings: unseen}})
+		}
 		if kind.Heartbeat.GetNoSurvivors() {
 			s.endSurvivorsDrain()
 		}

@@ -52,6 +52,12 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.RecordBackup:
 		c.Host, c.Failure = db.Shorten(c.Host, core.MaxNameBytes), db.Shorten(c.Failure, db.MaxMessageBytes)
 		e.Backup = e.Backup.After(c, e.At)
+	case core.PublishSettings:
+		next, err := e.SharedSettings().After(c, e.At)
+		if err != nil {
+			return err
+		}
+		e.Settings = &next
 	case core.AnnounceMember:
 		return e.Nodes.AnnounceMember(c.Member)
 	case core.ReplaceSpec:

@@ -55,6 +55,10 @@ func (r *random) command(t testing.TB, v *View) core.Command {
 	if r.plugins && r.IntN(5) == 0 {
 		return r.pluginCommand()
 	}
+	if r.plugins && r.IntN(50) == 0 {
+		seen := v.SharedSettings().Version + uint64(r.IntN(4)/3)
+		return core.PublishSettings{Seen: seen, ID: fmt.Sprint(r.Int()), Text: pick(r, nodeNames), Rollback: r.IntN(3) == 0, By: "root"}
+	}
 	if r.plugins && r.IntN(20) == 0 {
 		return r.dataCommand(v)
 	}

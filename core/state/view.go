@@ -150,5 +150,8 @@ func (v *View) Rebuild() core.Rebuild { return v.state.Rebuild }
 // Backups returns the outcomes of the scheduled backups.
 func (v *View) Backups() core.BackupStatus { return v.state.Backup }
 
+// SharedSettings returns the settings that the daemons share, or the zero value if none were published.
+func (v *View) SharedSettings() core.SharedSettings { return v.state.SharedSettings() }
+
 // SavedAt returns the time of the snapshot that was restored last. It is zero without one, or below feature.RestoredResults.
 func (v *View) SavedAt() time.Time { return v.state.SavedAt }

@@ -31,6 +31,7 @@ const (
 type Guarded struct {
 	IsParent bool
 	Code     int            // the parent's exit code
+	Stopped  bool           // the parent has got SIGTERM or SIGINT, which the child may have missed
 	Exit     func(code int) // how the child ends itself, in place of os.Exit
 	Reports  io.Writer      // takes what the child says of itself to the parent
 	Log      io.Writer      // for the child: the parent's standard error
@@ -87,20 +88,27 @@ func GuardWith(o GuardOptions) (Guarded, error) {
 	if os.Getenv(guardEnv) != "" {
 		return becomeChild()
 	}
-	code, err := watchOver(o)
-	return Guarded{IsParent: true, Code: code}, err
-}
-
-// watchOver starts the child and returns the parent's exit code.
-func watchOver(o GuardOptions) (int, error) {
 	// The kernel's death signal follows the thread that made the child, not the process.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
+	var stopping bool
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
-	defer signal.Stop(signals)
+	code, err := watchOver(o, signals, &stopping)
+	signal.Stop(signals)
+	for len(signals) > 0 {
+		stopping = isStop(<-signals) || stopping
+	}
+	return Guarded{IsParent: true, Code: code, Stopped: stopping}, err
+}
 
+func isStop(s os.Signal) bool {
+	return s == syscall.SIGTERM || s == syscall.SIGINT
+}
+
+// watchOver starts the child and returns the parent's exit code. It sets stopping when it passes on such a signal.
+func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, error) {
 	reports, reporter, err := os.Pipe()
 	if err != nil {
 		return 0, err
@@ -129,17 +137,16 @@ func watchOver(o GuardOptions) (int, error) {
 	go func() { ended <- child.Wait() }()
 	freeze := freezeDetector{pid: child.Process.Pid, limit: o.FrozenAfter, reports: timed}
 
-	stopping := false
 	for running := true; running; {
 		select {
 		case s := <-signals:
-			stopping = stopping || s == syscall.SIGTERM || s == syscall.SIGINT
+			*stopping = *stopping || isStop(s)
 			_ = child.Process.Signal(s) // it has ended: Wait tells
 		case code := <-late:
 			return code, nil
 		case <-freeze.due():
 			if reason := freeze.check(); reason != "" {
-				return o.endFrozen(child.Process, reason, stopping), nil
+				return o.endFrozen(child.Process, reason, *stopping), nil
 			}
 		case err = <-ended:
 			running = false

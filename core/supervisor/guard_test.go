@@ -55,6 +55,9 @@ func TestMain(m *testing.M) {
 		if behaviour == "report" {
 			fmt.Printf("the parent read %q", <-reported)
 		}
+		if behaviour == "wait" && guarded.Stopped {
+			fmt.Println("stopped")
+		}
 		os.Exit(guarded.Code)
 	}
 	if behaviour == "report" {
@@ -305,7 +308,11 @@ func TestGuardForwardsSignals(t *testing.T) {
 			if err := cmd.Wait(); err != nil {
 				t.Errorf("the guard ended with %v, want the child's 0", err)
 			}
-			if want := "got " + s.String() + "\n"; string(rest) != want {
+			want := "got " + s.String() + "\n"
+			if s == syscall.SIGTERM || s == syscall.SIGINT {
+				want += "stopped\n"
+			}
+			if string(rest) != want {
 				t.Errorf("the child said %q, want %q", rest, want)
 			}
 		})

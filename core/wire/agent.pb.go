@@ -386,7 +386,8 @@ type AgentHello struct {
 	Recalls           bool                   `protobuf:"varint,141,opt,name=recalls,proto3" json:"recalls,omitempty"`                                               // the agent answers Recall
 	Commands          []string               `protobuf:"bytes,110,rep,name=commands,proto3" json:"commands,omitempty"`                                              // the names of those that it runs for a CommandCall
 	Obstacles         *LaunchObstacles       `protobuf:"bytes,142,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
-	LooksUpUsers      bool                   `protobuf:"varint,143,opt,name=looks_up_users,json=looksUpUsers,proto3" json:"looks_up_users,omitempty"` // the agent answers ControllerMessage.look_up
+	LooksUpUsers      bool                   `protobuf:"varint,143,opt,name=looks_up_users,json=looksUpUsers,proto3" json:"looks_up_users,omitempty"`    // the agent answers ControllerMessage.look_up
+	SharedSettings    *SettingsReport        `protobuf:"bytes,144,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"` // not set: the agent does not follow them
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -547,6 +548,13 @@ func (x *AgentHello) GetLooksUpUsers() bool {
 	return false
 }
 
+func (x *AgentHello) GetSharedSettings() *SettingsReport {
+	if x != nil {
+		return x.SharedSettings
+	}
+	return nil
+}
+
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
 type ClusterBinding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -661,19 +669,20 @@ func (x *RunningJob) GetAttempt() uint32 {
 }
 
 type Heartbeat struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	SentAt        *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
-	LoadAverage   float64                `protobuf:"fixed64,2,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"`        // one minute
-	Lacks         []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                         // warnings about features that the node lacks
-	FreeMemoryMib uint64                 `protobuf:"varint,4,opt,name=free_memory_mib,json=freeMemoryMib,proto3" json:"free_memory_mib,omitempty"` // unused by the operating system; 0: unknown
-	Checks        []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // latest results of the active health checks on this node
-	Facts         []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
-	AskTime       bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
-	Measured      *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
-	Obstacles     *LaunchObstacles       `protobuf:"bytes,81,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
-	NoSurvivors   bool                   `protobuf:"varint,82,opt,name=no_survivors,json=noSurvivors,proto3" json:"no_survivors,omitempty"` // the agent has found that no finished job has a process left
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	SentAt         *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=sent_at,json=sentAt,proto3" json:"sent_at,omitempty"`
+	LoadAverage    float64                `protobuf:"fixed64,2,opt,name=load_average,json=loadAverage,proto3" json:"load_average,omitempty"`        // one minute
+	Lacks          []string               `protobuf:"bytes,3,rep,name=lacks,proto3" json:"lacks,omitempty"`                                         // warnings about features that the node lacks
+	FreeMemoryMib  uint64                 `protobuf:"varint,4,opt,name=free_memory_mib,json=freeMemoryMib,proto3" json:"free_memory_mib,omitempty"` // unused by the operating system; 0: unknown
+	Checks         []*CheckReport         `protobuf:"bytes,10,rep,name=checks,proto3" json:"checks,omitempty"`                                      // latest results of the active health checks on this node
+	Facts          []byte                 `protobuf:"bytes,11,opt,name=facts,proto3" json:"facts,omitempty"`                                        // abi.Facts as JSON, if Checks requested them
+	AskTime        bool                   `protobuf:"varint,12,opt,name=ask_time,json=askTime,proto3" json:"ask_time,omitempty"`                    // requests a LeaderTime
+	Measured       *Measurements          `protobuf:"bytes,80,opt,name=measured,proto3" json:"measured,omitempty"`                                  // if Checks requested them
+	Obstacles      *LaunchObstacles       `protobuf:"bytes,81,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
+	NoSurvivors    bool                   `protobuf:"varint,82,opt,name=no_survivors,json=noSurvivors,proto3" json:"no_survivors,omitempty"` // the agent has found that no finished job has a process left
+	SharedSettings *SettingsReport        `protobuf:"bytes,83,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Heartbeat) Reset() {
@@ -774,6 +783,13 @@ func (x *Heartbeat) GetNoSurvivors() bool {
 		return x.NoSurvivors
 	}
 	return false
+}
+
+func (x *Heartbeat) GetSharedSettings() *SettingsReport {
+	if x != nil {
+		return x.SharedSettings
+	}
+	return nil
 }
 
 // What keeps jobs from starting on a node. The agent repeats it until it has passed.
@@ -1187,6 +1203,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Controllers
 	//	*ControllerMessage_Recall
 	//	*ControllerMessage_LookUp
+	//	*ControllerMessage_SharedSettings
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1409,6 +1426,15 @@ func (x *ControllerMessage) GetLookUp() *JobUser {
 	return nil
 }
 
+func (x *ControllerMessage) GetSharedSettings() *SharedSettings {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_SharedSettings); ok {
+			return x.SharedSettings
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1493,6 +1519,10 @@ type ControllerMessage_LookUp struct {
 	LookUp *JobUser `protobuf:"bytes,142,opt,name=look_up,json=lookUp,proto3,oneof"` // a heartbeat answers, in its obstacles
 }
 
+type ControllerMessage_SharedSettings struct {
+	SharedSettings *SharedSettings `protobuf:"bytes,143,opt,name=shared_settings,json=sharedSettings,proto3,oneof"` // after a heartbeat whose report has not seen this version
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1532,6 +1562,8 @@ func (*ControllerMessage_Controllers) isControllerMessage_Kind() {}
 func (*ControllerMessage_Recall) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_LookUp) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_SharedSettings) isControllerMessage_Kind() {}
 
 type ControllerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1581,9 +1613,10 @@ type Welcome struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Leader           string                 `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
 	HeartbeatSeconds uint32                 `protobuf:"varint,2,opt,name=heartbeat_seconds,json=heartbeatSeconds,proto3" json:"heartbeat_seconds,omitempty"`
-	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                    // not set: the controller is older than this field and has not checked the hello's
-	StepJobs         bool                   `protobuf:"varint,4,opt,name=step_jobs,json=stepJobs,proto3" json:"step_jobs,omitempty"` // the controller sends StepJob messages
-	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`                     // not set: no health check is active
+	Cluster          *ClusterBinding        `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                                      // not set: the controller is older than this field and has not checked the hello's
+	StepJobs         bool                   `protobuf:"varint,4,opt,name=step_jobs,json=stepJobs,proto3" json:"step_jobs,omitempty"`                   // the controller sends StepJob messages
+	Checks           *Checks                `protobuf:"bytes,10,opt,name=checks,proto3" json:"checks,omitempty"`                                       // not set: no health check is active
+	SharedSettings   *SharedSettings        `protobuf:"bytes,11,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"` // the hello has not seen this version: the agent takes no work on this stream
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1649,6 +1682,13 @@ func (x *Welcome) GetStepJobs() bool {
 func (x *Welcome) GetChecks() *Checks {
 	if x != nil {
 		return x.Checks
+	}
+	return nil
+}
+
+func (x *Welcome) GetSharedSettings() *SharedSettings {
+	if x != nil {
+		return x.SharedSettings
 	}
 	return nil
 }
@@ -2864,7 +2904,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xe0\x03\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x18core/wire/settings.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xe0\x03\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -2876,7 +2916,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
 	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xfb\x05\n" +
+	"\x04kind\"\xbf\x06\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2898,7 +2938,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\arecalls\x18\x8d\x01 \x01(\bR\arecalls\x12\x1a\n" +
 	"\bcommands\x18n \x03(\tR\bcommands\x128\n" +
 	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
-	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\"a\n" +
+	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\x12B\n" +
+	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -2906,7 +2947,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\"\x91\x03\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\"\xd4\x03\n" +
 	"\tHeartbeat\x123\n" +
 	"\asent_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAt\x12!\n" +
 	"\fload_average\x18\x02 \x01(\x01R\vloadAverage\x12\x14\n" +
@@ -2918,7 +2959,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\bask_time\x18\f \x01(\bR\aaskTime\x122\n" +
 	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\x127\n" +
 	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12!\n" +
-	"\fno_survivors\x18R \x01(\bR\vnoSurvivors\"\xbd\x01\n" +
+	"\fno_survivors\x18R \x01(\bR\vnoSurvivors\x12A\n" +
+	"\x0fshared_settings\x18S \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\"\xbd\x01\n" +
 	"\x0fLaunchObstacles\x126\n" +
 	"\rmissing_users\x18\x01 \x03(\v2\x11.rowel.v1.JobUserR\fmissingUsers\x12\x1f\n" +
 	"\vspool_hangs\x18\x02 \x01(\bR\n" +
@@ -2949,7 +2991,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\x82\b\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xc8\b\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -2977,17 +3019,19 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04call\x18n \x01(\v2\x15.rowel.v1.CommandCallH\x00R\x04call\x12=\n" +
 	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollers\x12+\n" +
 	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recall\x12-\n" +
-	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUpB\x06\n" +
+	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUp\x12D\n" +
+	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettingsB\x06\n" +
 	"\x04kind\".\n" +
 	"\x0eControllerList\x12\x1c\n" +
-	"\taddresses\x18\x01 \x03(\tR\taddresses\"\xc9\x01\n" +
+	"\taddresses\x18\x01 \x03(\tR\taddresses\"\x8c\x02\n" +
 	"\aWelcome\x12\x16\n" +
 	"\x06leader\x18\x01 \x01(\tR\x06leader\x12+\n" +
 	"\x11heartbeat_seconds\x18\x02 \x01(\rR\x10heartbeatSeconds\x122\n" +
 	"\acluster\x18\x03 \x01(\v2\x18.rowel.v1.ClusterBindingR\acluster\x12\x1b\n" +
 	"\tstep_jobs\x18\x04 \x01(\bR\bstepJobs\x12(\n" +
 	"\x06checks\x18\n" +
-	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\"\xaa\x01\n" +
+	" \x01(\v2\x10.rowel.v1.ChecksR\x06checks\x12A\n" +
+	"\x0fshared_settings\x18\v \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\"\xaa\x01\n" +
 	"\x06Checks\x12)\n" +
 	"\x04list\x18\x01 \x03(\v2\x15.rowel.v1.ActiveCheckR\x04list\x12#\n" +
 	"\rfacts_seconds\x18\x02 \x01(\rR\ffactsSeconds\x12-\n" +
@@ -3161,18 +3205,20 @@ var (
 		(*RegisterNode)(nil),          // 39: rowel.v1.RegisterNode
 		(*AgentSettings)(nil),         // 40: rowel.v1.AgentSettings
 		(*StepSupport)(nil),           // 41: rowel.v1.StepSupport
-		(*CheckReport)(nil),           // 42: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 43: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 44: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 45: rowel.v1.JobReport
-		(*StepReport)(nil),            // 46: rowel.v1.StepReport
-		(*StepJob)(nil),               // 47: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 48: rowel.v1.StepQuery
-		(*Job)(nil),                   // 49: rowel.v1.Job
-		(*CommandCall)(nil),           // 50: rowel.v1.CommandCall
-		(*Activation)(nil),            // 51: rowel.v1.Activation
-		(*Payload)(nil),               // 52: rowel.v1.Payload
-		(*StepRange)(nil),             // 53: rowel.v1.StepRange
+		(*SettingsReport)(nil),        // 42: rowel.v1.SettingsReport
+		(*CheckReport)(nil),           // 43: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 45: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 46: rowel.v1.JobReport
+		(*StepReport)(nil),            // 47: rowel.v1.StepReport
+		(*StepJob)(nil),               // 48: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 49: rowel.v1.StepQuery
+		(*Job)(nil),                   // 50: rowel.v1.Job
+		(*CommandCall)(nil),           // 51: rowel.v1.CommandCall
+		(*SharedSettings)(nil),        // 52: rowel.v1.SharedSettings
+		(*Activation)(nil),            // 53: rowel.v1.Activation
+		(*Payload)(nil),               // 54: rowel.v1.Payload
+		(*StepRange)(nil),             // 55: rowel.v1.StepRange
 	}
 )
 
@@ -3193,71 +3239,75 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	40, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
 	41, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
 	8,  // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
-	38, // 16: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	42, // 17: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	10, // 18: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	8,  // 19: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	9,  // 20: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
-	9,  // 21: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
-	43, // 22: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	11, // 23: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	44, // 24: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	45, // 25: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	46, // 26: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	45, // 27: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 28: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	13, // 29: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	6,  // 30: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	16, // 31: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	20, // 32: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	23, // 33: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	28, // 34: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	29, // 35: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	30, // 36: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	26, // 37: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	27, // 38: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	35, // 39: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	47, // 40: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	17, // 41: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	19, // 42: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	48, // 43: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	24, // 44: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	49, // 45: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	22, // 46: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	50, // 47: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	15, // 48: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	32, // 49: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
-	9,  // 50: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	5,  // 51: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	17, // 52: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	18, // 53: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	18, // 54: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	51, // 55: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	38, // 56: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	38, // 57: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	49, // 58: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	52, // 59: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	22, // 60: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	21, // 61: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	49, // 62: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 63: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 64: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 65: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 66: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 67: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	53, // 68: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	49, // 69: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 70: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	34, // 71: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	49, // 72: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	45, // 73: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 74: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 75: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	75, // [75:76] is the sub-list for method output_type
-	74, // [74:75] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	42, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
+	38, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	43, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	10, // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	8,  // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
+	42, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
+	9,  // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
+	9,  // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
+	44, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	11, // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	45, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	46, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	47, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	46, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,  // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	13, // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	6,  // 32: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	16, // 33: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	20, // 34: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	23, // 35: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	28, // 36: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	29, // 37: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	30, // 38: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	26, // 39: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	27, // 40: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	35, // 41: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	48, // 42: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	17, // 43: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	19, // 44: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	49, // 45: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	24, // 46: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	50, // 47: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	22, // 48: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	51, // 49: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	15, // 50: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	32, // 51: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	9,  // 52: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
+	52, // 53: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	5,  // 54: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	17, // 55: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	52, // 56: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	18, // 57: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	18, // 58: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	53, // 59: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	38, // 60: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	38, // 61: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	50, // 62: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	54, // 63: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	22, // 64: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	21, // 65: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	50, // 66: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	0,  // 67: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 68: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 69: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 70: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 71: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	55, // 72: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	50, // 73: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 74: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	34, // 75: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	50, // 76: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	46, // 77: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 78: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 79: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	79, // [79:80] is the sub-list for method output_type
+	78, // [78:79] is the sub-list for method input_type
+	78, // [78:78] is the sub-list for extension type_name
+	78, // [78:78] is the sub-list for extension extendee
+	0,  // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3268,6 +3318,7 @@ func file_core_wire_agent_proto_init() {
 	file_core_wire_automation_proto_init()
 	file_core_wire_log_proto_init()
 	file_core_wire_plugin_types_proto_init()
+	file_core_wire_settings_proto_init()
 	file_core_wire_step_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_step_link_proto_init()
@@ -3303,6 +3354,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Controllers)(nil),
 		(*ControllerMessage_Recall)(nil),
 		(*ControllerMessage_LookUp)(nil),
+		(*ControllerMessage_SharedSettings)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -417,6 +417,13 @@ func FromShadowReport(v core.ShadowReport) (m *ReportShadowResponse) {
 	return m
 }
 
+// FromSharedSettings returns the protobuf form of v.
+func FromSharedSettings(v core.SharedSettings) (m *SharedSettings) {
+	m = new(SharedSettings)
+	encodeSharedSettings(m, &v)
+	return m
+}
+
 // FromSpecEdit returns the protobuf form of v.
 func FromSpecEdit(v *core.SpecEdit) (m *SpecEdit, err error) {
 	if v != nil {
@@ -890,6 +897,14 @@ func ToShadowFindings(m *ShadowFindings) (v core.ShadowFindings) {
 func ToShadowReport(m *ReportShadowResponse) (v core.ShadowReport, err error) {
 	if err = decodeReportShadowResponse(&v, m); err != nil {
 		return *new(core.ShadowReport), err
+	}
+	return v, nil
+}
+
+// ToSharedSettings is the inverse of [FromSharedSettings].
+func ToSharedSettings(m *SharedSettings) (v core.SharedSettings, err error) {
+	if err = decodeSharedSettings(&v, m); err != nil {
+		return *new(core.SharedSettings), err
 	}
 	return v, nil
 }
@@ -2754,6 +2769,17 @@ func decodePromise(v *core.Promise, m *Promise) (err error) {
 	return nil
 }
 
+func decodePublishSettings(v *core.PublishSettings, m *PublishSettings) {
+	if m == nil {
+		m = new(PublishSettings)
+	}
+	v.Seen = m.Seen
+	v.ID = m.Id
+	v.Text = m.Text
+	v.Rollback = m.Rollback
+	v.By = m.By
+}
+
 func decodePutFeed(v *core.PutFeed, m *PutFeed) {
 	if m == nil {
 		m = new(PutFeed)
@@ -3223,6 +3249,21 @@ func decodeSharedGPU(v *core.SharedGPU, m *SharedGPU) {
 	}
 	v.Type = m.Type
 	v.Device = toUint16(m.Device)
+}
+
+func decodeSharedSettings(v *core.SharedSettings, m *SharedSettings) (err error) {
+	if m == nil {
+		m = new(SharedSettings)
+	}
+	v.ID = m.Id
+	v.Version = m.Version
+	v.Text = m.Text
+	v.By = m.By
+	if v.At, err = ToTime(m.At); err != nil {
+		return err
+	}
+	v.Earlier = m.Earlier
+	return nil
 }
 
 func decodeSizeChanges(v *core.SizeChanges, m *SizeChanges) {
@@ -5013,6 +5054,14 @@ func encodePromise(m *Promise, v *core.Promise) {
 	m.Shares = fromPackedShares(v.Shares)
 }
 
+func encodePublishSettings(m *PublishSettings, v *core.PublishSettings) {
+	m.Seen = v.Seen
+	m.Id = v.ID
+	m.Text = v.Text
+	m.Rollback = v.Rollback
+	m.By = v.By
+}
+
 func encodePutFeed(m *PutFeed, v *core.PutFeed) {
 	m.Name = v.Name
 	m.Sha256 = v.SHA256
@@ -5370,6 +5419,15 @@ func encodeShadowSide(m *ShadowSide, v *core.PolicyStats) {
 func encodeSharedGPU(m *SharedGPU, v *core.SharedGPU) {
 	m.Type = v.Type
 	m.Device = uint32(v.Device)
+}
+
+func encodeSharedSettings(m *SharedSettings, v *core.SharedSettings) {
+	m.Id = v.ID
+	m.Version = v.Version
+	m.Text = v.Text
+	m.By = v.By
+	m.At = FromTime(v.At)
+	m.Earlier = v.Earlier
 }
 
 func encodeSizeChanges(m *SizeChanges, v *core.SizeChanges) {
@@ -5878,6 +5936,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.PowerNodes = new(PowerNodes)
 		encodePowerNodes(m.PowerNodes, &v)
 		kind = m
+	case core.PublishSettings:
+		m := new(Command_PublishSettings)
+		m.PublishSettings = new(PublishSettings)
+		encodePublishSettings(m.PublishSettings, &v)
+		kind = m
 	case core.PutFeed:
 		m := new(Command_PutFeed)
 		m.PutFeed = new(PutFeed)
@@ -6169,6 +6232,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 	case *Command_PowerNodes:
 		var v core.PowerNodes
 		decodePowerNodes(&v, m.PowerNodes)
+		command = v
+	case *Command_PublishSettings:
+		var v core.PublishSettings
+		decodePublishSettings(&v, m.PublishSettings)
 		command = v
 	case *Command_PutFeed:
 		var v core.PutFeed

@@ -155,6 +155,7 @@ type Command struct {
 	//	*Command_RecoverJobs
 	//	*Command_RecordBackup
 	//	*Command_UpdateNodes
+	//	*Command_PublishSettings
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -695,6 +696,15 @@ func (x *Command) GetUpdateNodes() *UpdateNodes {
 	return nil
 }
 
+func (x *Command) GetPublishSettings() *PublishSettings {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_PublishSettings); ok {
+			return x.PublishSettings
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -940,6 +950,10 @@ type Command_UpdateNodes struct {
 	UpdateNodes *UpdateNodes `protobuf:"bytes,163,opt,name=update_nodes,json=updateNodes,proto3,oneof"`
 }
 
+type Command_PublishSettings struct {
+	PublishSettings *PublishSettings `protobuf:"bytes,170,opt,name=publish_settings,json=publishSettings,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1049,6 +1063,8 @@ func (*Command_RecoverJobs) isCommand_Kind() {}
 func (*Command_RecordBackup) isCommand_Kind() {}
 
 func (*Command_UpdateNodes) isCommand_Kind() {}
+
+func (*Command_PublishSettings) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -6115,22 +6131,23 @@ func (*SnapshotRecord_JobTable) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                     // of the last entry in the state
-	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of that entry
-	NextJob       uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
-	PluginsSeeded bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
-	RestoredIndex uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"`   // of the entry that last replaced the state; 0: none
-	Restores      uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
-	Skipped       []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
-	SavedUnixNano int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
-	UpgradedFrom  uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
-	Rebuild       *Rebuild               `protobuf:"bytes,26,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
-	Backup        *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
-	ImportLease   *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Version        uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                     // of the last entry in the state
+	TimeUnixNano   int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of that entry
+	NextJob        uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
+	PluginsSeeded  bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
+	RestoredIndex  uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"`   // of the entry that last replaced the state; 0: none
+	Restores       uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
+	Skipped        []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
+	SavedUnixNano  int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
+	UpgradedFrom   uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
+	Rebuild        *Rebuild               `protobuf:"bytes,26,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
+	Backup         *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
+	ImportLease    *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
+	SharedSettings *SharedSettings        `protobuf:"bytes,29,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
@@ -6250,6 +6267,13 @@ func (x *SnapshotHeader) GetBackup() *BackupStatus {
 func (x *SnapshotHeader) GetImportLease() *ImportLease {
 	if x != nil {
 		return x.ImportLease
+	}
+	return nil
+}
+
+func (x *SnapshotHeader) GetSharedSettings() *SharedSettings {
+	if x != nil {
+		return x.SharedSettings
 	}
 	return nil
 }
@@ -7076,12 +7100,12 @@ var File_core_wire_log_proto protoreflect.FileDescriptor
 
 const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
-	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x17core/wire/receipt.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
+	"\x13core/wire/log.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16core/wire/access.proto\x1a\x1acore/wire/automation.proto\x1a\x1bcore/wire/certificate.proto\x1a\x14core/wire/data.proto\x1a\x17core/wire/message.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x17core/wire/receipt.proto\x1a\x18core/wire/settings.proto\x1a\x14core/wire/spec.proto\x1a\x1bcore/wire/step_record.proto\x1a\x15core/wire/types.proto\"\x8a\x01\n" +
 	"\x05Entry\x12$\n" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x8e\x1b\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd7\x1b\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -7154,7 +7178,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rput_job_table\x18\xa0\x01 \x01(\v2\x15.rowel.v1.PutJobTableH\x00R\vputJobTable\x12;\n" +
 	"\frecover_jobs\x18\xa1\x01 \x01(\v2\x15.rowel.v1.RecoverJobsH\x00R\vrecoverJobs\x12>\n" +
 	"\rrecord_backup\x18\xa2\x01 \x01(\v2\x16.rowel.v1.RecordBackupH\x00R\frecordBackup\x12;\n" +
-	"\fupdate_nodes\x18\xa3\x01 \x01(\v2\x15.rowel.v1.UpdateNodesH\x00R\vupdateNodes\x12*\n" +
+	"\fupdate_nodes\x18\xa3\x01 \x01(\v2\x15.rowel.v1.UpdateNodesH\x00R\vupdateNodes\x12G\n" +
+	"\x10publish_settings\x18\xaa\x01 \x01(\v2\x19.rowel.v1.PublishSettingsH\x00R\x0fpublishSettings\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7583,7 +7608,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xfc\x03\n" +
+	"\x04kind\"\xbf\x04\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -7597,7 +7622,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rupgraded_from\x18\x19 \x01(\rR\fupgradedFrom\x12+\n" +
 	"\arebuild\x18\x1a \x01(\v2\x11.rowel.v1.RebuildR\arebuild\x12.\n" +
 	"\x06backup\x18\x1b \x01(\v2\x16.rowel.v1.BackupStatusR\x06backup\x128\n" +
-	"\fimport_lease\x18\x1c \x01(\v2\x15.rowel.v1.ImportLeaseR\vimportLease\"\xcb\x01\n" +
+	"\fimport_lease\x18\x1c \x01(\v2\x15.rowel.v1.ImportLeaseR\vimportLease\x12A\n" +
+	"\x0fshared_settings\x18\x1d \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -7778,47 +7804,49 @@ var (
 		(*PowerNodes)(nil),            // 95: rowel.v1.PowerNodes
 		(*ControlRuns)(nil),           // 96: rowel.v1.ControlRuns
 		(*ImportUsage)(nil),           // 97: rowel.v1.ImportUsage
-		(*AuditEvent)(nil),            // 98: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 99: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 100: rowel.v1.Token
-		(*Certificate)(nil),           // 101: rowel.v1.Certificate
-		(*Revocation)(nil),            // 102: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 103: rowel.v1.JobSpec
-		(*Payload)(nil),               // 104: rowel.v1.Payload
-		(*StateChange)(nil),           // 105: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 106: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 107: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 108: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 109: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 110: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 111: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 112: rowel.v1.CodedMessage
-		JobState(0),                   // 113: rowel.v1.JobState
-		(*Usage)(nil),                 // 114: rowel.v1.Usage
-		(*Counters)(nil),              // 115: rowel.v1.Counters
-		(*Failure)(nil),               // 116: rowel.v1.Failure
-		(*StepRecord)(nil),            // 117: rowel.v1.StepRecord
-		(*Resources)(nil),             // 118: rowel.v1.Resources
-		(*Member)(nil),                // 119: rowel.v1.Member
-		(*Node)(nil),                  // 120: rowel.v1.Node
-		(*Job)(nil),                   // 121: rowel.v1.Job
-		(*Plugin)(nil),                // 122: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 123: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 124: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 125: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 126: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 127: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 128: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 129: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 130: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 131: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 132: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 133: rowel.v1.Allowance
-		(*Outage)(nil),                // 134: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 135: rowel.v1.StoredReceipt
-		(*StepBatch)(nil),             // 136: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 137: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 138: rowel.v1.EditedBlock
+		(*PublishSettings)(nil),       // 98: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 99: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 100: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 101: rowel.v1.Token
+		(*Certificate)(nil),           // 102: rowel.v1.Certificate
+		(*Revocation)(nil),            // 103: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 104: rowel.v1.JobSpec
+		(*Payload)(nil),               // 105: rowel.v1.Payload
+		(*StateChange)(nil),           // 106: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 107: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 108: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 109: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 110: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 111: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 112: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 113: rowel.v1.CodedMessage
+		JobState(0),                   // 114: rowel.v1.JobState
+		(*Usage)(nil),                 // 115: rowel.v1.Usage
+		(*Counters)(nil),              // 116: rowel.v1.Counters
+		(*Failure)(nil),               // 117: rowel.v1.Failure
+		(*StepRecord)(nil),            // 118: rowel.v1.StepRecord
+		(*Resources)(nil),             // 119: rowel.v1.Resources
+		(*Member)(nil),                // 120: rowel.v1.Member
+		(*Node)(nil),                  // 121: rowel.v1.Node
+		(*Job)(nil),                   // 122: rowel.v1.Job
+		(*Plugin)(nil),                // 123: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 124: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 125: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 126: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 127: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 128: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 129: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 130: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 131: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 132: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 133: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 134: rowel.v1.Allowance
+		(*Outage)(nil),                // 135: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 136: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 137: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 138: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 139: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 140: rowel.v1.EditedBlock
 	}
 )
 
@@ -7878,145 +7906,147 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	58,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
 	60,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
 	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	98,  // 55: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	99,  // 56: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 57: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 58: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 59: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	100, // 60: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	101, // 61: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	101, // 62: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	101, // 63: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	102, // 64: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	98,  // 65: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	103, // 66: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	104, // 67: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 68: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 69: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 70: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	105, // 71: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 72: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 73: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	105, // 74: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	106, // 75: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	106, // 76: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	106, // 77: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	106, // 78: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	107, // 79: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	106, // 80: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	107, // 81: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 82: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 83: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	106, // 84: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	107, // 85: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	107, // 86: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	107, // 87: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	107, // 88: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 89: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 90: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 91: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	107, // 92: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 93: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 94: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 95: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	108, // 96: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	109, // 97: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	110, // 98: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	110, // 99: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	110, // 100: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	110, // 101: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	110, // 102: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	105, // 103: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	110, // 104: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 105: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 106: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 107: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 108: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 109: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 110: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	105, // 111: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 112: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	107, // 113: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 114: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 115: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 116: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 117: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	112, // 118: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 119: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	113, // 120: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	107, // 121: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	114, // 122: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	115, // 123: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	116, // 124: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	117, // 125: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 126: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 127: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	114, // 128: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	115, // 129: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	78,  // 130: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	118, // 131: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 132: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	51,  // 133: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	107, // 134: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	53,  // 135: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	107, // 136: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	119, // 137: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	107, // 138: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	107, // 139: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	107, // 140: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	107, // 141: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	107, // 142: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	65,  // 143: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	119, // 144: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	66,  // 145: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	70,  // 146: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	120, // 147: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	121, // 148: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	121, // 149: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	71,  // 150: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	73,  // 151: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	122, // 152: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	123, // 153: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	124, // 154: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	125, // 155: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	126, // 156: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	100, // 157: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	98,  // 158: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 159: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	127, // 160: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	128, // 161: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	129, // 162: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	69,  // 163: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	67,  // 164: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	102, // 165: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	68,  // 166: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	130, // 167: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	131, // 168: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	132, // 169: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	133, // 170: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	76,  // 171: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	134, // 172: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	135, // 173: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	132, // 174: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 175: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	134, // 176: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 177: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	74,  // 178: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 179: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	59,  // 180: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	61,  // 181: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 182: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	101, // 183: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	136, // 184: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	104, // 185: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	72,  // 186: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	137, // 187: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	138, // 188: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	189, // [189:189] is the sub-list for method output_type
-	189, // [189:189] is the sub-list for method input_type
-	189, // [189:189] is the sub-list for extension type_name
-	189, // [189:189] is the sub-list for extension extendee
-	0,   // [0:189] is the sub-list for field type_name
+	98,  // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	99,  // 56: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	100, // 57: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 58: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 59: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 60: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	101, // 61: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	102, // 62: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	102, // 63: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	102, // 64: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	103, // 65: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	99,  // 66: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	104, // 67: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	105, // 68: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 69: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 70: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 71: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	106, // 72: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 73: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 74: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	106, // 75: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	107, // 76: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	107, // 77: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	107, // 78: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	107, // 79: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	108, // 80: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	107, // 81: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	108, // 82: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 83: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 84: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	107, // 85: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	108, // 86: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	108, // 87: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	108, // 88: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	108, // 89: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 90: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 91: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 92: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	108, // 93: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 94: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 95: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 96: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	109, // 97: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	110, // 98: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	111, // 99: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 100: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 101: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 102: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 103: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	106, // 104: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	111, // 105: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	112, // 106: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 107: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 108: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 109: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 110: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 111: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	106, // 112: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 113: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	108, // 114: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 115: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 116: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 117: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 118: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	113, // 119: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 120: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	114, // 121: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	108, // 122: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	115, // 123: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	116, // 124: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	117, // 125: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	118, // 126: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 127: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 128: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	115, // 129: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	116, // 130: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	78,  // 131: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	119, // 132: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 133: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	51,  // 134: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	108, // 135: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	53,  // 136: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	108, // 137: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	120, // 138: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	108, // 139: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	108, // 140: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	108, // 141: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	108, // 142: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	108, // 143: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	65,  // 144: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	120, // 145: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	66,  // 146: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	70,  // 147: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	121, // 148: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	122, // 149: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	122, // 150: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	71,  // 151: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	73,  // 152: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	123, // 153: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	124, // 154: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	125, // 155: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	126, // 156: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	127, // 157: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	101, // 158: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	99,  // 159: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 160: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	128, // 161: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	129, // 162: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	130, // 163: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	69,  // 164: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	67,  // 165: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	103, // 166: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	68,  // 167: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	131, // 168: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	132, // 169: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	133, // 170: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	134, // 171: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	76,  // 172: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	135, // 173: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	136, // 174: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	133, // 175: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 176: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	135, // 177: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 178: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	74,  // 179: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 180: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	59,  // 181: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	61,  // 182: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 183: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	137, // 184: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	102, // 185: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	138, // 186: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	105, // 187: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	72,  // 188: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	139, // 189: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	140, // 190: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	191, // [191:191] is the sub-list for method output_type
+	191, // [191:191] is the sub-list for method input_type
+	191, // [191:191] is the sub-list for extension type_name
+	191, // [191:191] is the sub-list for extension extendee
+	0,   // [0:191] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8031,6 +8061,7 @@ func file_core_wire_log_proto_init() {
 	file_core_wire_message_proto_init()
 	file_core_wire_plugin_types_proto_init()
 	file_core_wire_receipt_proto_init()
+	file_core_wire_settings_proto_init()
 	file_core_wire_spec_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_types_proto_init()
@@ -8090,6 +8121,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_RecoverJobs)(nil),
 		(*Command_RecordBackup)(nil),
 		(*Command_UpdateNodes)(nil),
+		(*Command_PublishSettings)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
 	file_core_wire_log_proto_msgTypes[64].OneofWrappers = []any{

@@ -158,17 +158,19 @@ func (*GetSetupRequest) Descriptor() ([]byte, []int) {
 }
 
 type GetSetupResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`                                     // the controller's clock
-	ApiAddresses  []string               `protobuf:"bytes,2,rep,name=api_addresses,json=apiAddresses,proto3" json:"api_addresses,omitempty"` // of the controllers
-	RaftAddresses []string               `protobuf:"bytes,3,rep,name=raft_addresses,json=raftAddresses,proto3" json:"raft_addresses,omitempty"`
-	Uids          map[string]string      `protobuf:"bytes,4,rep,name=uids,proto3" json:"uids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`   // of the ordinary users in the controller's /etc/passwd
-	Files         map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // in its join_dir, by name; an agent gets only agent-*.hcl, a controller also the recovery key's public half
-	CaKey         []byte                 `protobuf:"bytes,6,opt,name=ca_key,json=caKey,proto3" json:"ca_key,omitempty"`                                                              // PEM; only for a controller, and only with join_dir
-	LoginNode     bool                   `protobuf:"varint,7,opt,name=login_node,json=loginNode,proto3" json:"login_node,omitempty"`                                                 // the caller is in rights.login_nodes or rights.admin_nodes
-	Connected     bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                  // the leader has a stream of the caller's agent
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Time           *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`                                     // the controller's clock
+	ApiAddresses   []string               `protobuf:"bytes,2,rep,name=api_addresses,json=apiAddresses,proto3" json:"api_addresses,omitempty"` // of the controllers
+	RaftAddresses  []string               `protobuf:"bytes,3,rep,name=raft_addresses,json=raftAddresses,proto3" json:"raft_addresses,omitempty"`
+	Uids           map[string]string      `protobuf:"bytes,4,rep,name=uids,proto3" json:"uids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`        // of the ordinary users in the controller's /etc/passwd
+	Files          map[string][]byte      `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`      // in its join_dir, by name; an agent gets only agent-*.hcl, a controller also the recovery key's public half
+	CaKey          []byte                 `protobuf:"bytes,6,opt,name=ca_key,json=caKey,proto3" json:"ca_key,omitempty"`                                                                   // PEM; only for a controller, and only with join_dir
+	LoginNode      bool                   `protobuf:"varint,7,opt,name=login_node,json=loginNode,proto3" json:"login_node,omitempty"`                                                      // the caller is in rights.login_nodes or rights.admin_nodes
+	Connected      bool                   `protobuf:"varint,8,opt,name=connected,proto3" json:"connected,omitempty"`                                                                       // the leader has a stream of the caller's agent
+	SharedSettings *SharedSettings        `protobuf:"bytes,9,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`                                        // not set: none were published
+	Secrets        map[string][]byte      `protobuf:"bytes,10,rep,name=secrets,proto3" json:"secrets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the files that the controller's settings name, by path; only for those who get the CA key
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetSetupResponse) Reset() {
@@ -257,17 +259,31 @@ func (x *GetSetupResponse) GetConnected() bool {
 	return false
 }
 
+func (x *GetSetupResponse) GetSharedSettings() *SharedSettings {
+	if x != nil {
+		return x.SharedSettings
+	}
+	return nil
+}
+
+func (x *GetSetupResponse) GetSecrets() map[string][]byte {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
+}
+
 var File_core_wire_setup_proto protoreflect.FileDescriptor
 
 const file_core_wire_setup_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/setup.proto\x12\browel.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
+	"\x15core/wire/setup.proto\x12\browel.v1\x1a\x18core/wire/settings.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
 	"\x12ListRunningRequest\x12\x14\n" +
 	"\x05names\x18\x01 \x03(\tR\x05names\"O\n" +
 	"\x13ListRunningResponse\x12 \n" +
 	"\vcontrollers\x18\x01 \x03(\tR\vcontrollers\x12\x16\n" +
 	"\x06agents\x18\x02 \x03(\tR\x06agents\"\x11\n" +
-	"\x0fGetSetupRequest\"\xcc\x03\n" +
+	"\x0fGetSetupRequest\"\x8e\x05\n" +
 	"\x10GetSetupResponse\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12#\n" +
 	"\rapi_addresses\x18\x02 \x03(\tR\fapiAddresses\x12%\n" +
@@ -277,12 +293,18 @@ const file_core_wire_setup_proto_rawDesc = "" +
 	"\x06ca_key\x18\x06 \x01(\fR\x05caKey\x12\x1d\n" +
 	"\n" +
 	"login_node\x18\a \x01(\bR\tloginNode\x12\x1c\n" +
-	"\tconnected\x18\b \x01(\bR\tconnected\x1a7\n" +
+	"\tconnected\x18\b \x01(\bR\tconnected\x12A\n" +
+	"\x0fshared_settings\x18\t \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\x12A\n" +
+	"\asecrets\x18\n" +
+	" \x03(\v2'.rowel.v1.GetSetupResponse.SecretsEntryR\asecrets\x1a7\n" +
 	"\tUidsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"FilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
+	"\fSecretsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x012\x9d\x01\n" +
 	"\fSetupService\x12A\n" +
@@ -302,7 +324,7 @@ func file_core_wire_setup_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+	file_core_wire_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 	file_core_wire_setup_proto_goTypes  = []any{
 		(*ListRunningRequest)(nil),    // 0: rowel.v1.ListRunningRequest
 		(*ListRunningResponse)(nil),   // 1: rowel.v1.ListRunningResponse
@@ -310,23 +332,27 @@ var (
 		(*GetSetupResponse)(nil),      // 3: rowel.v1.GetSetupResponse
 		nil,                           // 4: rowel.v1.GetSetupResponse.UidsEntry
 		nil,                           // 5: rowel.v1.GetSetupResponse.FilesEntry
-		(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+		nil,                           // 6: rowel.v1.GetSetupResponse.SecretsEntry
+		(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
+		(*SharedSettings)(nil),        // 8: rowel.v1.SharedSettings
 	}
 )
 
 var file_core_wire_setup_proto_depIdxs = []int32{
-	6, // 0: rowel.v1.GetSetupResponse.time:type_name -> google.protobuf.Timestamp
+	7, // 0: rowel.v1.GetSetupResponse.time:type_name -> google.protobuf.Timestamp
 	4, // 1: rowel.v1.GetSetupResponse.uids:type_name -> rowel.v1.GetSetupResponse.UidsEntry
 	5, // 2: rowel.v1.GetSetupResponse.files:type_name -> rowel.v1.GetSetupResponse.FilesEntry
-	2, // 3: rowel.v1.SetupService.GetSetup:input_type -> rowel.v1.GetSetupRequest
-	0, // 4: rowel.v1.SetupService.ListRunning:input_type -> rowel.v1.ListRunningRequest
-	3, // 5: rowel.v1.SetupService.GetSetup:output_type -> rowel.v1.GetSetupResponse
-	1, // 6: rowel.v1.SetupService.ListRunning:output_type -> rowel.v1.ListRunningResponse
-	5, // [5:7] is the sub-list for method output_type
-	3, // [3:5] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	8, // 3: rowel.v1.GetSetupResponse.shared_settings:type_name -> rowel.v1.SharedSettings
+	6, // 4: rowel.v1.GetSetupResponse.secrets:type_name -> rowel.v1.GetSetupResponse.SecretsEntry
+	2, // 5: rowel.v1.SetupService.GetSetup:input_type -> rowel.v1.GetSetupRequest
+	0, // 6: rowel.v1.SetupService.ListRunning:input_type -> rowel.v1.ListRunningRequest
+	3, // 7: rowel.v1.SetupService.GetSetup:output_type -> rowel.v1.GetSetupResponse
+	1, // 8: rowel.v1.SetupService.ListRunning:output_type -> rowel.v1.ListRunningResponse
+	7, // [7:9] is the sub-list for method output_type
+	5, // [5:7] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_setup_proto_init() }
@@ -334,13 +360,14 @@ func file_core_wire_setup_proto_init() {
 	if File_core_wire_setup_proto != nil {
 		return
 	}
+	file_core_wire_settings_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_setup_proto_rawDesc), len(file_core_wire_setup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -32,7 +32,7 @@ var parts = []part{
 	}},
 	{"Controller services", map[string]int{
 		"core/config": 2, "core/oidc": 2, "core/pki": 2,
-		"core/api/internal/rpc": 3, "core/internal/diagnose": 3,
+		"core/api/internal/rpc": 3, "core/internal/diagnose": 3, "core/internal/rollout": 3,
 		"core/api/client":     4,
 		"core/internal/admit": 5,
 		"core/dispatch":       5, "core/health": 5, "core/history": 5, "core/mail": 5, "core/scheduler": 5,

@@ -28,6 +28,8 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.CertificateServiceRevokeProcedure:
 		return policy{write: true, keyed: true, repeatable: true}
+	case wireconnect.SettingsServicePublishProcedure:
+		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.SpecServiceReplaceProcedure:
 		return policy{write: true, keyed: true, repeatable: true}
 	case wireconnect.SpecEditServiceEditProcedure:
@@ -203,6 +205,30 @@ func callCertificateRevoke(ctx context.Context, c *Client, request *wire.RevokeC
 func callCertificateListRevoked(ctx context.Context, c *Client, request *wire.ListRevokedRequest) (response *wire.ListRevokedResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.CertificateServiceListRevokedProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.CertificateService().ListRevoked(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callSettingsGet(ctx context.Context, c *Client, request *wire.GetSettingsRequest) (response *wire.GetSettingsResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SettingsServiceGetProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SettingsService().Get(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callSettingsPublish(ctx context.Context, c *Client, request *wire.PublishSettingsRequest) (response *wire.PublishSettingsResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SettingsServicePublishProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SettingsService().Publish(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callSettingsSync(ctx context.Context, c *Client, request *wire.SyncSettingsRequest) (response *wire.SyncSettingsResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SettingsServiceSyncProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SettingsService().Sync(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

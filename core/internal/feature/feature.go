@@ -109,6 +109,7 @@ const (
 	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
 	LaunchNames          = 9 // a rename can leave the name in a job's paths and variables as it is
+	SharedSettings       = 9 // core.SharedSettings
 	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names
 	Survivors            = 9 // a drain for processes that survived SIGKILL ends with them
 	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn

@@ -35,6 +35,7 @@ var exported = []export{
 	{"ImportLease", "ImportLease", "core.ImportLease", "core.ImportLease"},
 	{"Rebuild", "Rebuild", "core.Rebuild", "core.Rebuild"},
 	{"BackupStatus", "BackupStatus", "core.BackupStatus", "core.BackupStatus"},
+	{"SharedSettings", "SharedSettings", "core.SharedSettings", "core.SharedSettings"},
 	{"JobRefs", "JobRef", "[]core.JobRef", "[]core.JobRef"},
 	{"JobSelection", "JobSelection", "*core.JobSelection", "core.JobSelection"},
 	{"Member", "Member", "core.Member", "core.Member"},

@@ -9,6 +9,7 @@ type Clients struct {
 	AccessService       func() wireconnect.AccessServiceClient
 	DataService         func() wireconnect.DataServiceClient
 	CertificateService  func() wireconnect.CertificateServiceClient
+	SettingsService     func() wireconnect.SettingsServiceClient
 	SpecService         func() wireconnect.SpecServiceClient
 	SpecEditService     func() wireconnect.SpecEditServiceClient
 	SlurmConfService    func() wireconnect.SlurmConfServiceClient
@@ -44,6 +45,7 @@ func newClients(e *endpoint) Clients {
 		AccessService:       lazily(wireconnect.NewAccessServiceClient, e, wireconnect.AccessServiceName),
 		DataService:         lazily(wireconnect.NewDataServiceClient, e, wireconnect.DataServiceName),
 		CertificateService:  lazily(wireconnect.NewCertificateServiceClient, e, wireconnect.CertificateServiceName),
+		SettingsService:     lazily(wireconnect.NewSettingsServiceClient, e, wireconnect.SettingsServiceName),
 		SpecService:         lazily(wireconnect.NewSpecServiceClient, e, wireconnect.SpecServiceName),
 		SpecEditService:     lazily(wireconnect.NewSpecEditServiceClient, e, wireconnect.SpecEditServiceName),
 		SlurmConfService:    lazily(wireconnect.NewSlurmConfServiceClient, e, wireconnect.SlurmConfServiceName),

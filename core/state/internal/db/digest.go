@@ -98,6 +98,12 @@ func (v *State) Digest() core.Digest {
 	if lease := v.ImportLease; lease != (core.ImportLease{}) {
 		b = fmt.Appendf(b, "%d %t", UnixNano(lease.Until), lease.Cancels)
 	}
+	if s := v.Settings; s != nil {
+		b = fmt.Appendf(b, "%q %d %q %d %x", s.ID, s.Version, s.By, UnixNano(s.At), xxhash.Sum64String(s.Text))
+		for _, text := range s.Earlier {
+			b = binary.LittleEndian.AppendUint64(b, xxhash.Sum64String(text))
+		}
+	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))

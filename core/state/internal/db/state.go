@@ -68,8 +68,17 @@ type Head struct {
 	Rebuild     core.Rebuild
 	Backup      core.BackupStatus
 	ImportLease core.ImportLease
+	Settings    *core.SharedSettings // nil: none were published; replaced, never modified
 
 	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
+}
+
+// SharedSettings returns the zero value if none were published.
+func (h *Head) SharedSettings() core.SharedSettings {
+	if h.Settings == nil {
+		return core.SharedSettings{}
+	}
+	return *h.Settings
 }
 
 // UnixNano returns t for the log and for keys: the zero time is 0.

@@ -174,8 +174,12 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())
 	backup, badBackup := wire.ToBackupStatus(h.GetBackup())
 	lease, badLease := wire.ToImportLease(h.GetImportLease())
-	if err := errors.Join(badRebuild, badBackup, badLease); err != nil {
+	settings, badSettings := wire.ToSharedSettings(h.GetSharedSettings())
+	if err := errors.Join(badRebuild, badBackup, badLease, badSettings); err != nil {
 		return err
+	}
+	if settings.Version > 0 {
+		b.Settings = &settings
 	}
 	b.Rebuild, b.Backup, b.ImportLease = rebuild, backup, lease
 	position, _ := slices.BinarySearch(snapshotVersions[:], h.GetVersion())

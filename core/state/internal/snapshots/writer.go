@@ -28,7 +28,7 @@ import (
 // of nodes, and edits of the specification. Version 10 added the receipts of writes, the delays of requeued jobs
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
 // and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
-// Version 13 added the launch names of jobs, and keys of the specification.
+// Version 13 added the launch names of jobs, keys of the specification, and the shared settings.
 const CurrentVersion = 13
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
@@ -57,11 +57,15 @@ func Write(w io.Writer, v *db.State, level uint32) (int64, error) {
 }
 
 func (w *writer) writeRecords(v *db.State, version uint32) {
+	var settings *wire.SharedSettings
+	if v.Settings != nil {
+		settings = wire.FromSharedSettings(*v.Settings)
+	}
 	w.record(&wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Header{Header: &wire.SnapshotHeader{
 		Version: version, Index: v.Index, TimeUnixNano: db.UnixNano(v.At), NextJob: uint64(v.NextJob), PluginsSeeded: v.Seeded,
 		RestoredIndex: v.Restored, Restores: v.Restores, Skipped: wire.FromIDRanges(v.SkippedIDs()), SavedUnixNano: db.UnixNano(v.SavedAt),
 		UpgradedFrom: v.UpgradedFrom, Rebuild: wire.FromRebuild(v.Rebuild), Backup: wire.FromBackupStatus(v.Backup),
-		ImportLease: wire.FromImportLease(v.ImportLease),
+		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings,
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {

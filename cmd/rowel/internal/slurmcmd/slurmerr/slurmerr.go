@@ -71,6 +71,7 @@ var refusals = map[Code][]core.Code{
 	AccessDenied: {
 		"job_files_denied",
 		"admin_comment_denied", "agent_certificate_mismatch", "attend_denied", "call_for_controllers", "call_has_no_rule",
+		"call_for_controller_root",
 		"call_not_for_agents", "drain_not_of_node", "drain_of_other_node",
 		"edit_denied", "feed_denied", "feed_writer_needed", "grant_missing", "job_held_by_operator",
 		"job_history_private", "job_of_other_user", "job_table_denied", "join_token_needs_admin", "join_token_scope", "login_token_too_long",

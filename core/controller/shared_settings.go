@@ -1,0 +1,45 @@
+package controller
+
+import (
+	"context"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/chans"
+)
+
+// settingsPatience is how long a new leader waits to learn whether it has the newest shared settings.
+const settingsPatience = 5 * time.Second
+
+// awaitSettings keeps a controller that was off from leading without the mail program or the database.
+func (c *Controller) awaitSettings(ctx context.Context) {
+	if c.Settled == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, settingsPatience)
+	defer cancel()
+	chans.Await(ctx, c.Settled)
+}
+
+// pruneHistory applies the retention, which must not be the default in place of a shared one.
+func (c *Controller) pruneHistory(ctx context.Context) error {
+	if c.Settled != nil && !chans.Await(ctx, c.Settled) {
+		return nil
+	}
+	return c.history.Prune(ctx, c.retention())
+}
+
+// settingsDifferences counts the daemons that differ from the shared settings, by kind.
+func settingsDifferences(c *Controller) map[string]float64 {
+	values := map[string]float64{}
+	for _, kind := range []string{
+		core.SettingsPending, core.SettingsBlocked, core.SettingsFailed, core.SettingsSilent,
+		core.SettingsUnfollowed, core.SettingsOverride, core.SettingsOwn, core.SettingsMissing,
+	} {
+		values[kind] = 0
+	}
+	for _, finding := range c.api.SettingsFindings() {
+		values[finding.GetKind()] += float64(core.CountHosts(finding.GetHosts()))
+	}
+	return values
+}
