@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/authcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/clustercmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/configcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemoncmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/imagecmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd"
@@ -127,7 +128,7 @@ func newApp(now command.Clock) *cli.App {
 		daemoncmd.CompilePlugin(),
 		runcmd.Shim(),
 		runcmd.Host(),
-		daemoncmd.Config(web.CheckFiles),
+		daemoncmd.Config(web.CheckFiles, configcmd.Commands()...),
 		daemoncmd.PAMAdopt(),
 		daemoncmd.PMIxHelper(),
 		authcmd.TLS(now),

@@ -137,6 +137,13 @@ groups:
         annotations:
           summary: The scheduled backup has failed, is overdue, or has lost most of the job history
           description: "`rowel status` says which. After the repair, run `systemctl start rowel-backup` on that controller."
+      - alert: RowelSettingsNotApplied
+        expr: sum by (kind) (rowel_shared_settings_differences{kind=~"pending|blocked|failed|missing"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} daemons have not applied the shared settings: {{ $labels.kind }}"
+          description: "`rowel status` names them, with the cause. `rowel config rollback` takes the last change back."
       - alert: RowelPolicyFails
         expr: increase(rowel_scheduler_fallbacks_total[10m]) > 0
         labels: {severity: warning}

@@ -107,8 +107,8 @@ func TestJourneyAnsibleFollowsSlurmConf(t *testing.T) {
 	s.login.sh(t, "sed -i s/MinJobAg=/MinJobAge=/ slurm/slurm.conf; rm slurm/parts/old.conf")
 	play(0)
 	s.login.sh(t, `test "$(sinfo -h -o '%P %c %l')" = 'batch* 2 infinite'`)
-	s.each(t, controllers, "grep retention /etc/rowel/config.hcl", "15m")
-	s.each(t, nodes, "! grep epilog /etc/rowel/config.hcl")
+	s.each(t, controllers, "! grep retention /etc/rowel/config.hcl; rowel config show | grep retention", "15m")
+	s.each(t, nodes, "! rowel config show | grep epilog")
 	s.awaitHealthy(t)
 
 	// A generator on one controller, inside the packaged unit's sandbox.

@@ -37,7 +37,7 @@ func TestJourneyDisaster(t *testing.T) {
 	commands := first.invite(t, "echo "+key+" | "+rebuild)
 	s.join(t, commands, "ctl-2", "ctl-3", "n002")
 	first.fails(t, 1, rebuild, "in use")
-	s.each(t, controllers, "grep -q login1 /etc/rowel/config.hcl")
+	s.each(t, controllers, "rowel config show | grep -q 'host=login1'")
 	s.each(t, nodes, "touch /home/ada/rebuilt /home/ada/evening /home/ada/outage")
 	s.login.until(t, "test -z \"$(squeue -h)\"")
 	s.awaitHealthy(t)

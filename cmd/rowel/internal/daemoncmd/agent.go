@@ -3,8 +3,10 @@ package daemoncmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,6 +24,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
 	"golang.org/x/sys/unix"
 )
 
@@ -68,16 +71,41 @@ func runAgent(c *cli.Context) error {
 		return resetAgent(c)
 	}
 	stderr := queueStderr(c)
-	loaded, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckAgent)
+	self := newRestarter(stderr)
+	local, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckAgent)
 	if err != nil {
 		return err
 	}
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	logger := newLogger(loaded, stderr)
-	reloadOnSIGHUP(ctx, c, loaded, (*config.Config).CheckAgent, logger)
+	stops := make(chan os.Signal, 1) // ctx learns of a signal only later
+	signal.Notify(stops, unix.SIGTERM, unix.SIGINT)
+	defer signal.Stop(stops)
+	reapInheritedChildren()
+	settings, err := follow(ctx, c, local, config.AgentDaemon, (*config.Config).CheckAgent, newLogger(local, stderr))
+	if err != nil {
+		return nil // stopped while it waited
+	}
+	logger := newLogger(settings.Config, stderr)
+	err = settings.finish(ctx, serveAgent(ctx, settings, c.App.Version, logger), logger)
+	if !errors.Is(err, errRestart) {
+		return err
+	}
+	logger.Info(errRestart.Error())
+	signal.Ignore(unix.SIGHUP) // until the next start handles it: a reload must not end the agent
+	wasStopped := ctx.Err() != nil
+	stop() // from here on, a signal ends the process at once, so that the restart cannot lose it
+	signal.Stop(stops)
+	if wasStopped || len(stops) > 0 {
+		return nil
+	}
+	return self.restart()
+}
+
+func serveAgent(ctx context.Context, settings *following, version string, logger hclog.Logger) error {
+	reloadOnSIGHUP(ctx, settings.Config, settings.reload, logger)
 	run, err := awaitUnlessStopped(ctx, logger, func() (func(context.Context) error, error) {
-		return openAgent(ctx, loaded, c.App.Version, logger)
+		return openAgent(ctx, settings, version, logger)
 	})
 	if err != nil && ctx.Err() != nil {
 		return nil // stopped while it waited, for example to enrol
@@ -89,7 +117,8 @@ func runAgent(c *cli.Context) error {
 }
 
 // openAgent reads the files of a compute or login node, and returns the function that serves it.
-func openAgent(ctx context.Context, loaded *config.Config, version string, logger hclog.Logger) (func(context.Context) error, error) {
+func openAgent(ctx context.Context, settings *following, version string, logger hclog.Logger) (func(context.Context) error, error) {
+	loaded := settings.Config
 	var options []api.Option
 	controllers := discovery.Open(loaded, logger)
 	socket := agentSocket(loaded, logger)
@@ -108,22 +137,35 @@ func openAgent(ctx context.Context, loaded *config.Config, version string, logge
 		options = append(options, api.WithTLS(credentials.Client()))
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done
 	}
-	if loaded.Agent.LoginOnly {
-		return func(ctx context.Context) error {
-			return ServeUntilStopped(ctx, logger, func() error { return serveLoginNode(ctx, socket) })
-		}, nil
+	sync := syncOverNetwork(controllers, options)
+	var shared agent.SharedSettings
+	if follower := settings.follower; follower != nil {
+		if follower.CatchUp(ctx, sync) {
+			return nil, errRestart
+		}
+		shared = follower
 	}
-	node, err := newAgent(ctx, loaded, version, controllers, false, startSocket(socket), logger, options...)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if loaded.Agent.LoginOnly {
+		serve := func(ctx context.Context) error {
+			return ServeUntilStopped(ctx, logger, func() error { return serveLoginNode(ctx, socket, shared) })
+		}
+		return func(ctx context.Context) error { return settings.serve(ctx, sync, sharedconf.LoginInterval, serve) }, nil
+	}
+	node, err := newAgent(ctx, loaded, version, controllers, false, startSocket(socket), shared, logger, options...)
 	if err != nil {
 		return nil, agentError(err)
 	}
-	return func(ctx context.Context) error {
+	serve := func(ctx context.Context) error {
 		return serveWithGrace(ctx, logger, nodeStopGrace, func() error { return node.Run(ctx) })
-	}, nil
+	}
+	return func(ctx context.Context) error { return settings.serve(ctx, nil, 0, serve) }, nil
 }
 
 func resetAgent(c *cli.Context) error {
-	loaded, err := loadConfig(c, (*config.Config).CheckAgent)
+	loaded, err := loadEffective(c, (*config.Config).CheckAgent)
 	if err != nil {
 		return err
 	}
@@ -132,6 +174,9 @@ func resetAgent(c *cli.Context) error {
 		return err
 	}
 	if err != nil {
+		return agentError(err)
+	}
+	if err := os.Remove(sharedconf.Path(loaded, config.AgentDaemon)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return agentError(err)
 	}
 	_, err = fmt.Fprintf(c.App.Writer,
@@ -144,7 +189,7 @@ func resetAgent(c *cli.Context) error {
 // agent adopts them.
 func newAgent(
 	ctx context.Context, c *config.Config, version string, controllers *discovery.List, endJobs bool, startSocket func() (func(), error),
-	logger hclog.Logger, options ...api.Option,
+	shared agent.SharedSettings, logger hclog.Logger, options ...api.Option,
 ) (*agent.Agent, error) {
 	capacity, err := capacityOf(c)
 	if err != nil {
@@ -188,6 +233,7 @@ func newAgent(
 		Feeds:       &discovery.FeedReader{List: controllers, Options: options},
 		StartSocket: startSocket,
 
+		SharedSettings:    shared,
 		GPUUsage:          c.Agent.GPUUsage,
 		GPUUsageInterval:  c.Agent.GPUUsageInterval,
 		UnkillableTimeout: c.Agent.UnkillableTimeout,

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -35,12 +36,15 @@ func startSocket(socket api.AgentSocket) func() (func(), error) {
 }
 
 // serveLoginNode serves the socket until ctx is done. The node does not register, so it is never scheduled.
-func serveLoginNode(ctx context.Context, socket api.AgentSocket) error {
+func serveLoginNode(ctx context.Context, socket api.AgentSocket, shared agent.SharedSettings) error {
 	stop, err := startSocket(socket)()
 	if err != nil {
 		return err
 	}
 	defer stop()
+	if shared != nil {
+		shared.Started()
+	}
 	<-ctx.Done()
 	return nil
 }

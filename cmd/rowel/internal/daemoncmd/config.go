@@ -28,13 +28,13 @@ type configProblem struct {
 	Text   string `json:"text"`   // error message
 }
 
-// Config returns the command "rowel config". checkWeb reads the files of "rowel web".
-func Config(checkWeb func(*config.Config) error) *cli.Command {
+// Config returns the command "rowel config", with further subcommands. checkWeb reads the files of "rowel web".
+func Config(checkWeb func(*config.Config) error, others ...*cli.Command) *cli.Command {
 	return &cli.Command{
 		Name:     "config",
 		Category: command.CategoryDaemons,
-		Usage:    "validate configuration files",
-		Subcommands: []*cli.Command{{
+		Usage:    "validate configuration files, and manage the shared settings",
+		Subcommands: append([]*cli.Command{{
 			Name:      "check",
 			Usage:     "validate a configuration file",
 			ArgsUsage: "FILE",
@@ -53,7 +53,7 @@ root, it reads them as the user of the packaged unit, if that exists: rowel for 
 			},
 			Before: command.Args(1, 1),
 			Action: func(c *cli.Context) error { return configCheck(c, checkWeb) },
-		}},
+		}}, others...),
 	}
 }
 

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -54,30 +54,28 @@ func assumeIDs(uid, gid uint32, groups []uint32) error {
 
 // accessWarnings names the files that a daemon needs only after its start, or the configuration itself, if it cannot open them.
 func accessWarnings(c *config.Config, file, role string) (warnings []string) {
-	check := func(key string, mode uint32, paths ...string) {
-		for _, path := range paths {
-			err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS)
-			if err != nil && filepath.IsAbs(path) && !strings.ContainsAny(path, "*?[") {
-				warnings = append(warnings, fmt.Sprintf("%s: uid %d cannot use %s: %v", key, os.Geteuid(), path, err))
-			}
+	warn := func(key, path string, err error) {
+		warnings = append(warnings, fmt.Sprintf("%s: uid %d cannot use %s: %v", key, os.Geteuid(), path, err))
+	}
+	checkReadable := func(key, path string) {
+		if err := unix.Faccessat(unix.AT_FDCWD, path, unix.R_OK, unix.AT_EACCESS); err != nil && filepath.IsAbs(path) {
+			warn(key, path, err)
 		}
 	}
-	check("configuration file", unix.R_OK, file)
-	switch hooks := c.Hooks; role {
+	checkReadable("configuration file", file)
+	daemon := config.AgentDaemon
+	switch role {
 	case "web":
 		return warnings
-	case "agent":
-		check("hooks", unix.X_OK, append(strings.Split(hooks.Prolog+"\n"+hooks.Epilog, "\n"), hooks.TaskProlog, hooks.TaskEpilog)...)
-		check("containers.ca_files", unix.R_OK, c.Containers.CAFiles...)
 	case "controller":
-		check("mail.program", unix.X_OK, c.Mail.Program)
-		check("reconfigure.slurm_conf", unix.R_OK, c.Reconfigure.SlurmConf)
+		daemon = config.ControllerDaemon
+		checkReadable("reconfigure.slurm_conf", c.Reconfigure.SlurmConf)
 		for _, seed := range c.Seeds {
-			check("plugin "+seed.Name, unix.R_OK, seed.File)
+			checkReadable("plugin "+seed.Name, seed.File)
 		}
 	}
-	for _, command := range c.Commands {
-		check("command "+command.Name, unix.X_OK, command.Argv[0])
+	for _, unusable := range sharedconf.UnusableFiles(c, daemon) {
+		warn(unusable.Key, unusable.Path, unusable.Err)
 	}
 	return warnings
 }

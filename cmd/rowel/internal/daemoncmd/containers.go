@@ -22,7 +22,7 @@ func LoadContainerSettings(path string) (containerenv.Settings, error) {
 	if err != nil {
 		return containerenv.Settings{}, badConfig(err)
 	}
-	return containerSettings(loaded.Containers), nil
+	return containerSettings(withStoredSettings(loaded, config.AgentDaemon).Containers), nil
 }
 
 // containerSettings returns the containers block in the form that reaches jobs.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
@@ -37,6 +39,7 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 			"69 a port is in use, or a required resource is unavailable",
 			"70 the Raft core failed: restart the controller",
 			"73 the data directory cannot be created, or is locked or corrupt",
+			"75 under systemd, to apply the shared settings: the unit starts it again",
 			"78 invalid configuration"),
 		Flags:  []cli.Flag{ConfigFlag()},
 		Before: command.Args(0, 0),
@@ -55,7 +58,7 @@ func runController(c *cli.Context, slurmConf SlurmConf) error {
 	if err != nil {
 		return err
 	}
-	guardLogger := newLogger(loaded, stderr)
+	guardLogger, self := newLogger(loaded, stderr), newRestarter(stderr)
 	// The guard is a parent process that turns an unrecoverable crash into exit code 70 and serves probes even when
 	// the child is busy.
 	guarded, err := supervisor.GuardWith(supervisor.GuardOptions{
@@ -63,6 +66,13 @@ func runController(c *cli.Context, slurmConf SlurmConf) error {
 		FrozenAfter: 2 * max(loaded.Raft.StallTimeout, 5*time.Second), // twice the silence after which /livez fails
 		Prepare:     func(reports io.Reader) error { return serveProbes(c.Context, loaded, reports, guardLogger) },
 	})
+	if guarded.Code == core.ExitRestart && guarded.Stopped {
+		return nil
+	}
+	// systemd has heard that the controller stops, and its watchdog would not wait for a long start.
+	if guarded.Code == core.ExitRestart && os.Getenv("NOTIFY_SOCKET") == "" {
+		return self.restart()
+	}
 	if guarded.IsParent || err != nil {
 		return errors.Join(err, command.ExitWith(guarded.Code))
 	}
@@ -75,15 +85,32 @@ func runController(c *cli.Context, slurmConf SlurmConf) error {
 
 // serveController is the guarded child.
 func serveController(
-	c *cli.Context, loaded *config.Config, slurmConf SlurmConf, guarded supervisor.Guarded, log *supervisor.LogQueue,
+	c *cli.Context, local *config.Config, slurmConf SlurmConf, guarded supervisor.Guarded, log *supervisor.LogQueue,
 ) error {
-	logger := newLogger(loaded, log)
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
-	reloader := newReloader(c, loaded, (*config.Config).CheckController, logger)
+	settings, err := follow(ctx, c, local, config.ControllerDaemon, (*config.Config).CheckController, newLogger(local, log))
+	if err != nil {
+		return nil // stopped while it waited
+	}
+	logger := newLogger(settings.Config, log)
+	err = settings.finish(ctx, runReplica(ctx, c.App.Version, settings, slurmConf, guarded, log, logger), logger)
+	if errors.Is(err, errRestart) {
+		logger.Info(errRestart.Error())
+		return command.ExitWith(core.ExitRestart)
+	}
+	return err
+}
+
+func runReplica(
+	ctx context.Context, version string, settings *following, slurmConf SlurmConf, guarded supervisor.Guarded,
+	log *supervisor.LogQueue, logger hclog.Logger,
+) error {
+	loaded := settings.Config
+	reloader := newReloader(loaded, settings.reload, logger)
 	onSIGHUP(ctx, func() { reloader.reconfigure(ctx) })
 	loaded.Probes.Enabled = false // the parent owns the probe port
-	replica, err := openController(ctx, loaded, c.App.Version, logger)
+	replica, err := openController(ctx, loaded, version, logger)
 	if err != nil && ctx.Err() != nil {
 		return nil // stopped while it waited
 	}
@@ -101,7 +128,15 @@ func serveController(
 	}
 	replica.SlurmConf = slurmConf(&reloader.started, reloader.current, logger.Named("reconfigure"))
 	replica.CompileInChild(compilePluginName)
-	return startError(replica.Run(ctx)) // plugins.policy is compiled after the start
+	var sync sharedconf.Sync
+	if follower := settings.follower; follower != nil {
+		if sync, err = syncOnSocket(ctx, loaded); err != nil {
+			return err
+		}
+		replica.Settled = follower.Settled()
+		follower.Started()
+	}
+	return startError(settings.serve(ctx, sync, sharedconf.ControllerInterval, replica.Run)) // plugins.policy is compiled after the start
 }
 
 func openController(ctx context.Context, c *config.Config, version string, logger hclog.Logger) (*controller.Controller, error) {

@@ -69,6 +69,6 @@ func Configure(ctx context.Context, c *cli.Context, check func(*config.Config) e
 		return nil, nil, err
 	}
 	logger := newLogger(loaded, stderr)
-	reloadOnSIGHUP(ctx, c, loaded, check, logger)
+	reloadOnSIGHUP(ctx, loaded, func() (*config.Config, error) { return loadConfig(c, check) }, logger)
 	return loaded, logger, nil
 }

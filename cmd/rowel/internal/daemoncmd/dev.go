@@ -175,7 +175,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 		return func() {}, api.ShareControllerSocket(loaded.Spool(), replica.SocketPath())
 	}
 	controllers := discovery.Open(&config.Config{Agent: config.Agent{Controllers: []string{address}}}, logger)
-	node, err := newAgent(ctx, loaded, c.App.Version, controllers, true, shareSocket, logger)
+	node, err := newAgent(ctx, loaded, c.App.Version, controllers, true, shareSocket, nil, logger)
 	if err != nil {
 		return agentError(err)
 	}

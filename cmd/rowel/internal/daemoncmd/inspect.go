@@ -38,7 +38,7 @@ limits that it cannot enforce. Needs no cluster. Run it as the agent's user, wit
 }
 
 func inspectNode(c *cli.Context) error {
-	loaded, err := loadConfig(c, func(*config.Config) error { return nil }) // needs no controllers or certificates
+	loaded, err := loadEffective(c, func(*config.Config) error { return nil }) // needs no controllers or certificates
 	if err != nil {
 		return err
 	}

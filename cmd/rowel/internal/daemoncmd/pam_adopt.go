@@ -68,7 +68,7 @@ func runPAMAdopt(c *cli.Context) error {
 	if os.Geteuid() != 0 {
 		return core.Errorf(core.Denied, "permission denied: %s requires root", command.Name(c))
 	}
-	loaded, err := loadConfig(c, func(*config.Config) error { return nil })
+	loaded, err := loadEffective(c, func(*config.Config) error { return nil })
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
@@ -65,15 +64,13 @@ func (r *reloader) reconfigure(ctx context.Context) {
 	}
 }
 
-func newReloader(c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger) *reloader {
-	return &reloader{load: func() (*config.Config, error) { return loadConfig(c, check) }, started: *running, logger: logger}
+func newReloader(running *config.Config, load func() (*config.Config, error), logger hclog.Logger) *reloader {
+	return &reloader{load: load, started: *running, logger: logger}
 }
 
 // reloadOnSIGHUP reloads on each SIGHUP until ctx is done.
-func reloadOnSIGHUP(
-	ctx context.Context, c *cli.Context, running *config.Config, check func(*config.Config) error, logger hclog.Logger,
-) {
-	r := newReloader(c, running, check, logger)
+func reloadOnSIGHUP(ctx context.Context, running *config.Config, load func() (*config.Config, error), logger hclog.Logger) {
+	r := newReloader(running, load, logger)
 	onSIGHUP(ctx, func() { _, _ = r.Reload() }) // it logs both
 }
 

@@ -1,14 +1,12 @@
 package daemoncmd
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core/config"
@@ -24,11 +22,9 @@ func (l lines) Write(line []byte) (int, error) {
 
 func TestSIGHUPAppliesLogLevelAndListsKeysNeedingRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.hcl")
-	flags := flag.NewFlagSet("", flag.ContinueOnError)
-	flags.String("config", file, "")
 	log := make(lines, 10)
 	logger := hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Info})
-	reloadOnSIGHUP(t.Context(), cli.NewContext(nil, flags, nil), config.Default(), (*config.Config).Check, logger)
+	reloadOnSIGHUP(t.Context(), config.Default(), func() (*config.Config, error) { return config.Load(file) }, logger)
 
 	hangUp := func(content, want string) {
 		t.Helper()

@@ -28,6 +28,14 @@ func endJobsForShutdown(c *cli.Context) error {
 	if err != nil || loaded.Agent.LoginOnly {
 		return err
 	}
+	reading, cancel := context.WithTimeout(signalled, stopGrace)
+	defer cancel()
+	effective, err := awaitWithGrace(reading, hclog.NewNullLogger(), 0, func() (*config.Config, error) {
+		return withStoredSettings(loaded, config.AgentDaemon), nil
+	})
+	if err == nil { // otherwise the spool hangs
+		loaded = effective
+	}
 
 	ctx, cancel := context.WithTimeout(signalled, cmp.Or(time.Duration(loaded.Agent.KillWait), agent.DefaultKillWait)+epilogTime)
 	defer cancel()

@@ -166,7 +166,11 @@ func (p *progressBuffer) Write(b []byte) (int, error) {
 }
 
 func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
-	sealed, err := sealConfig(recovery.Dir, s.contents.Cluster)
+	shared, _, err := s.client.SharedSettings(ctx, s.Bool("stale"))
+	if err != nil {
+		return err
+	}
+	sealed, err := sealConfig(recovery.Dir, s.contents.Cluster, shared.Text)
 	if err != nil {
 		return cannotWrite(s.kind, err)
 	}
@@ -199,8 +203,8 @@ func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
 }
 
 // sealConfig returns the encrypted configuration directory, or nil unless the caller is root on a controller of the cluster
-// that has a recovery key.
-func sealConfig(dir, cluster string) ([]byte, error) {
+// that has a recovery key. A rebuild takes the shared settings from there, and never from the state.
+func sealConfig(dir, cluster, sharedSettings string) ([]byte, error) {
 	path := filepath.Join(dir, "config.hcl")
 	text, err := inputfile.ReadSmall(path)
 	if os.Geteuid() != 0 || errors.Is(err, fs.ErrNotExist) {
@@ -218,7 +222,7 @@ func sealConfig(dir, cluster string) ([]byte, error) {
 	if _, err := os.Stat(key); err != nil {
 		return nil, nil
 	}
-	return recovery.Seal(dir, key)
+	return recovery.Seal(dir, key, sharedSettings)
 }
 
 // record tells the cluster the outcome of a scheduled backup. Without that, it soon warns of a missing one.

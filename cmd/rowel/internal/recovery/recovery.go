@@ -28,6 +28,8 @@ const (
 	PublicKeyName = "recovery.pub"
 	// EntryName is the file in a backup.
 	EntryName = "config.tar.age"
+	// SettingsName is the file in a backup's configuration that has the shared settings. A rebuild publishes and removes it.
+	SettingsName = "saved-shared-settings.hcl"
 	// FormerName is the directory to which "rowel reset" moves the files of an earlier cluster. No backup includes it.
 	FormerName = "former"
 
@@ -52,8 +54,9 @@ type File struct {
 	Contents []byte
 }
 
-// Seal returns the encrypted files of a directory. A link counts as the file that it names.
-func Seal(dir, publicKeyFile string) ([]byte, error) {
+// Seal returns the encrypted files of a directory, with the shared settings unless they are empty. A link counts as the
+// file that it names.
+func Seal(dir, publicKeyFile, settings string) ([]byte, error) {
 	text, err := inputfile.ReadSmall(publicKeyFile)
 	if err != nil {
 		return nil, err
@@ -73,6 +76,9 @@ func Seal(dir, publicKeyFile string) ([]byte, error) {
 		if path == FormerName {
 			return fs.SkipDir
 		}
+		if path == SettingsName && settings != "" {
+			return nil
+		}
 		info, missing := fs.Stat(files, path)
 		switch {
 		case err == nil && entry.IsDir():
@@ -85,10 +91,22 @@ func Seal(dir, publicKeyFile string) ([]byte, error) {
 		}
 		return add(archive, files, path, info)
 	})
+	if err == nil && settings != "" {
+		err = addSettings(archive, settings)
+	}
 	if err = errors.Join(err, archive.Close(), writeDirectories(encrypted, files, directories), encrypted.Close()); err != nil {
 		return nil, fmt.Errorf("include %s: %w", dir, err)
 	}
 	return sealed.Bytes(), nil
+}
+
+func addSettings(archive *tar.Writer, text string) error {
+	header := &tar.Header{Typeflag: tar.TypeReg, Name: SettingsName, Size: int64(len(text)), Mode: 0o600, Uname: "root", Gname: "root"}
+	if err := archive.WriteHeader(header); err != nil {
+		return err
+	}
+	_, err := io.WriteString(archive, text)
+	return err
 }
 
 func writeDirectories(to io.Writer, files fs.FS, paths []string) error {

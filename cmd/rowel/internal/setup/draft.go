@@ -56,12 +56,16 @@ func (d draft) block(kind string, labels ...string) *hclwrite.Body {
 
 // set gives a key a text, a list of texts or a boolean. It keeps a present value unless replace is set.
 func (d draft) set(kind, key string, value any, replace bool) {
+	if body := d.block(kind); replace || body.GetAttribute(key) == nil {
+		d.setIn(body, key, value)
+	}
+}
+
+func (draft) setIn(body *hclwrite.Body, key string, value any) {
 	var converted ctyjson.SimpleJSONValue
 	text, _ := json.Marshal(value) // neither fails for these types
 	_ = converted.UnmarshalJSON(text)
-	if body := d.block(kind); replace || body.GetAttribute(key) == nil {
-		body.SetAttributeValue(key, converted.Value)
-	}
+	body.SetAttributeValue(key, converted.Value)
 }
 
 // forgetMachine removes the keys that belong to one controller, or to its cluster's members.

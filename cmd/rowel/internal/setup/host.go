@@ -1,12 +1,14 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/dbus"
@@ -15,6 +17,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
+	"github.com/rowelhq/rowel/core/config"
 )
 
 // Host is the operating system of a machine. The set-up changes it only through Disk and Services.
@@ -22,7 +25,9 @@ type Host struct {
 	Root     string // the directory that contains etc
 	Owner    int    // the UID of the controller's unit
 	Disk     Disk
-	Services Services
+	Services Services // nil: the machine's daemons are not the packaged units
+
+	config string // the configuration file; empty: the package's
 }
 
 // Disk changes files. Each call is atomic.
@@ -57,8 +62,34 @@ func ThisHost() (*Host, error) {
 	return &Host{Root: "/", Owner: int(account.UID), Disk: localDisk{}, Services: systemd{}}, nil
 }
 
+// HostOf is ThisHost for the daemons that have a configuration file, which may run without systemd and the package.
+func HostOf(configFile string) (*Host, error) {
+	path, err := filepath.Abs(configFile)
+	if err != nil {
+		return nil, err
+	}
+	loaded, err := config.Load(path)
+	if err != nil {
+		return nil, &command.ExitError{Code: core.ExitBadConfig, Err: err}
+	}
+	if packaged, err := ThisHost(); err == nil && path == packaged.configFile() {
+		return packaged, nil
+	}
+	host := &Host{Root: "/", Owner: os.Geteuid(), Disk: localDisk{}, config: path}
+	var data syscall.Stat_t
+	if syscall.Stat(filepath.Join(loaded.DataDir, "raft"), &data) == nil {
+		host.Owner = int(data.Uid)
+	}
+	return host, nil
+}
+
+func (h *Host) configFile() string { return cmp.Or(h.config, h.etc(configName)) }
+
 // etc returns a path in the directory of the configuration.
 func (h *Host) etc(names ...string) string {
+	if h.config != "" {
+		return filepath.Join(filepath.Dir(h.config), filepath.Join(names...))
+	}
 	return filepath.Join(h.Root, recovery.Dir, filepath.Join(names...))
 }
 

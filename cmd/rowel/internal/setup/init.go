@@ -93,6 +93,9 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 			return nil, err
 		}
 	}
+	isNew := !m.config.TLS.Enabled() && p.Rebuild == nil
+	m.shares = m.config.SharedSettings || (isNew && !m.declinesSharing())
+	m.contributes = p.From != ""
 	if s, err = m.shareSettings(p, s); err != nil {
 		return nil, err
 	}
@@ -183,8 +186,25 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 	if err := m.configure(s, []string{own}, port); err != nil {
 		return err
 	}
+	m.holdsAgent = m.shares && m.Services.Control(ctx, "is-active", agentUnit) != nil
 	if err := start(); err != nil {
 		return err
+	}
+	version, err := m.share(ctx, p, s)
+	if err != nil {
+		return err
+	}
+	if m.shares { // before a restore, which reads the database
+		m.holdsAgent = false
+		if err := m.start(ctx); err != nil {
+			return err
+		}
+		if err := m.awaitSettings(ctx, config.ControllerDaemon, version); err != nil {
+			return err
+		}
+		if err := start(); err != nil {
+			return err
+		}
 	}
 	if p.Rebuild != nil {
 		if err := m.restore(ctx, p.Rebuild); err != nil {
@@ -205,7 +225,24 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 		}
 	}
 	m.cluster.Addresses = []string{m.config.AdvertiseAPI()}
-	return m.awaitAgent(ctx)
+	return m.awaitAgent(ctx, version)
+}
+
+// share gives the cluster's shared settings a new import and this controller's keys, and returns their version. A cluster
+// that has none gets them only from a controller that follows them.
+func (m *Machine) share(ctx context.Context, p Plan, s settings) (version uint64, _ error) {
+	if p.From == "" {
+		s = nil
+	}
+	c, err := m.contribute(ctx, s)
+	if err != nil || (!m.shares && c.present.Version == 0) {
+		return 0, err
+	}
+	published, err := m.publish(ctx, c)
+	if err == nil && m.shares {
+		_, err = m.follow(published.Text)
+	}
+	return published.Version, err
 }
 
 // checkNoneRuns refuses to found a cluster while one of the hosts runs a controller. They may have ports.

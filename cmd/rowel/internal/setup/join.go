@@ -84,22 +84,11 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 	if err == nil {
 		err = m.check(ctx, setup)
 	}
-	if err == nil && m.has(Controller) {
-		err = m.joinControllers(setup)
+	if err == nil {
+		err = m.draftMember(ctx, setup)
 	}
 	if err == nil {
-		m.replaceLostControllers(ctx, setup.GetApiAddresses())
-		err = m.configure(setup.GetFiles(), setup.GetApiAddresses(), portOf(cmp.Or(m.config.API.Listen, cmp.Or(setup.GetApiAddresses()...))))
-	}
-	if err == nil {
-		err = m.start(ctx)
-	}
-	if err == nil && m.has(Controller) {
-		err = m.awaitController(ctx, fmt.Sprintf("The other controllers must reach %s and %s: open these ports, or give --advertise.",
-			m.config.AdvertiseAPI(), m.config.AdvertiseRaft()))
-	}
-	if err == nil {
-		err = m.awaitAgent(ctx)
+		err = m.startMember(ctx, setup.GetSharedSettings().GetVersion())
 	}
 	if err == nil {
 		setup, err = m.ask(ctx)
@@ -109,6 +98,47 @@ func (m *Machine) Join(ctx context.Context, cluster Cluster, token func() (strin
 	}
 	addresses := setup.GetApiAddresses()
 	return Controllers{All: len(setup.GetRaftAddresses()), Reachable: len(addresses) - len(closedPorts(ctx, addresses))}, nil
+}
+
+// draftMember drafts the configuration from a controller's answer, and writes the files that it names.
+func (m *Machine) draftMember(ctx context.Context, setup *wire.GetSetupResponse) error {
+	shared := setup.GetSharedSettings()
+	m.shares = m.config.SharedSettings || (shared != nil && !m.declinesSharing())
+	if m.has(Controller) {
+		if err := m.joinControllers(setup); err != nil {
+			return err
+		}
+	}
+	m.replaceLostControllers(ctx, setup.GetApiAddresses())
+	port := portOf(cmp.Or(m.config.API.Listen, cmp.Or(setup.GetApiAddresses()...)))
+	if err := m.configure(setup.GetFiles(), setup.GetApiAddresses(), port); err != nil || !m.shares {
+		return err
+	}
+	if _, err := m.follow(shared.GetText()); err != nil || !m.has(Controller) {
+		return err
+	}
+	return m.storeSecrets(shared.GetText(), setup.GetSecrets())
+}
+
+// startMember starts the daemons, and waits until they serve with a version of the shared settings.
+func (m *Machine) startMember(ctx context.Context, version uint64) error {
+	if err := m.start(ctx); err != nil {
+		return err
+	}
+	if m.has(Controller) {
+		remedy := fmt.Sprintf("The other controllers must reach %s and %s: open these ports, or give --advertise.",
+			m.config.AdvertiseAPI(), m.config.AdvertiseRaft())
+		if err := m.awaitController(ctx, remedy); err != nil {
+			return err
+		}
+		if err := m.awaitSettings(ctx, config.ControllerDaemon, version); err != nil {
+			return err
+		}
+		if err := m.awaitController(ctx, remedy); err != nil { // the settings may have restarted it
+			return err
+		}
+	}
+	return m.awaitAgent(ctx, version)
 }
 
 // replaceLostControllers drafts new addresses for the agent if it can reach none of its own, as after a controller has

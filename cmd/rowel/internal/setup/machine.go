@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -58,6 +59,10 @@ type Machine struct {
 	hasData bool     // a controller has run here
 	founded bool     // this run has started a cluster
 	unread  bool     // running daemons have not read the new certificate
+	shares  bool     // it follows the shared settings, or is about to
+
+	holdsAgent  bool // its agent must not start before the cluster has its shared settings
+	contributes bool // it has been given a new import to share
 }
 
 func (m *Machine) has(role string) bool { return slices.Contains(m.Roles, role) }
@@ -76,12 +81,12 @@ func (m *Machine) open() (err error) {
 			return err
 		}
 	}
-	text, err := inputfile.ReadSmall(m.etc(configName))
+	text, err := inputfile.ReadSmall(m.configFile())
 	if errors.Is(err, os.ErrNotExist) {
 		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\nbootstrap { strict = true }\n"), nil
 	}
 	if err == nil {
-		m.draft, m.config, err = parseDraft(m.etc(configName), text)
+		m.draft, m.config, err = parseDraft(m.configFile(), text)
 	}
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadConfig, Err: err}
@@ -100,14 +105,28 @@ func (m *Machine) open() (err error) {
 	return nil
 }
 
+// parseDrafted returns the configuration that the draft would be.
+func (m *Machine) parseDrafted() (*config.Config, error) {
+	next, err := config.Parse(m.configFile(), m.draft.Bytes())
+	if err != nil {
+		return nil, &command.ExitError{Code: core.ExitBadConfig, Err: fmt.Errorf("the file is unchanged, because it would be invalid:\n%w", err)}
+	}
+	return next, nil
+}
+
 // credentials opens the machine's certificate, as its daemons would.
 func (m *Machine) credentials() (c *pki.Credentials, err error) {
-	roles, files := []pki.Role{pki.Controller}, m.Files
+	roles := []pki.Role{pki.Controller}
 	if !m.has(Controller) {
 		roles = append(roles, pki.Agent)
 	}
+	candidates := []pki.Files{m.Files, m.Files}
+	candidates[0].State, candidates[1].State = m.config.ControllerTLSState(), m.config.AgentTLSState()
+	if len(m.Roles) == 0 && m.config.TLS.JoinTokenFile != "" { // an agent that has enrolled itself
+		candidates = slices.Insert(candidates, 0, pki.EnrolledFiles(m.config.TLS.CA, m.config.AgentTLSState()))
+	}
 	for _, name := range m.names {
-		for _, files.State = range []string{m.config.ControllerTLSState(), m.config.AgentTLSState()} {
+		for _, files := range candidates {
 			if c, err = pki.Open(files, "", name, roles...); err == nil {
 				m.Holder = c.Holder()
 				return c, nil
@@ -145,9 +164,9 @@ func (m *Machine) writeAs(owner command.Owner, path string, contents []byte, mod
 // writeConfig keeps the file's owner and mode, and a symbolic link to it.
 func (m *Machine) writeConfig(text []byte) error {
 	var old syscall.Stat_t
-	path, err := filepath.EvalSymlinks(m.etc(configName))
+	path, err := filepath.EvalSymlinks(m.configFile())
 	if err != nil || syscall.Stat(path, &old) != nil {
-		return m.write(m.etc(configName), text, 0o644)
+		return m.write(m.configFile(), text, 0o644)
 	}
 	return m.writeAs(command.Owner{UID: int(old.Uid), GID: int(old.Gid)}, path, text, os.FileMode(old.Mode).Perm())
 }

@@ -175,7 +175,10 @@ func (h *testHost) Control(_ context.Context, args ...string) error {
 			if args[0] == "enable" || args[0] == "disable" {
 				h.enabled[unit] = args[0] == "enable"
 			}
-			if args[0] == "enable" || args[0] == "start" {
+			if args[0] == "restart" {
+				h.stop(unit, syscall.SIGTERM)
+			}
+			if args[0] == "enable" || args[0] == "start" || args[0] == "restart" {
 				h.start(unit)
 			} else {
 				h.stop(unit, syscall.SIGTERM)

@@ -60,9 +60,9 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		}
 		at := slices.IndexFunc(files, func(f recovery.File) bool { return f.Path == configName })
 		if at < 0 {
-			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, m.etc(configName))
+			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, m.configFile())
 		}
-		if saved, err = config.Parse(m.etc(configName), files[at].Contents); err != nil {
+		if saved, err = config.Parse(m.configFile(), files[at].Contents); err != nil {
 			return core.Errorf(core.Invalid, "the configuration in %s is invalid:\n%w", p.Rebuild.Backup, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
@@ -121,6 +122,9 @@ func (m *Machine) configure(s settings, controllers []string, port string) error
 	d.set("tls", "key", m.Files.Key, first)
 	d.set("agent", "controllers", controllers, first)
 	d.set("agent", "discover", true, first)
+	if m.shares {
+		d.set("", followKey, true, true)
+	}
 	if m.runsAgent() {
 		d.set("agent", "login_only", !m.has(Node), true)
 	}
@@ -145,8 +149,8 @@ func (m *Machine) configure(s settings, controllers []string, port string) error
 		return nil
 	}
 	file := cmp.Or(files[m.Holder.Name], files[""])
-	if file == "" {
-		m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, m.etc(configName)))
+	if file == "" && !m.shares {
+		m.Warn(fmt.Sprintf("no imported file is for node %s: add its hooks and other settings to %s", m.Holder.Name, m.configFile()))
 	}
 	return m.merge(s, file, Node)
 }
@@ -159,22 +163,37 @@ type mergedFile struct {
 
 // merge drafts the settings of an imported file in place of those that the last one has given a role.
 func (m *Machine) merge(s settings, file, role string) error {
-	from, _, err := parseDraft(file, s[file])
+	from, given, err := parseDraft(file, s[file])
 	if err != nil || s[file] == nil {
 		return err
+	}
+	merged := s[file]
+	if m.shares {
+		m.dropShared(from, given, role)
+		merged = from.Bytes()
 	}
 	path := m.etc(mergedName, role+".hcl")
 	text, _ := inputfile.ReadSmall(path) // without it, every present key counts as the administrator's
 	if earlier, _, err := parseDraft(path, text); err == nil {
 		m.draft.withdraw(earlier, from)
 	}
-	if !bytes.Equal(text, s[file]) {
-		m.merged = append(m.merged, mergedFile{path, s[file]})
+	if !bytes.Equal(text, merged) {
+		m.merged = append(m.merged, mergedFile{path, merged})
 	}
 	if kept := m.draft.merge(from); len(kept) > 0 {
-		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", m.etc(configName), strings.Join(kept, ", "), file))
+		m.Warn(fmt.Sprintf("%s keeps its own %s: to use the values of %s, delete these keys and repeat", m.configFile(), strings.Join(kept, ", "), file))
 	}
 	return nil
+}
+
+// dropShared removes from an imported file what reaches this machine through the shared settings. The other keys of
+// the controllers' file go through the configuration of the one that runs Init, which then shares them.
+func (m *Machine) dropShared(from draft, given *config.Config, role string) {
+	for _, key := range given.Shareable(config.ControllerDaemon | config.AgentDaemon) {
+		if role != Controller || sharedconf.IsImported(key) || !m.contributes {
+			sharedconf.Remove(from.Body(), key)
+		}
+	}
 }
 
 // rememberMerged first saves the configuration, because a key that has changed only to or from its default is not saved yet.

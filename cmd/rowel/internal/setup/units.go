@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
@@ -34,9 +33,9 @@ func (m *Machine) runsAgent() bool {
 // after an interruption. Jobs keep running.
 func (m *Machine) start(ctx context.Context) error {
 	text := m.draft.Bytes()
-	next, err := config.Parse(m.etc(configName), text)
+	next, err := m.parseDrafted()
 	if err != nil {
-		return &command.ExitError{Code: core.ExitBadConfig, Err: fmt.Errorf("the file is unchanged, because it would be invalid:\n%w", err)}
+		return err
 	}
 	var units []string
 	if m.has(Controller) {
@@ -45,13 +44,14 @@ func (m *Machine) start(ctx context.Context) error {
 		}
 		units = append(units, controllerUnit, "rowel-backup.timer")
 	}
-	if m.runsAgent() {
+	if m.runsAgent() && !m.holdsAgent {
 		units = append(units, agentUnit)
 	}
 	if len(units) == 0 {
 		return nil
 	}
-	if m.unread || len(m.config.Changes(next)) > 0 {
+	losesKeys := len(next.Shareable(m.daemons())) < len(m.config.Shareable(m.daemons())) // even one that had its default
+	if m.unread || losesKeys || len(m.config.Changes(next)) > 0 {
 		if err := m.Services.Control(ctx, append([]string{"stop"}, units...)...); err != nil {
 			return err
 		}
@@ -120,10 +120,13 @@ func (m *Machine) awaitController(ctx context.Context, remedy string) error {
 	})
 }
 
-// awaitAgent waits until the agent serves local users, and a node is registered.
-func (m *Machine) awaitAgent(ctx context.Context) error {
+// awaitAgent waits until the agent runs a version of the shared settings and serves local users, and a node is registered.
+func (m *Machine) awaitAgent(ctx context.Context, version uint64) error {
 	if !m.runsAgent() {
 		return nil
+	}
+	if err := m.awaitSettings(ctx, config.AgentDaemon, version); err != nil {
+		return err
 	}
 	return m.await(ctx, agentUnit, func() error {
 		if _, err := client.LocalAddress(); err != nil && m.config.Agent.Socket == "" {

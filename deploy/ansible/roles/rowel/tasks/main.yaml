@@ -37,7 +37,7 @@
     - name: Set up the first controller
       ansible.builtin.import_tasks: init.yaml
 
-    # A changed setting restarts a controller, and the others must keep their quorum meanwhile.
+    # In a cluster without shared settings, a changed one restarts a controller, and the others must keep their quorum meanwhile.
     - name: Set up the other controllers
       ansible.builtin.import_tasks: join.yaml
       when: inventory_hostname in rowel_controller_hosts

@@ -20,6 +20,7 @@ type pass struct {
 	last   memory
 	nodes  []*core.Node // of the cluster, before the change
 
+	shared sharing
 	result *slurmimport.Result
 	busy   []string // the dropped partitions that have jobs
 
@@ -40,7 +41,7 @@ func (p *pass) read(ours *core.ClusterSpec) error {
 		return core.Errorf(core.Conflict, "%s changed while it was being read: repeat the command", p.copy.GetPath())
 	}
 	p.result = result
-	return nil
+	return p.shared.plan(result)
 }
 
 // plan returns the specification that the file gives a cluster.

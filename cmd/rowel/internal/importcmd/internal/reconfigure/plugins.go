@@ -139,7 +139,7 @@ func (p *pass) lacksCommand(use core.PluginUse, ours *core.ClusterSpec) bool {
 		})
 		if isCommand && len(lacking) > 0 {
 			p.always = append(p.always, fmt.Sprintf("the automation %s is not activated, because the command %q is missing on %s: "+
-				"update and restart the controllers, and reconfigure again; see %s", use.Name, name, namesOf(lacking), filesPage))
+				"reconfigure again once the controllers have restarted with it; see %s", use.Name, name, namesOf(lacking), filesPage))
 			return true
 		}
 	}

@@ -170,11 +170,15 @@ func (s *Source) Apply(ctx context.Context, copies []*wire.SlurmConfCopy) ([]str
 	if err == nil {
 		err = stored.Store(ctx, &next)
 	}
+	var published []string
+	if err == nil {
+		published, err = p.shared.publish(ctx, run.Rowel)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("slurm.conf was applied, but the command has not finished; repeat it: %w", err)
 	}
 	s.Logger.Info("slurm.conf applied", "file", p.copy.GetPath(), "digest", p.copy.GetDigest())
-	return append(notes, left...), nil
+	return slices.Concat(notes, left, published), nil
 }
 
 // replace applies the file. The cluster itself says which of the dropped partitions have jobs, so none can be missed.
@@ -186,6 +190,9 @@ func (s *Source) replace(ctx context.Context, run *move.Run, p *pass) (err error
 		return core.Errorf(core.Conflict, "another reconfiguration came first: repeat the command")
 	}
 	if p.nodes, err = run.Rowel.Nodes(ctx, false); err != nil {
+		return err
+	}
+	if p.shared.present, _, err = run.Rowel.SharedSettings(ctx, false); err != nil {
 		return err
 	}
 	for {

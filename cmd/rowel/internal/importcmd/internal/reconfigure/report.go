@@ -71,11 +71,11 @@ func (p *pass) controllerNotes(next *memory) []string {
 	keys := slices.DeleteFunc(was.Changes(wanted), func(key string) bool {
 		setUp := key == "cluster" || key == "api.listen" || strings.HasPrefix(key, "tls.") // by rowel init
 		firstPeers := key == "raft.peers" && len(p.last.Applied) == 0
-		return setUp || firstPeers || key == "command" || !slices.Contains(differing, key)
+		return setUp || firstPeers || key == "command" || !slices.Contains(differing, key) || !p.shared.leavesOut(key)
 	})
 	for _, command := range wanted.Commands {
 		same := func(other config.Command) bool { return reflect.DeepEqual(command, other) }
-		if !slices.ContainsFunc(was.Commands, same) && !slices.ContainsFunc(p.own.Commands, same) {
+		if !p.shared.isUsed() && !slices.ContainsFunc(was.Commands, same) && !slices.ContainsFunc(p.own.Commands, same) {
 			keys = append(keys, fmt.Sprintf("command %q", command.Name))
 		}
 	}
@@ -83,6 +83,11 @@ func (p *pass) controllerNotes(next *memory) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("not applied: update %s in the controllers' files; see %s", strings.Join(keys, ", "), filesPage)}
+}
+
+// reachesAgents reports whether the shared settings carry a key's change. They have all commands of an import.
+func (p *pass) reachesAgents(key string) bool {
+	return !p.shared.leavesOut(key) || (key == "command" && p.shared.isUsed())
 }
 
 // agentNotes names the keys that slurm.conf has changed for nodes that have registered.
@@ -107,7 +112,7 @@ func (p *pass) agentNotes(next *memory) (notes []string) {
 				continue
 			}
 			if _, compared := changes[was]; !compared {
-				changes[was] = strings.Join(was.Changes(wanted), ", ")
+				changes[was] = strings.Join(slices.DeleteFunc(was.Changes(wanted), p.reachesAgents), ", ")
 			}
 			nodesByKeys[changes[was]] = append(nodesByKeys[changes[was]], name)
 		}

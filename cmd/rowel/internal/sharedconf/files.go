@@ -1,0 +1,65 @@
+package sharedconf
+
+import (
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/core/config"
+)
+
+// UnusableFile is one that a key names, and that this process cannot read or run.
+type UnusableFile struct {
+	Key, Path string
+	Err       error
+}
+
+// UnusableFiles checks the files that a daemon needs only after its start.
+func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableFile) {
+	check := func(key string, mode uint32, paths ...string) {
+		for _, path := range paths {
+			if !filepath.IsAbs(path) || strings.ContainsAny(path, "*?[") {
+				continue
+			}
+			if err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS); err != nil {
+				unusable = append(unusable, UnusableFile{Key: key, Path: path, Err: err})
+			}
+		}
+	}
+	if daemon == config.ControllerDaemon {
+		check("mail.program", unix.X_OK, c.Mail.Program)
+		for _, path := range c.SecretFiles() {
+			if path == c.OIDC.UserMapFile {
+				check("oidc.user_map_file", unix.R_OK, path)
+			} else {
+				check("accounting.postgres.dsn", unix.R_OK, path)
+			}
+		}
+	} else {
+		check("containers.ca_files", unix.R_OK, c.Containers.CAFiles...)
+	}
+	if daemon == config.AgentDaemon && c.Agent.LoginOnly { // it runs no program
+		return unusable
+	}
+	if daemon == config.AgentDaemon {
+		check("hooks.prolog", unix.X_OK, strings.Split(c.Hooks.Prolog, "\n")...)
+		check("hooks.epilog", unix.X_OK, strings.Split(c.Hooks.Epilog, "\n")...)
+		check("hooks.task_prolog", unix.X_OK, c.Hooks.TaskProlog)
+		check("hooks.task_epilog", unix.X_OK, c.Hooks.TaskEpilog)
+	}
+	for _, command := range c.Commands {
+		check("command."+command.Name, unix.X_OK, command.Argv[0])
+	}
+	return unusable
+}
+
+// missingFiles describes the unusable files of the keys that a daemon takes from the shared settings.
+func missingFiles(c *config.Config, daemon config.Daemon) (missing []string) {
+	for _, file := range UnusableFiles(c, daemon) {
+		if c.Setting(file.Key).File == SourceName {
+			missing = append(missing, file.Path+" ("+file.Key+": "+file.Err.Error()+")")
+		}
+	}
+	return missing
+}

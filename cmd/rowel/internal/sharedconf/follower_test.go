@@ -1,0 +1,99 @@
+package sharedconf
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// testNode is an agent's files, and a cluster with the versions that were published.
+type testNode struct {
+	t        *testing.T
+	local    *config.Config
+	versions []string
+	isCutOff bool
+}
+
+func newTestNode(t *testing.T, text string) *testNode {
+	text += fmt.Sprintf("\nname = \"n1\"\ndata_dir = %q", t.TempDir())
+	return &testNode{t: t, local: must(config.Parse("own", []byte(text)))(t)}
+}
+
+func (n *testNode) sync(_ context.Context, q *wire.SyncSettingsRequest) (*wire.SyncSettingsResponse, error) {
+	id := fmt.Sprint(len(n.versions))
+	switch {
+	case n.isCutOff:
+		return nil, errors.New("unreachable")
+	case q.GetReport().GetSeen() == id:
+		return &wire.SyncSettingsResponse{}, nil
+	}
+	newest := &wire.SharedSettings{Id: id, Version: uint64(len(n.versions)), Text: n.versions[len(n.versions)-1]}
+	return &wire.SyncSettingsResponse{Settings: newest}, nil
+}
+
+// open begins a start, and repeats that for as long as the follower asks for a restart.
+func (n *testNode) open() *Follower {
+	for {
+		f := Open(n.local, config.AgentDaemon, func() (*config.Config, error) { return n.local, nil }, hclog.NewNullLogger())
+		if !f.CatchUp(n.t.Context(), n.sync) {
+			return f
+		}
+	}
+}
+
+// wantRun starts and stops the agent, and checks the log level with which it runs, and its failure.
+func (n *testNode) wantRun(level, failure string) *wire.SettingsReport {
+	n.t.Helper()
+	f := n.open()
+	f.Started()
+	reported := f.Report().GetFailure()
+	if f.Finish(nil) || f.Config.Log.Level != level || !strings.Contains(reported, failure) || (failure == "" && reported != "") {
+		n.t.Errorf("it runs with %s, and reports %v", f.Config.Log.Level, f.Report())
+	}
+	return f.Report()
+}
+
+func TestAgentKeepsItsLastGoodVersion(t *testing.T) {
+	n := newTestNode(t, "")
+	n.versions = []string{`log { level = "warn" }`}
+	n.wantRun("warn", "")
+
+	n.versions = append(n.versions, `log { level = "debug" }`)
+	n.open() // and crashes
+	n.wantRun("warn", "ended while it started")
+
+	n.versions = append(n.versions, `log { level = "error" }`)
+	if !n.open().Finish(errors.New("no such CPU")) {
+		t.Error("a failed start with a new version is final")
+	}
+	n.wantRun("warn", "no such CPU")
+	n.wantRun("error", "") // a restart tries it again
+
+	n.versions = append(n.versions, `key_of_a_later_release = 1`)
+	n.wantRun("error", "key_of_a_later_release")
+	n.versions = append(n.versions, `hooks { epilog = "/absent" }`)
+	n.wantRun("error", "/absent")
+	n.isCutOff = true
+	n.wantRun("error", "")
+}
+
+func TestAgentReplacesACorruptCopyAndReportsItsOwnKeys(t *testing.T) {
+	n := newTestNode(t, `log { level = "error" }`)
+	n.versions = []string{"log { level = \"warn\" }\nhooks { epilog = \"/absent\" }"}
+	n.wantRun("error", "")
+	if err := os.WriteFile(Path(n.local, config.AgentDaemon), []byte("{"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	r := n.wantRun("error", "")
+	if fmt.Sprint(r.GetRunning(), r.GetOverrides(), len(r.GetMissing())) != "1 [log.level] 1" {
+		t.Errorf("it reports %v", r)
+	}
+}
