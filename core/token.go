@@ -64,3 +64,11 @@ func (RedeemToken) command() {}
 
 // SetupTokenComment marks the join tokens of "rowel init".
 const SetupTokenComment = "rowel init"
+
+// ImageTokenComment marks the join tokens of "rowel join-token --image".
+const ImageTokenComment = "rowel join-token --image"
+
+// IsForImage reports whether a token is in the image of compute nodes. It enrols no other machine, and a rebuild keeps it.
+func (t *Token) IsForImage() bool {
+	return t.Role == TokenAgent && t.Reusable && t.Comment == ImageTokenComment
+}

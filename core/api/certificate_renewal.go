@@ -37,10 +37,11 @@ func (s certificateService) Renew(
 		return nil, err
 	}
 	if leader == nil {
+		s.server.noteReach(pki.Describe(chain[0]).Name, request.Msg.GetReach())
 		answer, err := s.server.renew(ctx, chain[0], request.Msg.GetReportOnly())
 		return connect.NewResponse(answer), err
 	}
-	q := &wire.RenewCertificateRequest{ReportOnly: request.Msg.GetReportOnly()}
+	q := &wire.RenewCertificateRequest{ReportOnly: request.Msg.GetReportOnly(), Reach: request.Msg.GetReach()}
 	for _, cert := range chain {
 		q.Forwarded = append(q.Forwarded, cert.Raw)
 	}

@@ -45,6 +45,8 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Warnings = append(status.Warnings, externalWarnings(view)...)
 	status.Warnings = append(status.Warnings, view.Backups().Warnings(time.Now())...)
 	status.Warnings = append(status.Warnings, s.server.settingsWarnings()...)
+	status.Warnings = append(status.Warnings, s.server.enrolmentWarnings()...)
+	status.Warnings = append(status.Warnings, s.server.reachWarnings()...)
 	if _, stale := s.server.staleness(); stale != nil {
 		status.Warnings = append(status.Warnings, "this controller's state is not up to date: its counts may be wrong, and it accepts no token or certificate")
 	}

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -21,6 +23,9 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 	}
 	names, err := core.ExpandHosts(token.Name)
 	if err != nil {
+		return err
+	}
+	if err := s.checkImageNodes(token, names...); err != nil {
 		return err
 	}
 	holder := pki.Holder{Cluster: s.config.Credentials.Holder().Cluster, Role: pki.Role(token.Role), Name: names[0]}
@@ -41,9 +46,29 @@ func (s *Server) prepareJoinToken(token *core.Token) error {
 	return nil
 }
 
+// checkImageNodes keeps the token of an image from the machines that are trusted with more than their own jobs.
+func (s *Server) checkImageNodes(token *core.Token, names ...string) error {
+	if !token.IsForImage() {
+		return nil
+	}
+	var members []*wire.MemberStatus
+	if s.config.Members != nil {
+		members = s.config.Members.Members()
+	}
+	rules := s.config.View().Rules()
+	for _, name := range names {
+		isController := slices.ContainsFunc(members, func(m *wire.MemberStatus) bool { return m.GetName() == name })
+		if isController || rules.TrustOf(name) != cluster.ComputeNode {
+			return core.Refuse(core.Denied, "image_token_scope", name)
+		}
+	}
+	return nil
+}
+
 // enrol checks everything before it uses the token, so that an unauthenticated client cannot write to the log.
-func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequest) (*wire.EnrolResponse, error) {
+func (s accessService) enrol(ctx context.Context, id identity, q *wire.EnrolRequest) (_ *wire.EnrolResponse, err error) {
 	token, _, err := s.server.tokenOf(q.GetSecret())
+	defer func() { s.server.noteEnrolment(q.GetName(), token != nil, err) }()
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +132,7 @@ func (s *Server) enrollee(token *core.Token, q *wire.EnrolRequest) (pki.Holder, 
 // tokens, so neither takes the name of a running member.
 func (s *Server) useJoinToken(ctx context.Context, token *core.Token, cert core.Certificate) error {
 	view := s.config.View()
-	if err := view.CheckEnrolment(token, cert); err != nil {
+	if err := cmp.Or(view.CheckEnrolment(token, cert), s.checkImageNodes(token, cert.Name)); err != nil {
 		return err
 	}
 	if token.Hosts == "" {

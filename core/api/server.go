@@ -180,6 +180,8 @@ type Server struct {
 
 	forwarders  forwarders
 	checkIns    checkIns
+	reach       reachReports
+	refused     refusedEnrolments
 	changes     changeClock
 	refusals    loglimit.Refusals
 	revocations streamWatch

@@ -154,6 +154,8 @@ func newMetrics(c *Controller) *metrics {
 	gauge("disk_free_inodes", "Free inodes under the data directory; absent if the file system has no such limit.", "", freeInodes)
 	gauge("certificate_expiry_timestamp_seconds", "When this controller's certificate expires, in Unix time; 0 without TLS.", "", certificateExpiry)
 	gauge("agent_certificate_expiry_timestamp_seconds", "When the first unrevoked agent certificate expires, in Unix time; 0 if there is none.", "", agentCertificateExpiry)
+	gauge("join_tokens_expiring", "Reusable join tokens that expire soon, or have expired and are not revoked.", "",
+		func(c *Controller) map[string]float64 { return one(float64(len(c.api.ExpiringJoinTokens()))) })
 	gauge("shared_settings_differences", "Daemons that differ from the shared settings, as the leader knows them.", "kind", settingsDifferences)
 	gauge("agent_certificates", "Agent certificates that are valid, expiring, expired or revoked.", "state", agentCertificatesByState)
 	gauge("nodes_avoided", "Nodes that jobs avoid, because they cannot find a user or their spool hangs. Leader only.", "",

@@ -175,7 +175,7 @@ func NewKey() (crypto.Signer, []byte, error) {
 	return key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-// RequestFor returns a certificate signing request in DER for a private key of NewKey.
+// RequestFor returns a certificate signing request in DER for a private key of NewKey. It is the same each time.
 func RequestFor(key []byte) ([]byte, error) {
 	block, _ := pem.Decode(key)
 	if block == nil {
@@ -185,7 +185,7 @@ func RequestFor(key []byte) ([]byte, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the private key: %w", err)
 	}
-	return x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
+	return x509.CreateCertificateRequest(nil, &x509.CertificateRequest{}, signer) // as in RFC 6979
 }
 
 // NewRequest makes a private key in PEM and a certificate signing request for it in DER.

@@ -342,6 +342,7 @@ type RenewCertificateRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ReportOnly    bool                   `protobuf:"varint,1,opt,name=report_only,json=reportOnly,proto3" json:"report_only,omitempty"` // never renew
 	Forwarded     [][]byte               `protobuf:"bytes,2,rep,name=forwarded,proto3" json:"forwarded,omitempty"`                      // from a follower only: the agent's certificate chain, DER
+	Reach         *ControllerReach       `protobuf:"bytes,3,opt,name=reach,proto3" json:"reach,omitempty"`                              // not set: the agent reaches every controller, or has not tried
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -390,6 +391,65 @@ func (x *RenewCertificateRequest) GetForwarded() [][]byte {
 	return nil
 }
 
+func (x *RenewCertificateRequest) GetReach() *ControllerReach {
+	if x != nil {
+		return x.Reach
+	}
+	return nil
+}
+
+type ControllerReach struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Unreachable   []string               `protobuf:"bytes,1,rep,name=unreachable,proto3" json:"unreachable,omitempty"` // API addresses that the cluster has named
+	Reached       []string               `protobuf:"bytes,2,rep,name=reached,proto3" json:"reached,omitempty"`         // the names of the controllers that answer at other addresses
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControllerReach) Reset() {
+	*x = ControllerReach{}
+	mi := &file_core_wire_certificate_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControllerReach) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControllerReach) ProtoMessage() {}
+
+func (x *ControllerReach) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_certificate_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControllerReach.ProtoReflect.Descriptor instead.
+func (*ControllerReach) Descriptor() ([]byte, []int) {
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ControllerReach) GetUnreachable() []string {
+	if x != nil {
+		return x.Unreachable
+	}
+	return nil
+}
+
+func (x *ControllerReach) GetReached() []string {
+	if x != nil {
+		return x.Reached
+	}
+	return nil
+}
+
 type RenewCertificateResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Certificate      []byte                 `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`                                    // PEM, for the same key; empty: not renewed
@@ -403,7 +463,7 @@ type RenewCertificateResponse struct {
 
 func (x *RenewCertificateResponse) Reset() {
 	*x = RenewCertificateResponse{}
-	mi := &file_core_wire_certificate_proto_msgTypes[5]
+	mi := &file_core_wire_certificate_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -415,7 +475,7 @@ func (x *RenewCertificateResponse) String() string {
 func (*RenewCertificateResponse) ProtoMessage() {}
 
 func (x *RenewCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_certificate_proto_msgTypes[5]
+	mi := &file_core_wire_certificate_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -428,7 +488,7 @@ func (x *RenewCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCertificateResponse.ProtoReflect.Descriptor instead.
 func (*RenewCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_certificate_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RenewCertificateResponse) GetCertificate() []byte {
@@ -479,7 +539,7 @@ type RevokeCertificatesRequest struct {
 
 func (x *RevokeCertificatesRequest) Reset() {
 	*x = RevokeCertificatesRequest{}
-	mi := &file_core_wire_certificate_proto_msgTypes[6]
+	mi := &file_core_wire_certificate_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -491,7 +551,7 @@ func (x *RevokeCertificatesRequest) String() string {
 func (*RevokeCertificatesRequest) ProtoMessage() {}
 
 func (x *RevokeCertificatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_certificate_proto_msgTypes[6]
+	mi := &file_core_wire_certificate_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -504,7 +564,7 @@ func (x *RevokeCertificatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificatesRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCertificatesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_certificate_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RevokeCertificatesRequest) GetCertificates() [][]byte {
@@ -552,7 +612,7 @@ type RevokeCertificatesResponse struct {
 
 func (x *RevokeCertificatesResponse) Reset() {
 	*x = RevokeCertificatesResponse{}
-	mi := &file_core_wire_certificate_proto_msgTypes[7]
+	mi := &file_core_wire_certificate_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +624,7 @@ func (x *RevokeCertificatesResponse) String() string {
 func (*RevokeCertificatesResponse) ProtoMessage() {}
 
 func (x *RevokeCertificatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_certificate_proto_msgTypes[7]
+	mi := &file_core_wire_certificate_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +637,7 @@ func (x *RevokeCertificatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificatesResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCertificatesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_certificate_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RevokeCertificatesResponse) GetRevocations() []*Revocation {
@@ -602,7 +662,7 @@ type ListRevokedRequest struct {
 
 func (x *ListRevokedRequest) Reset() {
 	*x = ListRevokedRequest{}
-	mi := &file_core_wire_certificate_proto_msgTypes[8]
+	mi := &file_core_wire_certificate_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -614,7 +674,7 @@ func (x *ListRevokedRequest) String() string {
 func (*ListRevokedRequest) ProtoMessage() {}
 
 func (x *ListRevokedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_certificate_proto_msgTypes[8]
+	mi := &file_core_wire_certificate_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -627,7 +687,7 @@ func (x *ListRevokedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRevokedRequest.ProtoReflect.Descriptor instead.
 func (*ListRevokedRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_certificate_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{9}
 }
 
 type ListRevokedResponse struct {
@@ -639,7 +699,7 @@ type ListRevokedResponse struct {
 
 func (x *ListRevokedResponse) Reset() {
 	*x = ListRevokedResponse{}
-	mi := &file_core_wire_certificate_proto_msgTypes[9]
+	mi := &file_core_wire_certificate_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -651,7 +711,7 @@ func (x *ListRevokedResponse) String() string {
 func (*ListRevokedResponse) ProtoMessage() {}
 
 func (x *ListRevokedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_certificate_proto_msgTypes[9]
+	mi := &file_core_wire_certificate_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -664,7 +724,7 @@ func (x *ListRevokedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRevokedResponse.ProtoReflect.Descriptor instead.
 func (*ListRevokedResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_certificate_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_certificate_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListRevokedResponse) GetRevocations() []*Revocation {
@@ -708,11 +768,15 @@ const file_core_wire_certificate_proto_rawDesc = "" +
 	"\n" +
 	"revoked_at\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\trevokedAt\x129\n" +
 	"\n" +
-	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"X\n" +
+	"expires_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\texpiresAt\"\x89\x01\n" +
 	"\x17RenewCertificateRequest\x12\x1f\n" +
 	"\vreport_only\x18\x01 \x01(\bR\n" +
 	"reportOnly\x12\x1c\n" +
-	"\tforwarded\x18\x02 \x03(\fR\tforwarded\"\xc9\x01\n" +
+	"\tforwarded\x18\x02 \x03(\fR\tforwarded\x12/\n" +
+	"\x05reach\x18\x03 \x01(\v2\x19.rowel.v1.ControllerReachR\x05reach\"M\n" +
+	"\x0fControllerReach\x12 \n" +
+	"\vunreachable\x18\x01 \x03(\tR\vunreachable\x12\x18\n" +
+	"\areached\x18\x02 \x03(\tR\areached\"\xc9\x01\n" +
 	"\x18RenewCertificateResponse\x12 \n" +
 	"\vcertificate\x18\x01 \x01(\fR\vcertificate\x12 \n" +
 	"\vauthorities\x18\x02 \x01(\fR\vauthorities\x12+\n" +
@@ -749,42 +813,44 @@ func file_core_wire_certificate_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_certificate_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 	file_core_wire_certificate_proto_goTypes  = []any{
 		(*Certificate)(nil),                // 0: rowel.v1.Certificate
 		(*CertificateStatus)(nil),          // 1: rowel.v1.CertificateStatus
 		(*CertificateSummary)(nil),         // 2: rowel.v1.CertificateSummary
 		(*Revocation)(nil),                 // 3: rowel.v1.Revocation
 		(*RenewCertificateRequest)(nil),    // 4: rowel.v1.RenewCertificateRequest
-		(*RenewCertificateResponse)(nil),   // 5: rowel.v1.RenewCertificateResponse
-		(*RevokeCertificatesRequest)(nil),  // 6: rowel.v1.RevokeCertificatesRequest
-		(*RevokeCertificatesResponse)(nil), // 7: rowel.v1.RevokeCertificatesResponse
-		(*ListRevokedRequest)(nil),         // 8: rowel.v1.ListRevokedRequest
-		(*ListRevokedResponse)(nil),        // 9: rowel.v1.ListRevokedResponse
-		(*timestamppb.Timestamp)(nil),      // 10: google.protobuf.Timestamp
+		(*ControllerReach)(nil),            // 5: rowel.v1.ControllerReach
+		(*RenewCertificateResponse)(nil),   // 6: rowel.v1.RenewCertificateResponse
+		(*RevokeCertificatesRequest)(nil),  // 7: rowel.v1.RevokeCertificatesRequest
+		(*RevokeCertificatesResponse)(nil), // 8: rowel.v1.RevokeCertificatesResponse
+		(*ListRevokedRequest)(nil),         // 9: rowel.v1.ListRevokedRequest
+		(*ListRevokedResponse)(nil),        // 10: rowel.v1.ListRevokedResponse
+		(*timestamppb.Timestamp)(nil),      // 11: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_certificate_proto_depIdxs = []int32{
-	10, // 0: rowel.v1.Certificate.issued_at:type_name -> google.protobuf.Timestamp
-	10, // 1: rowel.v1.Certificate.expires_at:type_name -> google.protobuf.Timestamp
+	11, // 0: rowel.v1.Certificate.issued_at:type_name -> google.protobuf.Timestamp
+	11, // 1: rowel.v1.Certificate.expires_at:type_name -> google.protobuf.Timestamp
 	0,  // 2: rowel.v1.CertificateStatus.certificate:type_name -> rowel.v1.Certificate
 	0,  // 3: rowel.v1.CertificateSummary.next_expiry:type_name -> rowel.v1.Certificate
-	10, // 4: rowel.v1.Revocation.revoked_at:type_name -> google.protobuf.Timestamp
-	10, // 5: rowel.v1.Revocation.expires_at:type_name -> google.protobuf.Timestamp
-	3,  // 6: rowel.v1.RevokeCertificatesResponse.revocations:type_name -> rowel.v1.Revocation
-	3,  // 7: rowel.v1.ListRevokedResponse.revocations:type_name -> rowel.v1.Revocation
-	4,  // 8: rowel.v1.CertificateService.Renew:input_type -> rowel.v1.RenewCertificateRequest
-	6,  // 9: rowel.v1.CertificateService.Revoke:input_type -> rowel.v1.RevokeCertificatesRequest
-	8,  // 10: rowel.v1.CertificateService.ListRevoked:input_type -> rowel.v1.ListRevokedRequest
-	5,  // 11: rowel.v1.CertificateService.Renew:output_type -> rowel.v1.RenewCertificateResponse
-	7,  // 12: rowel.v1.CertificateService.Revoke:output_type -> rowel.v1.RevokeCertificatesResponse
-	9,  // 13: rowel.v1.CertificateService.ListRevoked:output_type -> rowel.v1.ListRevokedResponse
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	11, // 4: rowel.v1.Revocation.revoked_at:type_name -> google.protobuf.Timestamp
+	11, // 5: rowel.v1.Revocation.expires_at:type_name -> google.protobuf.Timestamp
+	5,  // 6: rowel.v1.RenewCertificateRequest.reach:type_name -> rowel.v1.ControllerReach
+	3,  // 7: rowel.v1.RevokeCertificatesResponse.revocations:type_name -> rowel.v1.Revocation
+	3,  // 8: rowel.v1.ListRevokedResponse.revocations:type_name -> rowel.v1.Revocation
+	4,  // 9: rowel.v1.CertificateService.Renew:input_type -> rowel.v1.RenewCertificateRequest
+	7,  // 10: rowel.v1.CertificateService.Revoke:input_type -> rowel.v1.RevokeCertificatesRequest
+	9,  // 11: rowel.v1.CertificateService.ListRevoked:input_type -> rowel.v1.ListRevokedRequest
+	6,  // 12: rowel.v1.CertificateService.Renew:output_type -> rowel.v1.RenewCertificateResponse
+	8,  // 13: rowel.v1.CertificateService.Revoke:output_type -> rowel.v1.RevokeCertificatesResponse
+	10, // 14: rowel.v1.CertificateService.ListRevoked:output_type -> rowel.v1.ListRevokedResponse
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_certificate_proto_init() }
@@ -798,7 +864,7 @@ func file_core_wire_certificate_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_certificate_proto_rawDesc), len(file_core_wire_certificate_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

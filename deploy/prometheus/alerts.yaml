@@ -114,6 +114,13 @@ groups:
         annotations:
           summary: "{{ $value }} agent certificates have expired"
           description: "These agents cannot reconnect, so their jobs fail after the next failover. `rowel tls list` names them."
+      - alert: RowelJoinTokenExpiring
+        expr: max(rowel_join_tokens_expiring) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} reusable join tokens expire soon, or have expired"
+          description: "Diskless nodes cannot return from a reboot after that. `rowel status` names the tokens: see docs/deployment.md."
   - name: rowel-jobs
     rules:
       - alert: RowelHistoryBehind

@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -67,7 +69,9 @@ func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wir
 
 // EnrolAs is Enrol with a name, which a join token for a host list requires.
 func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
-	return callAccessEnrol(ctx, c, request)
+	parts := []string{request.GetSecret(), request.GetRole(), request.GetName(), request.GetDefaultName(), string(request.GetRequest())}
+	key := sha256.Sum256(fmt.Appendf(nil, "%q", parts)) // so that another process can repeat it, although the token is spent
+	return callAccessEnrol(context.WithValue(ctx, chosenKey{}, fmt.Sprintf("%x", key)), c, request)
 }
 
 // Setup returns what an enrolled machine needs to configure itself.

@@ -35,5 +35,10 @@ func (c *Client) Revocations(ctx context.Context) (list []core.Revocation, err e
 // is false.
 func (c *Client) RenewCertificate(ctx context.Context, reportOnly bool) (response *wire.RenewCertificateResponse, err error) {
 	request := &wire.RenewCertificateRequest{ReportOnly: reportOnly}
+	return c.CheckIn(ctx, request)
+}
+
+// CheckIn is RenewCertificate with all that an agent reports.
+func (c *Client) CheckIn(ctx context.Context, request *wire.RenewCertificateRequest) (*wire.RenewCertificateResponse, error) {
 	return callCertificateRenew(ctx, c, request)
 }

@@ -55,8 +55,14 @@ func attemptCall(ctx context.Context, c *Client, procedure string, do attemptFun
 	if p.keyed {
 		p.key = rand.Text()
 	}
+	if key, isChosen := ctx.Value(chosenKey{}).(string); isChosen {
+		p.key = key
+	}
 	return send(ctx, c, p, do)
 }
+
+// chosenKey has the idempotency key of a write in a context, in place of a random one.
+type chosenKey struct{}
 
 // unimplementedError is the answer of a controller that is too old for a call.
 type unimplementedError struct{ error }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -18,6 +19,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/pki"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 const (
@@ -36,15 +38,18 @@ type Keeper struct {
 	known  *discovery.List
 	log    hclog.Logger
 
-	key      *enrolmentKey // kept until an enrolment succeeds, so that a retry is recognized
-	logged   string        // the last problem
+	reach        atomic.Pointer[wire.ControllerReach]
+	reachChanged chan struct{}
+
+	key      []byte // kept until an enrolment succeeds, so that a retry is recognized
+	logged   string // the last problem
 	loggedAt time.Time
 }
 
 // Open reads the agent's credentials. If it has a join token and no valid certificate, it enrols first and retries
-// until that succeeds or ctx is done. Any other error is one of the configuration.
+// until that succeeds or ctx is done. Any other error but ErrRenamed is one of the configuration.
 func Open(ctx context.Context, c *config.Config, known *discovery.List, log hclog.Logger) (*Keeper, error) {
-	k := &Keeper{config: c, known: known, log: log, files: configuredFiles(c)}
+	k := &Keeper{config: c, known: known, log: log, files: configuredFiles(c), reachChanged: make(chan struct{}, 1)}
 	if c.TLS.JoinTokenFile == "" {
 		return k, pki.AwaitClock(ctx, log, k.open)
 	}
@@ -91,12 +96,13 @@ func (k *Keeper) open() (err error) {
 
 // Run reports and renews the certificate until ctx is done.
 func (k *Keeper) Run(ctx context.Context) {
+	go k.watchReach(ctx)
 	for failures := 0; len(k.controllers()) > 0 && ctx.Err() == nil; {
 		changed := k.Credentials.Changed() // a new certificate is reported at once
 		wait, err := k.checkIn(ctx)
 		if core.KindOf(err) == core.Denied && k.enrols {
 			k.log.Debug("certificate refused, enrolling again", "error", err)
-			if err = k.enrol(ctx); err == nil {
+			if err = k.enrol(ctx, []string{k.config.Name}); err == nil {
 				err = k.Credentials.Reread()
 			}
 			wait = time.Second
@@ -108,7 +114,7 @@ func (k *Keeper) Run(ctx context.Context) {
 			wait = k.retryDelay(failures)
 			failures++
 		}
-		sleep(ctx, wait, changed)
+		sleep(ctx, wait, changed, k.reachChanged)
 	}
 }
 
@@ -122,7 +128,7 @@ func (k *Keeper) checkIn(ctx context.Context) (time.Duration, error) {
 	}
 	defer cluster.Close()
 	manual := k.config.TLS.ManualRenewal
-	answer, err := cluster.RenewCertificate(ctx, manual)
+	answer, err := cluster.CheckIn(ctx, &wire.RenewCertificateRequest{ReportOnly: manual, Reach: k.reach.Load()})
 	if err != nil {
 		return 0, err
 	}
@@ -160,8 +166,11 @@ func (k *Keeper) store(authorities, cert []byte) error {
 }
 
 // controllers returns those that are reached over TLS, in random order.
-func (k *Keeper) controllers() []string {
-	return slices.DeleteFunc(k.known.Shuffled(), func(address string) bool {
+func (k *Keeper) controllers() []string { return overTLS(k.known.Shuffled()) }
+
+// overTLS removes the other addresses.
+func overTLS(addresses []string) []string {
+	return slices.DeleteFunc(addresses, func(address string) bool {
 		return strings.HasPrefix(address, "unix:") || strings.HasPrefix(address, "http://")
 	})
 }
@@ -206,13 +215,14 @@ func backoff(failures int, limit time.Duration) time.Duration {
 	return delay/2 + rand.N(delay/2)
 }
 
-// sleep waits for the duration, for ctx, or for wake, which may be nil.
-func sleep(ctx context.Context, duration time.Duration, wake <-chan struct{}) {
+// sleep waits for the duration, for ctx, or for either channel, which may be nil.
+func sleep(ctx context.Context, duration time.Duration, wake, wakeToo <-chan struct{}) {
 	timer := time.NewTimer(duration)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 	case <-wake:
+	case <-wakeToo:
 	case <-timer.C:
 	}
 }

@@ -2,22 +2,20 @@ package agentcert
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // maxEnrolmentDelay limits the wait between two attempts at start. The node is useless until one succeeds.
 const maxEnrolmentDelay = 10 * time.Second
-
-// enrolmentKey is a new private key in PEM with its certificate signing request.
-type enrolmentKey struct{ pem, request []byte }
 
 // enrolAtStart retries every refusal: the controllers may be booting too, or still see the previous agent.
 func (k *Keeper) enrolAtStart(ctx context.Context) error {
@@ -28,14 +26,14 @@ func (k *Keeper) enrolAtStart(ctx context.Context) error {
 		return core.Errorf(core.Invalid, "tls.join_token_file needs a host:port address in agent.controllers")
 	}
 	for failures := 0; ; failures++ {
-		err := k.enrol(ctx)
-		if err == nil || ctx.Err() != nil {
+		err := k.enrol(ctx, firstNames(k.config))
+		if err == nil || errors.Is(err, ErrRenamed) || ctx.Err() != nil {
 			return err
 		}
 		if k.fresh(err.Error(), time.Minute) {
 			k.log.Error("enrolment failed, retrying", "error", err)
 		}
-		sleep(ctx, backoff(failures, maxEnrolmentDelay), nil)
+		sleep(ctx, backoff(failures, maxEnrolmentDelay), nil, nil)
 	}
 }
 
@@ -66,34 +64,31 @@ func (k *Keeper) readToken() (string, *pki.Trust, error) {
 }
 
 // enrol exchanges the join token for a certificate of a new key, and stores both.
-func (k *Keeper) enrol(ctx context.Context) error {
+func (k *Keeper) enrol(ctx context.Context, names []string) error {
 	token, trust, err := k.readToken()
 	if err != nil {
 		return err
 	}
 	if k.key == nil {
-		key, request, err := pki.NewRequest()
-		if err != nil {
+		if _, k.key, err = pki.NewKey(); err != nil {
 			return err
 		}
-		k.key = &enrolmentKey{key, request}
 	}
-	cluster, err := k.dial(trust.Client(nil))
-	if err != nil {
-		return err
-	}
-	defer cluster.Close()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	enrolled, err := cluster.EnrolAs(ctx,
-		&wire.EnrolRequest{Secret: token, Request: k.key.request, Role: string(pki.Agent), Name: k.config.Name})
+	enrolled, err := enrol.Request{
+		Controllers: k.controllers(), RetryTimeout: retryTimeout, Trust: trust, Token: token, Key: k.key, Role: pki.Agent, Names: names,
+	}.Do(ctx)
 	if err != nil {
-		return fmt.Errorf("enrol as %s: %w", k.config.Name, err)
+		return fmt.Errorf("enrol as %s: %w", strings.Join(names, " or "), err)
 	}
-	if err := k.files.SaveEnrolment(enrolled.GetCertificate(), k.key.pem, enrolled.GetAuthorities()); err != nil {
+	if err := k.files.SaveEnrolment(enrolled.GetCertificate(), k.key, enrolled.GetAuthorities()); err != nil {
 		return fmt.Errorf("store the certificate: %w", err)
 	}
 	k.key = nil
 	k.log.Info("agent enrolled", "node", enrolled.GetName(), "file", k.files.Cert)
+	if enrolled.GetName() != k.config.Name {
+		return ErrRenamed
+	}
 	return nil
 }

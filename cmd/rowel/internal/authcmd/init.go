@@ -54,7 +54,8 @@ After the loss of all controllers, add --restore: it asks for the recovery key t
 }
 
 func advertiseFlag() cli.Flag {
-	return &cli.StringFlag{Name: "advertise", Usage: "`HOST` name or IP address at which others reach this controller (default: the host name)"}
+	return &cli.StringFlag{Name: "advertise", Usage: "`HOST` name or IP address at which others reach this controller " +
+		"(default: the host name, or on joining from another network the address there)"}
 }
 
 func machineOf(c *cli.Context) *setup.Machine {

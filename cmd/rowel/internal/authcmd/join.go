@@ -10,12 +10,12 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/pki"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 // joinOutput is the JSON output of join.
@@ -42,7 +42,7 @@ certificate for it. The key never leaves this machine. "rowel init" prints the c
 With --as, it then checks ports, the clock and UIDs, completes /etc/rowel/config.hcl, and starts the units. That
 requires root, systemd and the package. It can be repeated without a token. On a compute node it warns of
 network file systems that the agent's unit does not require, and of logind's RemoveIPC.
-Without --as, it only prints the lines for the configuration. An agent with tls.join_token_file enrols by itself.`,
+Without --as, it only prints the lines for the configuration. Diskless nodes enrol by themselves: see "rowel join-token --image".`,
 			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
 			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
 			command.ExitDone, "1 the token is invalid or does not cover the name, the name is in use, or the clock is wrong", command.ExitUsage,
@@ -63,6 +63,9 @@ Without --as, it only prints the lines for the configuration. An agent with tls.
 
 func runJoin(c *cli.Context) error {
 	cluster := setup.Cluster{Addresses: command.SplitList(c.Args().First()), RetryTimeout: c.Duration("patience")}
+	if _, err := client.New(cluster.Addresses); err != nil {
+		return command.UsageErrorf("join: %w", err)
+	}
 	switch roles := command.SplitList(c.String("as")); {
 	case c.IsSet("advertise") && !slices.Contains(roles, setup.Controller):
 		return command.UsageErrorf("join: --advertise requires --as controller")
@@ -90,7 +93,13 @@ func runJoin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	enrolled, err := cluster.Enrol(c.Context, &wire.EnrolRequest{Secret: token, Name: c.String("name"), DefaultName: host}, key)
+	request := enrol.Request{
+		Controllers: cluster.Addresses, RetryTimeout: cluster.RetryTimeout, Token: token, Key: key, Names: enrol.Names(host), PrefersToken: true,
+	}
+	if name := c.String("name"); name != "" {
+		request.Names, request.PrefersToken = []string{name}, false
+	}
+	enrolled, err := request.Do(c.Context)
 	if err != nil {
 		return err
 	}
@@ -117,9 +126,6 @@ func joinAs(c *cli.Context, cluster setup.Cluster, roles []string) error {
 	unknown := func(role string) bool { return role != setup.Controller && role != setup.Node && role != setup.Login }
 	if len(roles) == 0 || slices.ContainsFunc(roles, unknown) {
 		return command.UsageErrorf("join: invalid --as %.80q: give controller, node or login, or several with commas", c.String("as"))
-	}
-	if _, err := client.New(cluster.Addresses); err != nil {
-		return command.UsageErrorf("join: %w", err)
 	}
 	m := machineOf(c)
 	m.Roles = roles

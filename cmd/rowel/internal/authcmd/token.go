@@ -19,7 +19,7 @@ import (
 // tokenCreateOutput is the JSON output of token create and join-token.
 type tokenCreateOutput struct {
 	Token  tokenOutput `json:"token"`  // the new token
-	Secret string      `json:"secret"` // the token's secret, which is shown only once
+	Secret string      `json:"secret"` // the token's secret, which is shown only once; empty with --image
 }
 
 // tokensOutput is the JSON output of token list.
@@ -101,12 +101,14 @@ func JoinToken() *cli.Command {
 		Description: command.Manual(`Creates a join token and prints it once. Machines pass it to "rowel join", or agents read it from
 tls.join_token_file. NAMES is one controller or a host list of agents. Each name can enrol once, or with
 --reusable at every boot. "rowel token list" and "rowel token revoke" manage join tokens too.
-Requires the admin role, and tls.ca_key on the controllers.`,
+--image writes a reusable token for compute nodes into their image, with config.hcl and an enabled agent, and does
+not print it. Repeat it to renew the token. Requires the admin role, and tls.ca_key on the controllers.`,
 			`rowel join-token agent n129
-			rowel join-token agent 'n[001-500]' --reusable
+			rowel join-token agent 'n[001-500]' --image /srv/images/compute
 			rowel join-token controller ctl-4 --for 24h`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
+			&cli.StringFlag{Name: "image", Usage: "`DIR` root directory of diskless nodes to write the files to (default: print the token)"},
 			&cli.BoolFlag{Name: "reusable", Usage: "let each agent enrol repeatedly, for diskless nodes (default: once)"},
 			&cli.DurationFlag{
 				Name:  "for",
@@ -121,17 +123,27 @@ Requires the admin role, and tls.ca_key on the controllers.`,
 			if role == core.TokenUser {
 				return command.UsageErrorf(`join-token: users need an API token: run "rowel token create %s"`, c.Args().Get(1))
 			}
-			return createToken(c, api.NewToken{
+			wanted := api.NewToken{
 				Role: role, Name: c.Args().Get(1), Life: c.Duration("for"), Reusable: c.Bool("reusable"), Comment: c.String("comment"),
-			})
+			}
+			if c.IsSet("image") {
+				return writeImage(c, wanted)
+			}
+			return createToken(c, wanted)
 		},
 	}
 }
 
+func checkLife(c *cli.Context) error {
+	if life := c.Duration("for"); c.IsSet("for") && life < time.Second {
+		return command.UsageErrorf("%s: invalid --for %s: give at least 1s", command.Name(c), life)
+	}
+	return nil
+}
+
 func createToken(c *cli.Context, wanted api.NewToken) error {
-	if c.IsSet("for") && wanted.Life < time.Second {
-		return command.UsageErrorf("%s: invalid --for %s: give at least 1s",
-			command.Name(c), wanted.Life)
+	if err := checkLife(c); err != nil {
+		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {
 		token, secret, err := client.CreateToken(c.Context, wanted)

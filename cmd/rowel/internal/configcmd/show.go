@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
@@ -63,6 +64,7 @@ func show(c *cli.Context) error {
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadConfig, Err: err}
 	}
+	agentcert.UseEnrolledName(local)
 	present := sharedconf.DaemonsOf(local)
 	var out showOutput
 	var texts []string

@@ -128,6 +128,9 @@ func openAgent(ctx context.Context, settings *following, version string, logger 
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
+		if errors.Is(err, agentcert.ErrRenamed) {
+			return nil, errRestart
+		}
 		if err != nil {
 			return nil, badConfig(err)
 		}

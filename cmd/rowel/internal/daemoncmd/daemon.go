@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
@@ -29,6 +30,7 @@ func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Confi
 			return nil, badConfig(err)
 		}
 	}
+	agentcert.UseEnrolledName(loaded)
 	if err := check(loaded); err != nil {
 		return nil, badConfig(err)
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// errRestart ends a daemon that must start again to apply the shared settings, or to return from them.
-var errRestart = errors.New("restarting for the shared settings")
+// errRestart ends a daemon that must start again to apply the shared settings, to return from them, or with its enrolled name.
+var errRestart = errors.New("restarting with other settings")
 
 // following is a daemon's configuration, with the follower of the shared settings if its file asks for one.
 type following struct {

@@ -37,7 +37,7 @@ func (r restarter) restart() error {
 	if path, err := os.Executable(); err == nil && isSameFile(path, ownProgram) {
 		program = path // so that the process keeps its name
 	}
-	return fmt.Errorf("restart for the shared settings: %w", unix.Exec(program, os.Args, os.Environ()))
+	return fmt.Errorf("restart with other settings: %w", unix.Exec(program, os.Args, os.Environ()))
 }
 
 func isSameFile(a, b string) bool {

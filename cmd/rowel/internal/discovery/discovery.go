@@ -22,12 +22,15 @@ type List struct {
 	config *config.Config
 	log    hclog.Logger
 	all    atomic.Pointer[[]string]
+
+	members atomic.Pointer[[]string] // as the cluster has last named them
 }
 
 // Open returns the list as it was stored, unless agent.controllers has changed since: it may name another cluster.
 func Open(c *config.Config, log hclog.Logger) *List {
 	l := &List{config: c, log: log}
 	l.all.Store(&c.Agent.Controllers)
+	l.members.Store(new([]string))
 	if !c.Agent.Discover {
 		return l
 	}
@@ -51,8 +54,15 @@ func (l *List) Shuffled() []string {
 	return order
 }
 
+// Members returns the addresses that the cluster has named since the start, if the agent uses them. The caller must not
+// change them.
+func (l *List) Members() []string { return *l.members.Load() }
+
 // Learn stores the present members. An older controller names none.
 func (l *List) Learn(members []string) {
+	if l.config.Agent.Discover && len(members) > 0 {
+		l.members.Store(new(slices.Sorted(slices.Values(members))))
+	}
 	configured := l.config.Agent.Controllers
 	others := slices.DeleteFunc(slices.Clone(members), func(address string) bool { return slices.Contains(configured, address) })
 	all := slices.Concat(configured, others)

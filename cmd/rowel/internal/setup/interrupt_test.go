@@ -78,6 +78,16 @@ func TestJoinOfANodeCanBeRepeatedAfterAnyStep(t *testing.T) {
 	})
 }
 
+// Its token is for one use, and must still admit the repetition.
+func TestJoinOfAControllerCanBeRepeatedAfterAnyStep(t *testing.T) {
+	failEachStep(t, func(t *testing.T) (func() error, *testHost, []*testHost) {
+		first, second := newTestHost(t, "ctl"), newTestHost(t, "ctl-2")
+		invitations, err := first.found(t, map[string][]string{Controller: {second.name}})
+		must(t, err)
+		return func() error { return second.join(t, invitations[0], Controller) }, second, []*testHost{first}
+	})
+}
+
 func (h *testHost) join(t *testing.T, invitation Invitation, roles ...string) error {
 	cluster := Cluster{Addresses: []string{invitation.Address}, RetryTimeout: 5 * time.Second}
 	_, err := h.machine(roles...).Join(t.Context(), cluster, func() (string, error) { return invitation.Token, nil })

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
@@ -36,23 +37,6 @@ type Cluster struct {
 
 func (c Cluster) dial(secure *tls.Config) (*client.Client, error) {
 	return client.New(c.Addresses, client.WithTLS(secure), client.WithRetryTimeout(c.RetryTimeout))
-}
-
-// Enrol exchanges the request's token for the certificate of a key in PEM.
-func (c Cluster) Enrol(ctx context.Context, q *wire.EnrolRequest, key []byte) (*wire.EnrolResponse, error) {
-	pin, err := client.TokenPin(q.GetSecret())
-	if err != nil {
-		return nil, err
-	}
-	if q.Request, err = pki.RequestFor(key); err != nil {
-		return nil, err
-	}
-	to, err := c.dial((&pki.Trust{Pin: pin}).Client(nil))
-	if err != nil {
-		return nil, command.UsageErrorf("join: %w", err)
-	}
-	defer to.Close()
-	return to.EnrolAs(ctx, q)
 }
 
 // Controllers counts those of a cluster.
@@ -105,6 +89,8 @@ func (m *Machine) draftMember(ctx context.Context, setup *wire.GetSetupResponse)
 	shared := setup.GetSharedSettings()
 	m.shares = m.config.SharedSettings || (shared != nil && !m.declinesSharing())
 	if m.has(Controller) {
+		host, _ := os.Hostname() // without one, no address is its own
+		m.chooseAdvertise(ctx, host)
 		if err := m.joinControllers(setup); err != nil {
 			return err
 		}
@@ -183,45 +169,41 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 		return core.Errorf(core.Conflict, "the token is not from the CA in %s, so this machine belongs to another cluster: "+
 			"check which one you mean to keep, and run \"rowel reset\" on the machines of the other", m.Files.CA)
 	}
-	q := &wire.EnrolRequest{Secret: secret, Role: string(pki.Agent)}
+	q := enrol.Request{Controllers: m.cluster.Addresses, RetryTimeout: m.cluster.RetryTimeout, Token: secret, Role: pki.Agent, Names: m.names}
 	if m.has(Controller) || m.hasData {
-		q.Role = string(pki.Controller)
+		q.Role = pki.Controller
 	}
 	mayBeEnrolled := exists(m.nextKeyFile()) // by an interrupted run
-	key, err := m.nextKey()
-	if err != nil {
+	if q.Key, err = m.nextKey(); err != nil {
 		return err
 	}
-	err = m.enrolKey(ctx, q, key)
+	err = m.enrolKey(ctx, q)
 	if isRefused := core.KindOf(err) == core.Denied; isRefused && !mayBeEnrolled {
 		_ = m.Disk.Remove(m.nextKeyFile()) // otherwise the next run uses it
 	}
 	return err
 }
 
-// enrolKey tries each name that the machine may have, and saves the certificate.
-func (m *Machine) enrolKey(ctx context.Context, q *wire.EnrolRequest, key []byte) (err error) {
-	for _, q.Name = range m.names {
-		enrolled, refusal := m.cluster.Enrol(ctx, q, key)
-		switch code := core.MessageOf(refusal).Code(); {
-		case refusal == nil:
-			if err := m.write(m.Files.CA, enrolled.GetAuthorities(), 0o644); err != nil {
-				return err
-			}
-			return m.writeKeyPair(m.Files.Cert, m.Files.Key, enrolled.GetCertificate(), key)
-		case code == "": // not a controller's answer
-			return withClock(refusal)
-		case code != "join_token_scope":
-			return fmt.Errorf("%w\n\"rowel init\" on a controller prints new tokens", refusal)
-		}
-		err = fmt.Errorf("%w\nuse the command that \"rowel init\" printed for this machine, or give --name", refusal)
+// enrolKey saves the certificate, or adds the remedy to a refusal.
+func (m *Machine) enrolKey(ctx context.Context, q enrol.Request) error {
+	enrolled, err := q.Do(ctx)
+	switch {
+	case enrol.IsOutOfScope(err):
+		return fmt.Errorf("%w\nuse the command that \"rowel init\" printed for this machine, or give --name", err)
+	case core.MessageOf(err).Code() != "":
+		return fmt.Errorf("%w\n\"rowel init\" on a controller prints new tokens", err)
+	case err != nil: // not a controller's answer
+		return withClock(err)
 	}
-	return err
+	if err := m.write(m.Files.CA, enrolled.GetAuthorities(), 0o644); err != nil {
+		return err
+	}
+	return m.writeKeyPair(m.Files.Cert, m.Files.Key, enrolled.GetCertificate(), q.Key)
 }
 
 func (m *Machine) nextKeyFile() string { return m.Files.Key + ".next" }
 
-// nextKey returns the key to enrol with. It is saved first, because a token for several nodes accepts a repetition
+// nextKey returns the key to enrol with. It is saved first, because a spent token accepts a repetition
 // only with the same key.
 func (m *Machine) nextKey() ([]byte, error) {
 	if key, err := os.ReadFile(m.nextKeyFile()); err == nil {

@@ -11,10 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -92,9 +93,10 @@ func (m *Machine) open() (err error) {
 		return &command.ExitError{Code: core.ExitBadConfig, Err: err}
 	}
 	c := m.config
+	agentcert.UseEnrolledName(c)
 	m.Files = pki.Files{CA: cmp.Or(c.TLS.CA, m.etc(tlsName, "ca.pem")), Cert: cmp.Or(c.TLS.Cert, m.etc(tlsName, "own.pem")), Key: cmp.Or(c.TLS.Key, m.etc(tlsName, "own.key"))}
 	m.hasData = exists(filepath.Join(c.DataDir, "raft"))
-	switch short, _, _ := strings.Cut(c.Name, "."); {
+	switch short := enrol.ShortName(c.Name); {
 	case m.hasData && cmp.Or(m.Name, c.Name) != c.Name:
 		return core.Errorf(core.Conflict, "this machine has the data of controller %s in %s: omit --name", c.Name, c.DataDir)
 	case m.hasData || m.Name != "" || short == c.Name:

@@ -98,6 +98,7 @@ func (m *Machine) shareSettings(p Plan, s settings) (settings, error) {
 	if p.Rebuild != nil {
 		shared.forgetMachine()
 		shared.removeBlocks("agent", "tls")
+		shared.Body().RemoveAttribute(followKey) // it requires the tls block, and each machine gets it when it joins
 	}
 	if p.OpenMetrics {
 		address := ":" + portOf(m.config.Metrics.Listen)

@@ -95,7 +95,7 @@ func TestBadChangeLeavesTheLastGoodVersionRunning(t *testing.T) {
 
 // restarts returns the times at which a controller has stopped for the shared settings, and has started.
 func (h *testHost) restarts() (times []string) {
-	event := regexp.MustCompile(`(?m)^(\S+) .*(restarting for the shared settings|controller started)`)
+	event := regexp.MustCompile(`(?m)^(\S+) .*(restarting with other settings|controller started)`)
 	for _, found := range event.FindAllStringSubmatch(h.Log(h.t.Context(), controllerUnit), -1) {
 		times = append(times, found[1]+" "+h.name)
 	}

@@ -54,10 +54,13 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 	return unusable
 }
 
+// slurmsMailProgram is in every import without MailProg, also at sites that send no mail. A failed mail has its own warning.
+const slurmsMailProgram = "/bin/mail"
+
 // missingFiles describes the unusable files of the keys that a daemon takes from the shared settings.
 func missingFiles(c *config.Config, daemon config.Daemon) (missing []string) {
 	for _, file := range UnusableFiles(c, daemon) {
-		if c.Setting(file.Key).File == SourceName {
+		if c.Setting(file.Key).File == SourceName && file.Path != slurmsMailProgram {
 			missing = append(missing, file.Path+" ("+file.Key+": "+file.Err.Error()+")")
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -36,7 +37,8 @@ func (s *Store) CreateToken(t core.Token) error {
 	}
 	n := 0
 	for _, known := range db.Tokens.List(s.Txn, nil) {
-		if known.ExpiresAt.After(s.At) {
+		isMissed := known.Reusable && s.Has(feature.ImageTokens) // the status warns of it
+		if known.ExpiresAt.After(s.At) || isMissed {
 			n++
 			continue
 		}

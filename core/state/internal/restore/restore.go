@@ -88,7 +88,11 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	}
 	dropped := uint64(0)
 	for token := range db.Tokens.All(saved.Read(), nil) {
-		if e.Credentials.Token(token.ID) == nil && token.ExpiresAt.After(e.At) {
+		switch {
+		case e.Credentials.Token(token.ID) != nil || !token.ExpiresAt.After(e.At):
+		case token.IsForImage() && c.Foreign && e.Restores == 0 && e.Has(feature.ImageTokens):
+			db.Tokens.Put(next.Txn, token) // like the certificates, or no diskless node would return from a power cut
+		default:
 			dropped++
 		}
 	}

@@ -1,0 +1,46 @@
+package agentcert
+
+import (
+	"errors"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/pki"
+)
+
+// ErrRenamed says that an agent has enrolled under another name than it has started with, and must start again.
+var ErrRenamed = errors.New("enrolled under another name")
+
+// choosesName reports whether an agent gets its name from its host name and its join token.
+func choosesName(c *config.Config) bool {
+	return c.TLS.JoinTokenFile != "" && c.TLS.Cert == "" && !c.Sets("name")
+}
+
+// UseEnrolledName gives a configuration the name under which its agent has enrolled, for as long as the host name
+// differs from that only by a domain.
+func UseEnrolledName(c *config.Config) {
+	if !choosesName(c) {
+		return
+	}
+	text, _ := inputfile.ReadSmall(pki.EnrolledFiles("", c.AgentTLSState()).Cert) // it may not have enrolled yet
+	certs, _ := pki.ReadCertificates(text)
+	if len(certs) == 0 {
+		return
+	}
+	if name := pki.Describe(certs[0]).Name; enrol.ShortName(name) == enrol.ShortName(c.Name) {
+		c.Name = name
+	}
+}
+
+// firstNames returns those to try at the start. It reads the host name again, which DHCP may set late.
+func firstNames(c *config.Config) []string {
+	host := config.Default().Name
+	switch {
+	case !choosesName(c):
+		return []string{c.Name}
+	case c.Name != host && enrol.ShortName(c.Name) == enrol.ShortName(host):
+		return append([]string{c.Name}, enrol.Names(host)...)
+	}
+	return enrol.Names(host)
+}
