@@ -39,6 +39,9 @@ type ClusterSpec struct {
 
 	Topologies []Topology `json:"topologies,omitempty" hcl:"topology"` // feature level 8
 
+	// OnlyDeclaredNodes keeps the nodes out of service that no node block declares as static or cloud. Feature level 9.
+	OnlyDeclaredNodes bool `json:"only_declared_nodes,omitempty"`
+
 	// UserAliases has the user for each other spelling that has been resolved. The cluster maintains it, for outages of its
 	// name service and for users who keep an earlier spelling. Feature level 9.
 	UserAliases map[string]string `json:"user_aliases,omitempty"`
@@ -244,7 +247,8 @@ type NodeSpec struct {
 	Features []string `json:"features,omitempty"`      // in addition to those from the agent's labels
 	Weight   uint32   `json:"weight,omitempty"`        // lower is used first; 0: 1
 
-	Cloud CloudNode `json:"cloud,omitzero"` // feature level 5
+	Cloud  CloudNode  `json:"cloud,omitzero"`  // feature level 5
+	Static StaticNode `json:"static,omitzero"` // feature level 9
 }
 
 // LostHardware says when a node that registers with fewer resources than before is drained. It requires feature level 6.

@@ -76,6 +76,7 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 	c.checkSlurm(s.Slurm)
 	c.checkOptions()
 	c.checkTopologies()
+	c.checkDeclaredNodes()
 	c.checkJobRules("jobs", &s.Jobs)
 	if s.FallbackQOS != "" {
 		c.known("fallback_qos", "qos", c.qos, s.FallbackQOS)
@@ -269,6 +270,7 @@ func (c *specChecker) checkNodes(n *NodeSpec) {
 	at := "node." + n.Nodes
 	c.hosts(at, n.Nodes)
 	c.checkCloudNode(at+".cloud", n.Cloud)
+	c.checkStaticNode(at+".static", n)
 	for _, feature := range n.Features {
 		if !isFeatureAt(feature, c.level) {
 			c.add(at+".features", "spec_feature_invalid", feature)

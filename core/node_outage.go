@@ -19,7 +19,7 @@ type Outage struct {
 
 // Outage returns the node's current outage, if it has one. A node that is powered down has none.
 func (n *Node) Outage() (Outage, bool) {
-	if !n.Down && !n.Drain && len(n.Objections) == 0 {
+	if (!n.Down || n.Awaited()) && !n.Drain && len(n.Objections) == 0 {
 		return Outage{}, false
 	}
 	return Outage{

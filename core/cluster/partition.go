@@ -50,6 +50,7 @@ type nodeSettings struct {
 	features []string
 	weight   uint32
 	cloud    bool
+	declared bool // as a cloud or a static node
 }
 
 func standings(list []core.NodeSpec) map[string]*nodeSettings {
@@ -64,6 +65,7 @@ func standings(list []core.NodeSpec) map[string]*nodeSettings {
 			}
 			s.features = append(s.features, list[i].Features...)
 			s.cloud = s.cloud || list[i].Cloud != (core.CloudNode{})
+			s.declared = s.declared || list[i].Size() != (core.CloudNode{})
 			if list[i].Weight > 0 {
 				s.weight = list[i].Weight
 			}
@@ -74,6 +76,12 @@ func standings(list []core.NodeSpec) map[string]*nodeSettings {
 
 // IsCloud reports whether the specification declares a node as a cloud node.
 func (r *Rules) IsCloud(name string) bool { return r.nodes[name] != nil && r.nodes[name].cloud }
+
+// IsDeclared reports whether the specification declares a node, as a cloud or a static one.
+func (r *Rules) IsDeclared(name string) bool { return r.nodes[name] != nil && r.nodes[name].declared }
+
+// Excludes reports whether the specification allows only other nodes.
+func (r *Rules) Excludes(name string) bool { return r.Spec().OnlyDeclaredNodes && !r.IsDeclared(name) }
 
 // Has reports whether a node belongs to a partition.
 func (r *Rules) Has(p *Partition, node *core.Node) bool {

@@ -47,6 +47,9 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	if err := s.term.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
 		return err
 	}
+	if err := s.term.view().CheckDeclared(s.node); err != nil { // likewise
+		return err
+	}
 	if err := s.term.checkTakeover(hello.GetNode()); err != nil {
 		return err
 	}

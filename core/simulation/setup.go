@@ -69,6 +69,10 @@ func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
 		for i := range spec.Partitions {
 			spec.Partitions[i].Plugins = nil
 		}
+		spec.Nodes, spec.OnlyDeclaredNodes = slices.Clone(given.Nodes), false // Config has the nodes of a replay
+		for i := range spec.Nodes {
+			spec.Nodes[i].Static = core.StaticNode{}
+		}
 	} else {
 		spec.Partitions = s.openPartitions()
 	}

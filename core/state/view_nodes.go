@@ -53,6 +53,11 @@ func (v *View) Evicted(node string) bool { return v.eviction(node) != nil }
 // CheckEviction returns a Conflict error for the agent process that was connected when its node was removed.
 func (v *View) CheckEviction(c core.RegisterNode) error { return v.eviction(c.Name).Check(c) }
 
+// CheckDeclared returns the refusal of a new node that the specification excludes.
+func (v *View) CheckDeclared(name string) error {
+	return nodes.CheckDeclared(v.Rules().Excludes(name), v.Node(name), name)
+}
+
 // NodeRemovals returns a value that changes whenever nodes are removed.
 func (v *View) NodeRemovals() *Edition { return v.state.Removals }
 

@@ -38,7 +38,9 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 	}
 	if request.Timer && r.reads(abi.InputNodes) {
 		for node := range view.Nodes() {
-			request.Nodes = append(request.Nodes, *r.nodeInfo(view, node, now))
+			if !node.Awaited() {
+				request.Nodes = append(request.Nodes, *r.nodeInfo(view, node, now))
+			}
 		}
 	}
 	if request.Timer && r.reads(abi.InputMeasured) {

@@ -65,11 +65,11 @@ func inventory(ctx context.Context, client *api.Client, spec *core.ClusterSpec) 
 func withCloudNodes(nodes []*core.Node, spec *core.ClusterSpec) []*core.Node {
 	nodes = slices.DeleteFunc(nodes, func(n *core.Node) bool { return n.RegisteredAt.IsZero() })
 	for _, block := range spec.Nodes {
-		if block.Cloud == (core.CloudNode{}) {
+		if block.Size() == (core.CloudNode{}) {
 			continue
 		}
 		names, _ := core.ExpandHosts(block.Nodes) // the specification is valid
-		gres, _ := core.ParseGres(block.Cloud.Gres)
+		gres, _ := core.ParseGres(block.Size().Gres)
 		for _, name := range names {
 			nodes = append(nodes, &core.Node{Name: name, Capacity: core.Resources{Gres: gres}})
 		}

@@ -32,6 +32,7 @@ func (b body) command(c command) {
 
 func (im *importer) convertAutomations() {
 	im.convertCloudNodes()
+	im.declareStaticNodes()
 	im.convertPower()
 	im.convertBudgets()
 	im.convertJobCompletion()

@@ -101,12 +101,12 @@ func (im *importer) addLiveNodes() {
 
 // updateLiveNodes takes the features and weights that scontrol has changed, and reports other differences.
 func (im *importer) updateLiveNodes() {
-	changed := false
 	for i, live := range im.Live.Nodes {
 		n := im.nodeNamed[live.Name()]
 		if n == nil {
 			continue
 		}
+		n.first = firstState{} // the move brings the present one
 		take := func(key string) *setting {
 			s := im.liveSetting("node", i, key, live.Get(key))
 			im.handled[s] = true
@@ -115,7 +115,7 @@ func (im *importer) updateLiveNodes() {
 		features, weight := im.features(take("AvailableFeatures")), im.number(take("Weight"))
 		if !slices.Equal(slices.Sorted(slices.Values(features)), slices.Sorted(slices.Values(n.features))) ||
 			max(weight, 1) != max(n.weight, 1) {
-			n.features, n.weight, changed = features, weight, true
+			n.features, n.weight = features, weight
 		}
 		const remedy = "node %s has this in the running Slurm, but its agent's file follows slurm.conf: correct one of them"
 		if s := take("RealMemory"); n.memory > 0 && im.memory(s) != n.memory {
@@ -126,21 +126,6 @@ func (im *importer) updateLiveNodes() {
 		if gres, err := core.ParseGres(s.Value); err == nil && gres.Count(core.GresGPU) != n.gres.Count(core.GresGPU) {
 			im.note(Restriction, s, remedy, n.name)
 		}
-	}
-	if !changed {
-		return
-	}
-	groups, blocks := map[string][]string{}, map[string]core.NodeSpec{}
-	for _, n := range im.nodes {
-		if key := strings.Join(n.features, ",") + " " + strconv.Itoa(int(n.weight)); n.cloudLine == nil && (len(n.features) > 0 || n.weight > 1) {
-			groups[key], blocks[key] = append(groups[key], n.name), core.NodeSpec{Features: n.features, Weight: n.weight}
-		}
-	}
-	im.spec.Nodes = nil
-	for _, key := range slices.Sorted(maps.Keys(groups)) {
-		block := blocks[key]
-		block.Nodes = core.FoldHosts(groups[key])
-		im.spec.Nodes = append(im.spec.Nodes, block)
 	}
 }
 

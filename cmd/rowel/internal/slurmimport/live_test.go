@@ -40,7 +40,7 @@ PartitionName=gone Nodes=n0 Default=YES
 	spec := strings.Join(strings.Fields(string(config.FormatSpec(result.Spec))), " ")
 	for text, want := range map[string]bool{
 		`partition "main" { default = true max_time = "10h"`: true, `partition "down" { nodes = "n[0-3]" state = "down"`: true,
-		`node "n[0-3]" { features = ["new"]`: true, "cpus_per_gpu = 2": true, "age = 77": true, "gone": false, "max_nodes": false, "old": false,
+		`node "n[0-1]" { features = ["new"]`: true, "cpus_per_gpu = 2": true, "age = 77": true, "gone": false, "max_nodes": false, "old": false,
 	} {
 		if strings.Contains(spec, text) != want {
 			t.Errorf("%q: want %v in %s", text, want, spec)

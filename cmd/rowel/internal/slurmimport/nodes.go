@@ -18,6 +18,7 @@ type node struct {
 	hardware
 	features   []string
 	weight     uint32
+	first      firstState
 	cloudLine  *setting // its NodeName, if it has State=CLOUD
 	gresAt     *setting // Gres in slurm.conf
 	devices    []device // from gres.conf
@@ -56,28 +57,22 @@ func (im *importer) convertNodes() {
 			im.take(line, "state")
 			shared.cloudLine = first
 		}
+		shared.first = im.takeFirstState(line, "")
 		if s := im.take(line, "topology"); s != nil {
 			im.topologyKeys.nodes = append(im.topologyKeys.nodes, topologyKey{names: slices.Clone(names), at: s})
 		}
 		im.rest(line, nodeRules(), Unsupported)
 
-		names = slices.DeleteFunc(names, func(name string) bool {
+		for _, name := range names {
 			if im.nodeNamed[name] != nil {
 				im.note(Changed, first, "nodes that an earlier line defines keep the settings of that line")
-				return true
+				continue
 			}
 			n := shared
 			n.name, im.nodeNamed[name], im.nodes = name, &n, append(im.nodes, &n)
-			return false
-		})
-		if len(names) > 0 && shared.cloudLine == nil && (len(shared.features) > 0 || shared.weight > 1) {
-			im.spec.Nodes = append(im.spec.Nodes,
-				core.NodeSpec{Nodes: core.FoldHosts(names), Features: shared.features, Weight: shared.weight})
 		}
 	}
-	for _, record := range im.records["downnodes"] {
-		im.noteAll(Restriction, record, nodeStateReason)
-	}
+	im.convertDownNodes()
 	for _, record := range im.records["frontendname"] {
 		im.noteAll(Restriction, record, "Rowel has no front-end nodes, and does not apply their access rules")
 	}

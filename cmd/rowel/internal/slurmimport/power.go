@@ -306,14 +306,10 @@ func (im *importer) convertCloudNodes() {
 		if n.cloudLine == nil {
 			continue
 		}
-		cloud := core.CloudNode{CPUs: n.cpus, MemoryMiB: max(n.memory-n.reservedMemory, 1), Gres: string(n.gres)}
-		if n.threads > 1 && n.threads <= core.MaxThreadsPerCore && n.cpus%n.threads == 0 {
-			cloud.Threads = n.threads
-		}
 		if n.memory == 0 {
 			im.note(Changed, n.cloudLine, "has no RealMemory, so each node offers 1 MiB until it first registers: set cloud.memory_mib")
 		}
 		im.spec.Nodes = append(im.spec.Nodes,
-			core.NodeSpec{Nodes: core.FoldHosts(names), Features: n.features, Weight: n.weight, Cloud: cloud})
+			core.NodeSpec{Nodes: core.FoldHosts(names), Features: n.features, Weight: n.weight, Cloud: n.size()})
 	}
 }

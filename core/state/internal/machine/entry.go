@@ -100,7 +100,7 @@ func (e *Entry) Upgrade(from uint32) {
 		}
 	}
 	if from < feature.CloudRules && e.Has(feature.CloudRules) {
-		e.Nodes.DeclareCloudNodes()
+		e.Nodes.Declare()
 	}
 	e.UpgradeSaved(from)
 }

@@ -40,6 +40,9 @@ func (m *Manager) Register(c core.RegisterNode) error {
 	if err := validateRegistration(c, m.Level); err != nil {
 		return err
 	}
+	if err := CheckDeclared(m.Rules.Excludes(c.Name), m.Node(c.Name), c.Name); err != nil {
+		return err
+	}
 	if err := m.Credentials.Readmit(c); err != nil {
 		return err
 	}
@@ -60,7 +63,8 @@ func (m *Manager) Register(c core.RegisterNode) error {
 	if node.Down {
 		m.setDown(node, false, "")
 	}
-	if node.Future {
+	staysFuture := node.DrainedBy == core.BySpecification && m.Rules.IsDeclared(c.Name) && !m.Rules.IsCloud(c.Name)
+	if node.Future && !staysFuture {
 		db.Must(m.Drain(core.DrainNode{Name: c.Name}))
 	}
 	m.applyPendingDrain(c.Name)
@@ -100,10 +104,13 @@ func validateRegistration(c core.RegisterNode, level uint32) error {
 }
 
 // Drain takes a node out of service or back. It says nothing about whether the node
-// answers: to resume one that is down leaves it down.
+// answers: to resume one that is down leaves it down. Nothing resumes one that the specification excludes.
 func (m *Manager) Drain(c core.DrainNode) error {
 	if m.Node(c.Name) == nil {
 		return m.deferDrain(c)
+	}
+	if !c.Drain && m.Rules.Excludes(c.Name) {
+		c = core.DrainNode{Name: c.Name, Drain: true, Reason: core.NotDeclared, By: core.BySpecification, ResumeAfter: -1}
 	}
 	node := m.EditNode(c.Name)
 	if c.Drain && !c.Since.IsZero() {
@@ -190,7 +197,7 @@ func (m *Manager) Remove(c core.RemoveNodes) error {
 			return core.Refuse(core.NotFound, "node_not_found", name)
 		case node != nil && node.Jobs > 0 && !c.Force:
 			return core.Refuse(core.Conflict, "node_has_jobs", name, node.Jobs)
-		case node != nil && node.RegisteredAt.IsZero() && m.Rules.IsCloud(name) && m.Has(feature.CloudRules):
+		case node != nil && node.RegisteredAt.IsZero() && m.Rules.IsDeclared(name) && m.Has(feature.CloudRules):
 			return core.Refuse(core.Conflict, "node_declared", name)
 		}
 	}
@@ -215,7 +222,7 @@ func (m *Manager) Remove(c core.RemoveNodes) error {
 		}
 	}
 	if m.Has(feature.CloudRules) {
-		m.DeclareCloudNodes() // one that had registered is as it was declared again
+		m.Declare() // one that had registered is as it was declared again
 	}
 	for _, cert := range db.Certificates.List(m.Txn, nil) {
 		if cert.Retired && cert.ExpiresAt.Before(m.At) {

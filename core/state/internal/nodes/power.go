@@ -1,9 +1,6 @@
 package nodes
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
@@ -178,39 +175,5 @@ func (m *Manager) FailReboot(call *core.CommandCall, why string) {
 		if !node.HasLastingDrain() || node.DrainedBy == by {
 			db.Must(m.Drain(core.DrainNode{Name: node.Name, Drain: true, Reason: "reboot failed: " + why, By: by}))
 		}
-	}
-}
-
-// DeclareCloudNodes makes the nodes that have never registered match the specification.
-func (m *Manager) DeclareCloudNodes() {
-	declared := map[string]bool{}
-	for _, list := range m.Rules.Spec().Nodes {
-		if list.Cloud == (core.CloudNode{}) {
-			continue
-		}
-		names, _ := core.ExpandHosts(list.Nodes) // the specification is valid
-		gres, _ := core.ParseGres(list.Cloud.Gres)
-		for _, name := range names {
-			known := m.Node(name)
-			if declared[name] = true; known != nil && !known.RegisteredAt.IsZero() {
-				continue
-			}
-			node := m.EditNode(name)
-			node.Capacity, node.Labels = core.Resources{CPUs: list.Cloud.CPUs, MemoryMiB: list.Cloud.MemoryMiB, Gres: gres}.Divided(), nil
-			if list.Cloud.Threads > 1 {
-				node.Labels = map[string]string{core.LabelThreads: fmt.Sprint(list.Cloud.Threads)}
-			}
-			if known == nil {
-				m.setPower(node, core.PoweredDown)
-				m.applyPendingDrain(name)
-			}
-		}
-	}
-	gone := slices.DeleteFunc(m.AllNodes(), func(n *core.Node) bool {
-		return declared[n.Name] || !n.Power.Asleep() || !n.RegisteredAt.IsZero()
-	})
-	for _, node := range gone {
-		m.Tables.Nodes.Remove(node.Name)
-		m.Rehash(node, nil)
 	}
 }

@@ -64,6 +64,9 @@ func (box *Outbox) splitLastEvent(ended *core.Job) {
 
 // NoteNode is NoteJob for a node.
 func (box *Outbox) NoteNode(old, node *core.Node) {
+	if node.Awaited() {
+		return
+	}
 	note := func(happened bool, kind, check, reason string) {
 		if happened {
 			box.Events = append(box.Events, core.AutomationEvent{Kind: kind, Node: node.Name, Check: check, Reason: reason})

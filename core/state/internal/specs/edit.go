@@ -121,7 +121,7 @@ func (e *Editor) editRules(next, before *core.ClusterSpec, by string) error {
 		e.storeSpec(e.Rules.Spec(), by, billing)
 	}
 	e.useRules(rules, billing)
-	e.Nodes.DeclareCloudNodes()
+	e.Nodes.Declare()
 	e.Nodes.EnforceScopes(e.AllNodes())
 	return nil
 }

@@ -125,7 +125,7 @@ func (e *Editor) Replace(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	e.useRules(rules, billing)
 	e.noteSpecLevel()
 	e.Plugins.UsePlugins(activations, c.By)
-	e.Nodes.DeclareCloudNodes()
+	e.Nodes.Declare()
 	e.Nodes.EnforceScopes(e.AllNodes())
 	return core.SpecReplaced{Index: e.Index}, nil
 }

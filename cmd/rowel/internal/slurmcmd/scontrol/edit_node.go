@@ -223,6 +223,7 @@ func (v *inventory) detach(names []string) map[string]*core.NodeSpec {
 		rest := slices.DeleteFunc(all, func(name string) bool {
 			if n := own[name]; n != nil {
 				n.Features, n.Weight, n.Cloud = append(n.Features, block.Features...), cmp.Or(block.Weight, n.Weight), cmp.Or(block.Cloud, n.Cloud)
+				n.Static = cmp.Or(block.Static, n.Static)
 			}
 			return own[name] != nil
 		})

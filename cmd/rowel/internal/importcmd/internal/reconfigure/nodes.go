@@ -12,6 +12,11 @@ import (
 // droppedReason marks the drains that a later reconfiguration ends.
 const droppedReason = "removed from slurm.conf"
 
+// isDropped reports whether a node is out of service because the file or the specification lacks it.
+func isDropped(node *core.Node) bool {
+	return node.DrainReason == droppedReason || node.DrainReason == core.NotDeclared
+}
+
 func setOf(names []string) map[string]bool {
 	set := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -51,7 +56,7 @@ func (p *pass) keepNodes(next, ours *core.ClusterSpec) error {
 		}
 	}
 	for _, node := range p.nodes {
-		if !dropped[node.Name] && node.DrainReason != droppedReason {
+		if !dropped[node.Name] && !isDropped(node) {
 			dynamic = append(dynamic, node.Name)
 		}
 	}
@@ -81,7 +86,7 @@ func followNodes(ctx context.Context, cluster *client.Client, dropped map[string
 		switch {
 		case marked && named[node.Name]:
 			resume = append(resume, node.Name)
-		case !marked && !dropped[node.Name]:
+		case !isDropped(node) && !dropped[node.Name]:
 		case node.Jobs == 0 && (node.Down || node.Power.Asleep()):
 			remove = append(remove, node.Name)
 		case !node.Drain:

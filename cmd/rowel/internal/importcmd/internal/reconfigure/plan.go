@@ -58,6 +58,7 @@ func (p *pass) plan(ours *core.ClusterSpec, installed []*core.Plugin) (*core.Clu
 	if len(p.last.Applied) > 0 {
 		next.Slurm.Strict = ours.Slurm.Strict
 	}
+	next.OnlyDeclaredNodes = next.OnlyDeclaredNodes && ours.OnlyDeclaredNodes // only an import or an admin closes the list
 	if err := p.keepNodes(next, ours); err != nil {
 		return nil, err
 	}

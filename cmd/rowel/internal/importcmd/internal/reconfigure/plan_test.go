@@ -271,11 +271,12 @@ PartitionName=a AllowAccounts=lab AllowQos=q AllowGroups=g RootOnly=YES MaxMemPe
 PartitionName=b DenyAccounts=lab DenyQos=q DisableRootJobs=YES OverSubscribe=EXCLUSIVE DefMemPerNode=1 MaxMemPerNode=2
 PartitionName=z Nodes="" Alternate=a`, `DefMemPerNode=1 MaxMemPerNode=2 PreemptType=preempt/qos
 PartitionName=b Nodes=ALL
-PartitionName=a Nodes=ALL`, `PartitionName=a Nodes=ALL OverSubscribe=FORCE:2`}
+PartitionName=a Nodes=ALL`, `PartitionName=a Nodes=ALL OverSubscribe=FORCE:2
+NodeName=s1 CPUs=2 ThreadsPerCore=2 Gres=gpu:1 State=DRAIN Reason=new`}
 
 // A key that is in neither group would be erased by each reconfiguration.
 func TestEveryKeyIsImportedOrKept(t *testing.T) {
-	kept := append(allKeptKeys(), "accounts", "users", "qos", "plugins", "partitions.*.plugins",
+	kept := append(allKeptKeys(), "accounts", "users", "qos", "plugins", "partitions.*.plugins", "only_declared_nodes",
 		"partitions.*.jobs.default_memory.per_cpu_mib") // the import writes it as mem_per_cpu_mib
 	imported := map[string]bool{}
 	for _, lines := range everySetting {

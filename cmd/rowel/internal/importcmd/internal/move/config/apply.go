@@ -87,21 +87,26 @@ type Plan func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterS
 
 // Apply replaces the specification in one log entry, and reports the changes. It plans again if another change came first.
 func Apply(ctx context.Context, run *move.Run, plan Plan) error {
-	ordered := false
+	needsLevel9 := false
 	err := applyPlan(ctx, run, func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
 		next, err := plan(ours, installed)
-		ordered = err == nil && slices.ContainsFunc(next.Partitions, func(p core.Partition) bool { return p.Order != 0 })
+		hasLevel9 := slices.ContainsFunc(ours.Nodes, isStatic)
+		needsLevel9 = err == nil && !hasLevel9 && (slices.ContainsFunc(next.Partitions, isOrdered) || slices.ContainsFunc(next.Nodes, isStatic))
 		return next, err
 	})
-	// A cluster below feature level 9 refuses the order of partitions. To an older leader, it is an invalid key.
+	// A cluster below feature level 9 refuses the order of partitions, and static nodes. To an older leader, they are invalid keys.
 	mayBeOlder := core.MessageOf(err).Code() == "feature_level_too_low" || core.KindOf(err) == core.Invalid
-	if ordered && mayBeOlder {
-		return applyPlan(ctx, run, plan.withoutOrder)
+	if needsLevel9 && mayBeOlder {
+		return applyPlan(ctx, run, plan.forLevel8)
 	}
 	return err
 }
 
-func (plan Plan) withoutOrder(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
+func isOrdered(p core.Partition) bool { return p.Order != 0 }
+
+func isStatic(block core.NodeSpec) bool { return block.Static != (core.StaticNode{}) }
+
+func (plan Plan) forLevel8(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
 	next, err := plan(ours, installed)
 	if err != nil {
 		return nil, err
@@ -109,6 +114,14 @@ func (plan Plan) withoutOrder(ours *core.ClusterSpec, installed []*core.Plugin) 
 	for i := range next.Partitions {
 		next.Partitions[i].Order = 0
 	}
+	var blocks []core.NodeSpec
+	for _, block := range next.Nodes {
+		if !isStatic(block) || len(block.Features) > 0 || block.Weight > 0 {
+			block.Static = core.StaticNode{}
+			blocks = append(blocks, block)
+		}
+	}
+	next.Nodes, next.OnlyDeclaredNodes = blocks, false
 	return next, nil
 }
 

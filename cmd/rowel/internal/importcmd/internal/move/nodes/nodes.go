@@ -74,12 +74,15 @@ func Read(ctx context.Context, run *move.Run) (Both, error) {
 	list, err := run.Rowel.Nodes(ctx, false)
 	nodes, drains := map[string]*core.Node{}, map[string]*Drain{}
 	for _, n := range list {
-		if nodes[n.Name] = n; n.Drain {
+		if !n.Awaited() {
+			nodes[n.Name] = n
+		}
+		if n.Drain {
 			drains[n.Name] = &Drain{Reason: n.DrainReason, By: n.DrainedBy, Since: n.ChangedAt, Down: n.SetDown}
 		}
 	}
 	for _, o := range outages {
-		if o.End.IsZero() && nodes[o.Node] == nil {
+		if o.End.IsZero() && nodes[o.Node] == nil && drains[o.Node] == nil {
 			drains[o.Node] = &Drain{Reason: o.Reason, By: o.By, Since: o.Start, Down: o.Down}
 		}
 	}
