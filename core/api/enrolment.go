@@ -132,7 +132,10 @@ func (s *Server) enrollee(token *core.Token, q *wire.EnrolRequest) (pki.Holder, 
 // tokens, so neither takes the name of a running member.
 func (s *Server) useJoinToken(ctx context.Context, token *core.Token, cert core.Certificate) error {
 	view := s.config.View()
-	if err := cmp.Or(view.CheckEnrolment(token, cert), s.checkImageNodes(token, cert.Name)); err != nil {
+	if err := view.CheckEnrolment(token, cert); err != nil {
+		return err
+	}
+	if err := s.checkImageNodes(token, cert.Name); err != nil {
 		return err
 	}
 	if token.Hosts == "" {

@@ -64,3 +64,32 @@ func TestForeignRestoreRecordsAJobWhoseIDIsTaken(t *testing.T) {
 	r.restoreState(snapshot(t, old.Store), true)
 	want(t, "records", r.recordsForHistory(), map[core.JobID]string{id: "CANCELLED#999 "})
 }
+
+func TestOnlyARebuildBringsBackTheTokenOfAnImage(t *testing.T) {
+	r := newReplica(t)
+	r.joinToken("other", true)
+	r.accepted(core.CreateToken{Token: core.Token{
+		ID: "image", Hash: "h", Role: core.TokenAgent, Name: "n1", Hosts: "n1", Reusable: true, Comment: core.ImageTokenComment,
+		ExpiresAt: r.now.Add(time.Hour),
+	}})
+	saved, rebuilt := snapshot(t, r.Store), newReplica(t)
+	want(t, "dropped by a rebuild", rebuilt.restoreState(saved, true).TokensDropped, uint64(1))
+	want(t, "kept by a rebuild", rebuilt.View().Token("image") != nil, true)
+	for foreign, revoking := range map[bool]*replica{false: r, true: rebuilt} {
+		revoking.accepted(core.RevokeToken{ID: "image"})
+		revoking.restoreState(saved, foreign)
+		want(t, "a revoked token is back", revoking.View().Token("image") != nil, false)
+	}
+}
+
+func TestRestoreKeepsTheSharedSettings(t *testing.T) {
+	for _, foreign := range []bool{false, true} {
+		crafted, r := newReplica(t), newReplica(t)
+		crafted.accepted(core.PublishSettings{ID: "a", Text: "crafted"})
+		r.restoreState(snapshot(t, crafted.Store), foreign)
+		want(t, "in a cluster without any", r.View().SharedSettings().Text, "")
+		r.accepted(core.PublishSettings{ID: "b", Text: "own"})
+		r.restoreState(snapshot(t, crafted.Store), foreign)
+		want(t, "in one with its own", r.View().SharedSettings().Text, "own")
+	}
+}

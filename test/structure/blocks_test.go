@@ -14,13 +14,16 @@ var hclBlocks = regexp.MustCompile("(?ms)^```hcl\n(.*?)^```$")
 // withTLS is what blocks about the network may leave out.
 const withTLS = "\ntls {\n  ca   = \"ca.pem\"\n  cert = \"own.pem\"\n  key  = \"own.key\"\n}\n"
 
-// TestConfigurationInTheManualIsValid reads every block of HCL as a file of its own: a configuration or a specification.
+// TestConfigurationInTheManualIsValid reads every block of HCL as a file of its own: a configuration, shared settings or a specification.
 func TestConfigurationInTheManualIsValid(t *testing.T) {
 	for _, page := range pages(t) {
 		for _, block := range hclBlocks.FindAllStringSubmatch(read(t, page), -1) {
 			text := block[1]
 			if !strings.Contains(text, "tls {") {
 				text += withTLS
+			}
+			if shared, err := config.ParseShared(page, []byte(block[1])); err == nil && shared.Check() == nil {
+				continue
 			}
 			_, noConfig := config.Parse(page, []byte(text))
 			if _, noSpec := config.ParseSpec(page, []byte(block[1])); noConfig != nil && noSpec != nil {

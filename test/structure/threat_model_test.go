@@ -30,6 +30,7 @@ var threatTests = map[string]string{
 
 	"get another name or role, or enrol without an audit event": "TestSingleUseTokenEnrolsOnlyItsOwnNameAndRole TestMachineJoinsOnce",
 
+	"change the shared settings":                        "TestRightsOfEveryRole TestRestoreKeepsTheSharedSettings",
 	"use the operator or admin role":                    "TestRightsThroughEveryKindOfNode",
 	"submit as root":                                    "TestJobsFromNodesRunAsTheCaller",
 	"create tokens that outlast `api.login_token_life`": "TestNoCredentialCreatesAStrongerToken",

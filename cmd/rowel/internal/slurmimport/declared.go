@@ -17,7 +17,8 @@ func (im *importer) takeFirstState(line settings, byDefault string) (first first
 		"down": core.FirstDown, "future": core.FirstFuture,
 		"drain": core.FirstDrain, "drained": core.FirstDrain, "draining": core.FirstDrain, "fail": core.FirstDrain, "failing": core.FirstDrain,
 	}
-	if first.state = states[cmp.Or(lower(line["state"]), byDefault)]; first.state == "" {
+	first.state = states[cmp.Or(lower(line["state"]), byDefault)]
+	if first.state == "" {
 		return firstState{}
 	}
 	im.take(line, "state")
