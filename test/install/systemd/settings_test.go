@@ -31,7 +31,8 @@ func TestJourneySettings(t *testing.T) {
 
 	first.sh(t, "mkdir -p /srv/images/compute\n"+strings.Replace(block(t, "deployment.md", "--image"), "n[001-500]", "n[002-500]", 1))
 	diskless.write(t, "image", first.output(t, "tar -C /srv/images/compute -c etc | base64"))
-	const boot = "systemctl stop rowel-agent; rm -rf /etc/rowel /var/lib/rowel-agent; base64 -d image | tar -C / -x; systemctl start multi-user.target"
+	const boot = "systemctl stop rowel-agent; rm -rf /etc/rowel /var/lib/rowel-agent; base64 -d image | tar -C / -x\n" +
+		"systemctl daemon-reload; systemctl start multi-user.target"
 	diskless.sh(t, "hostname n002.cluster; "+boot)
 	s.login.until(t, "sinfo -h -t idle -o %N", "n[001-002]")
 	s.awaitHealthy(t)
