@@ -28,6 +28,7 @@ func enumerations() map[string][]string {
 		"spec.partitions.state":                {core.PartitionUp, core.PartitionDown, core.PartitionDrain, core.PartitionInactive},
 		"spec.priority.billing_mode":           {core.BillingSum, core.BillingMax, core.BillingMaxPlusGres},
 		"spec.partitions.preempt":              preempt,
+		"spec.nodes.static.state":              {core.FirstDrain, core.FirstDown, core.FirstFuture},
 		"spec.qos.preempt":                     preempt,
 		"spec.reservations.days":               {core.Weekdays, core.Weekends},
 		"spec.reservations.replace":            {core.ReplaceDown, core.ReplaceBusy},

@@ -69,8 +69,14 @@ func (c *Client) Enrol(ctx context.Context, secret string, request []byte) (*wir
 
 // EnrolAs is Enrol with a name, which a join token for a host list requires.
 func (c *Client) EnrolAs(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
+	return callAccessEnrol(ctx, c, request)
+}
+
+// EnrolRepeatably is EnrolAs with an idempotency key that follows from the request. So another process can repeat it within
+// core.IdempotencyKeyLife, and gets the same certificate although the token is spent.
+func (c *Client) EnrolRepeatably(ctx context.Context, request *wire.EnrolRequest) (*wire.EnrolResponse, error) {
 	parts := []string{request.GetSecret(), request.GetRole(), request.GetName(), request.GetDefaultName(), string(request.GetRequest())}
-	key := sha256.Sum256(fmt.Appendf(nil, "%q", parts)) // so that another process can repeat it, although the token is spent
+	key := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 	return callAccessEnrol(context.WithValue(ctx, chosenKey{}, fmt.Sprintf("%x", key)), c, request)
 }
 

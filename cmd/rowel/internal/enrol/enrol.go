@@ -51,7 +51,7 @@ func (r Request) Do(ctx context.Context) (enrolled *wire.EnrolResponse, err erro
 		if r.PrefersToken {
 			q.Name, q.DefaultName = "", name
 		}
-		if enrolled, err = cluster.EnrolAs(ctx, q); !IsOutOfScope(err) {
+		if enrolled, err = cluster.EnrolRepeatably(ctx, q); !IsOutOfScope(err) {
 			break
 		}
 	}
