@@ -112,6 +112,16 @@ var exampleSteps = []exampleStep{
 	}},
 	{command: "tls revoked"},
 
+	{command: "join-token", before: `mkdir -p srv/images/compute`},
+	{
+		command: "config apply", replace: []string{"apply ", "apply --wait=0s "},
+		before: `export ROWEL_ADDR=$socket; echo "log {}" > shared.hcl`,
+		after:  `echo 'jobs {}' | rowel config apply --address "$socket" --wait=0s -`,
+	},
+	{command: "config rollback", before: `export ROWEL_ADDR=$socket`, replace: []string{"rollback", "rollback --wait=0s"}},
+	{command: "config show", replace: []string{"show ", "show --config etc/rowel/agent.hcl "}},
+	{command: "config adopt", replace: []string{"adopt ", "adopt --config etc/rowel/agent.hcl "}},
+
 	{command: "backup save", after: `rowel backup save saved; mv saved backup/rowel-2026-12-01.backup`},
 	{command: "backup inspect"},
 	{command: "backup restore"},

@@ -111,7 +111,7 @@ func newExampleSite(t *testing.T) *exampleSite {
 	s.environment = append(os.Environ(), "PATH="+filepath.Dir(rowel)+":"+os.Getenv("PATH"), "SHELL=/bin/sh", "HISTFILE=/dev/null",
 		"ROWEL_CODE_CACHE="+testguest.CodeCache(t),
 		"ROWEL_ADDR="+c.replicas[0].api, "ROWEL_LOGIN="+filepath.Join(s.work, "login.json"),
-		"repository="+repository, "certificates="+c.secure.dir, "policy="+policy.String())
+		"socket="+socket, "repository="+repository, "certificates="+c.secure.dir, "policy="+policy.String())
 	s.shell(t, exampleFiles)
 	return s
 }

@@ -90,7 +90,8 @@ func notation(key string, value reflect.Value) string {
 		return fmt.Sprint(*v)
 	case string:
 		written = cty.StringVal(v)
-		if isList := key == "hooks.prolog" || key == "hooks.epilog"; isList && strings.Contains(v, "\n") {
+		isList := key == "hooks.prolog" || key == "hooks.epilog"
+		if isList && strings.Contains(v, "\n") {
 			written = toCty(reflect.ValueOf(strings.Split(v, "\n")))
 		}
 	default:

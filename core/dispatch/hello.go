@@ -74,7 +74,8 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	if err := s.endJobsLostInOutage(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "end the lost jobs of node %s: %w", s.node, err)
 	}
-	if hello.GetSteps() != nil { // a Kubernetes node has none, and its capacity follows its other pods
+	isKubernetes := hello.GetSteps() == nil // its capacity follows its other pods
+	if !isKubernetes && !hello.GetSharedSettings().GetResized() {
 		if err := s.term.drainIfShrunk(register, registration); err != nil {
 			return core.Errorf(core.KindOf(err), "drain node %s: %w", s.node, err)
 		}

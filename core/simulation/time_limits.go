@@ -26,7 +26,8 @@ func (s *simulation) runTime(record *core.Job, of *arrival, run *Execution) (_ t
 // recordedTimeout returns the time that the baseline allows a job which has timed out in the record, or else 0.
 func (s *simulation) recordedTimeout(of *arrival, run *Execution) time.Duration {
 	x, limit := s.workload.exemptions, of.request.Parts[0].Spec.TimeLimit
-	if x == nil || !run.Fails || limit == core.Unlimited || run.Time < limit || of.exemption&fromTimeLimit != 0 {
+	hasTimedOut := run.Fails && limit != core.Unlimited && run.Time >= limit
+	if x == nil || !hasTimedOut || of.exemption&fromTimeLimit != 0 {
 		return 0
 	}
 	partition := assigned(x.baseline, of.request.recordedKey(0)).Partition

@@ -195,6 +195,7 @@ type SettingsReport struct {
 	Overrides     []string               `protobuf:"bytes,5,rep,name=overrides,proto3" json:"overrides,omitempty"`                                                               // the shared keys that have another value in its config.hcl
 	Missing       []string               `protobuf:"bytes,6,rep,name=missing,proto3" json:"missing,omitempty"`                                                                   // the files that its shared keys name, and that it cannot use
 	Own           map[string]string      `protobuf:"bytes,7,rep,name=own,proto3" json:"own,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // of a controller: digests of the keys that could be shared, and that only its config.hcl sets
+	Resized       bool                   `protobuf:"varint,8,opt,name=resized,proto3" json:"resized,omitempty"`                                                                  // the agent has started with a version that changes what it offers, so a smaller size is intended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +277,13 @@ func (x *SettingsReport) GetOwn() map[string]string {
 		return x.Own
 	}
 	return nil
+}
+
+func (x *SettingsReport) GetResized() bool {
+	if x != nil {
+		return x.Resized
+	}
+	return false
 }
 
 // Machines that differ from the shared settings in the same way.
@@ -684,7 +692,7 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1a\n" +
 	"\brollback\x18\x04 \x01(\bR\brollback\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"\x97\x02\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\"\xb1\x02\n" +
 	"\x0eSettingsReport\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\tR\x04seen\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\x04R\arunning\x12\x18\n" +
@@ -692,7 +700,8 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\afailure\x18\x04 \x01(\tR\afailure\x12\x1c\n" +
 	"\toverrides\x18\x05 \x03(\tR\toverrides\x12\x18\n" +
 	"\amissing\x18\x06 \x03(\tR\amissing\x123\n" +
-	"\x03own\x18\a \x03(\v2!.rowel.v1.SettingsReport.OwnEntryR\x03own\x1a6\n" +
+	"\x03own\x18\a \x03(\v2!.rowel.v1.SettingsReport.OwnEntryR\x03own\x12\x18\n" +
+	"\aresized\x18\b \x01(\bR\aresized\x1a6\n" +
 	"\bOwnEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"O\n" +

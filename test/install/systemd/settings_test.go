@@ -56,7 +56,7 @@ func TestJourneySettings(t *testing.T) {
 
 	s.machines["n001"].sh(t, "systemctl start rowel-agent")
 	diskless.sh(t, boot)
-	const job = "sbatch --wait --mail-type=END -N 2 --wrap true"
+	const job = "sbatch --wait --mail-type=END -N 2 --wrap 'srun true'"
 	s.login.sh(t, asUser(job))
 	for _, name := range nodes {
 		s.machines[name].until(t, "cat /tmp/epilog", "job 2")

@@ -17,8 +17,8 @@ func choosesName(c *config.Config) bool {
 	return c.TLS.JoinTokenFile != "" && c.TLS.Cert == "" && !c.Sets("name")
 }
 
-// UseEnrolledName gives a configuration the name under which its agent has enrolled, for as long as the host name
-// differs from that only by a domain.
+// UseEnrolledName gives a configuration the name under which its agent has enrolled. Without shared settings, a host
+// name that differs from it by more than a domain is that of a new node, as on a cloned disk.
 func UseEnrolledName(c *config.Config) {
 	if !choosesName(c) {
 		return
@@ -28,7 +28,8 @@ func UseEnrolledName(c *config.Config) {
 	if len(certs) == 0 {
 		return
 	}
-	if name := pki.Describe(certs[0]).Name; enrol.ShortName(name) == enrol.ShortName(c.Name) {
+	name := pki.Describe(certs[0]).Name
+	if c.SharedSettings || enrol.ShortName(name) == enrol.ShortName(c.Name) {
 		c.Name = name
 	}
 }

@@ -31,6 +31,7 @@ func TestEnrolledNodeKeepsItsName(t *testing.T) {
 		{enrolled: "n4", host: "n4.cluster", want: "n4"},
 		{enrolled: "n4.cluster", host: "n4", want: "n4.cluster"},
 		{enrolled: "n4", host: "n40.cluster", want: "n40.cluster"},
+		{enrolled: "n4", host: "dhcp-17", keys: "shared_settings = true", want: "n4"},
 		{enrolled: "n4", host: "n4.cluster", keys: `name = "n4.cluster"`, want: "n4.cluster"},
 	} {
 		loaded, err := config.Parse("", fmt.Appendf(nil, "data_dir = %q\ntls { join_token_file = \"/t\" }\n%s", t.TempDir(), c.keys))

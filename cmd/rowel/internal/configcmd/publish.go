@@ -101,7 +101,8 @@ func applyCommand() *cli.Command {
 		Description: command.Manual(`Requires root on a controller, because these settings name programs that run as root. A daemon whose
 keys change restarts itself, the controllers one at a time. Jobs keep running. A daemon that cannot apply the version keeps
 its last good one, and "rowel status" names it. A file without an imported block keeps the present one. "-" reads standard input.`,
-			`rowel config export >shared.hcl && vi shared.hcl && rowel config apply shared.hcl`,
+			`rowel config apply --dry-run shared.hcl
+			rowel config apply shared.hcl`,
 			command.ExitDone, exitNotApplied, command.ExitUsage, "65 the file is invalid or unreadable", command.ExitUnavailable),
 		Flags:  publishFlags(),
 		Before: command.Args(1, 1),

@@ -54,13 +54,12 @@ func (l *List) Shuffled() []string {
 	return order
 }
 
-// Members returns the addresses that the cluster has named since the start, if the agent uses them. The caller must not
-// change them.
+// Members returns the addresses that the cluster has named since the start. The caller must not change them.
 func (l *List) Members() []string { return *l.members.Load() }
 
 // Learn stores the present members. An older controller names none.
 func (l *List) Learn(members []string) {
-	if l.config.Agent.Discover && len(members) > 0 {
+	if len(members) > 0 {
 		l.members.Store(new(slices.Sorted(slices.Values(members))))
 	}
 	configured := l.config.Agent.Controllers

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 
@@ -26,7 +27,7 @@ func OpenImage(root string) (*Image, error) {
 		_, err = os.ReadDir(root)
 	}
 	if err != nil {
-		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: err}
+		return nil, &command.ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("%w: give the image's root directory, or create an empty one", err)}
 	}
 	im := &Image{m: Machine{Host: &Host{Root: root, Disk: localDisk{}}}}
 	m := &im.m

@@ -279,3 +279,11 @@ func TestReconfigurationReachesTheNodes(t *testing.T) {
 		t.Error(r)
 	}
 }
+
+func TestNodeThatAVersionMakesSmallerStaysInService(t *testing.T) {
+	s := newSite(t, 1, nil)
+	s.mustApply("nodes \"n1\" {\nagent { memory = \"24MiB\" }\n}")
+	if shown := s.controllers[0].ok("sinfo", "-h", "-o", "%m %t"); shown != "24 idle\n" {
+		t.Errorf("sinfo shows %q", shown)
+	}
+}

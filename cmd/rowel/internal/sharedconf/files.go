@@ -43,6 +43,7 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 		return unusable
 	}
 	if daemon == config.AgentDaemon {
+		check("agent.tmp_dir", unix.X_OK, c.Agent.TmpDir)
 		check("hooks.prolog", unix.X_OK, strings.Split(c.Hooks.Prolog, "\n")...)
 		check("hooks.epilog", unix.X_OK, strings.Split(c.Hooks.Epilog, "\n")...)
 		check("hooks.task_prolog", unix.X_OK, c.Hooks.TaskProlog)

@@ -39,6 +39,7 @@ type Follower struct {
 	newest   *Version // that it has received
 	mayPass  bool     // the refusal of the newest is about files, and is checked again
 	missing  []string // see missingFiles
+	resized  bool     // this start is the first with other hardware keys
 
 	running  atomic.Pointer[Version]
 	report   atomic.Pointer[wire.SettingsReport]
@@ -98,6 +99,10 @@ func (f *Follower) beginTrial(next *Version) {
 	}
 	if err != nil {
 		f.refuse(next, err.Error())
+		return
+	}
+	if before, err := f.stored.Good.apply(f.local, f.daemon); err == nil {
+		f.resized = slices.ContainsFunc(hardwareKeys, func(key string) bool { return !before.HasSameValue(f.Config, key) })
 	}
 }
 
@@ -166,6 +171,12 @@ func (f *Follower) checkStart(v *Version) error {
 		local, err := f.reload()
 		if err != nil {
 			return fmt.Errorf("a restart would fail: %w", err)
+		}
+		if local.Name != f.local.Name {
+			return fmt.Errorf("a restart would rename it to %s: set name in its config.hcl", local.Name)
+		}
+		if local.TLS != f.local.TLS {
+			return errors.New("the tls block of its config.hcl has changed since its start: restart it yourself")
 		}
 		next, err := v.apply(local, f.daemon)
 		if err != nil {

@@ -97,3 +97,37 @@ func TestAgentReplacesACorruptCopyAndReportsItsOwnKeys(t *testing.T) {
 		t.Errorf("it reports %v", r)
 	}
 }
+
+func TestAgentSaysThatItsNewSizeIsIntended(t *testing.T) {
+	n := newTestNode(t, "")
+	for _, c := range []struct {
+		text string
+		want bool
+	}{
+		{text: `agent { memory = "2GiB" }`, want: true},
+		{text: "agent { memory = \"2GiB\" }\nlog { level = \"info\" }\nhooks { timeout = \"9m\" }"},
+		{text: `hooks { timeout = "9m" }`, want: true},
+	} {
+		n.versions = append(n.versions, c.text)
+		if got := n.wantRun("info", "").GetResized(); got != c.want || n.wantRun("info", "").GetResized() {
+			t.Errorf("%s: resized is %v, or lasts beyond that start", c.text, got)
+		}
+	}
+}
+
+func TestDaemonDoesNotRestartAsAnotherOne(t *testing.T) {
+	for want, edit := range map[string]func(*config.Config){
+		"rename it to dhcp-17": func(c *config.Config) { c.Name = "dhcp-17" },
+		"tls block":            func(c *config.Config) { c.TLS.Key = "/absent" },
+	} {
+		n := newTestNode(t, "")
+		n.versions = []string{`log { level = "warn" }`}
+		edited := *n.local
+		edit(&edited)
+		f := Open(n.local, config.AgentDaemon, func() (*config.Config, error) { return &edited, nil }, hclog.NewNullLogger())
+		f.consider(&Version{ID: "1", Number: 1, Text: n.versions[0]})
+		if r := f.Report(); r.GetPending() || !strings.Contains(r.GetFailure(), want) {
+			t.Errorf("it reports %v", r)
+		}
+	}
+}

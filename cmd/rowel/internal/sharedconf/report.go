@@ -12,7 +12,7 @@ import (
 func (f *Follower) Report() *wire.SettingsReport { return f.report.Load() }
 
 func (f *Follower) publishReport() {
-	r := &wire.SettingsReport{Pending: f.isPending()}
+	r := &wire.SettingsReport{Pending: f.isPending(), Resized: f.resized}
 	for _, file := range f.missing {
 		r.Missing = append(r.Missing, wire.ValidText(file))
 	}
