@@ -28,6 +28,15 @@ func (m *Machine) chooseAdvertise(ctx context.Context, host string) {
 	}
 }
 
+// isOfThisMachine reports whether an address is local, as that of a controller which this machine replaces.
+func isOfThisMachine(address string) bool {
+	probe, err := net.ListenPacket("udp", net.JoinHostPort(hostOf(address), "0"))
+	if err == nil {
+		_ = probe.Close()
+	}
+	return err == nil
+}
+
 // isOtherNetwork reports whether the addresses of the host name lack the one from which the cluster is reached. A name
 // with only loopback addresses, as in Debian's /etc/hosts, may resolve elsewhere: it stays if the cluster uses names too.
 func isOtherNetwork(own []netip.Addr, source netip.Addr, clusterUsesIP bool) bool {

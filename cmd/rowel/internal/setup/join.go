@@ -236,6 +236,9 @@ func (m *Machine) check(ctx context.Context, setup *wire.GetSetupResponse) error
 		if len(closed) > len(addresses)/2 { // a minority may be down, or be what this machine replaces
 			return errors.Join(closed...)
 		}
+		if len(closed) > 0 && m.has(Controller) {
+			closed = closedPorts(ctx, slices.DeleteFunc(slices.Clone(addresses), isOfThisMachine))
+		}
 		for _, err := range closed {
 			m.Warn(err.Error())
 		}
