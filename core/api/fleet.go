@@ -15,9 +15,6 @@ type FleetConfig struct {
 
 	JoinDir   string // has the settings of joining machines; empty: they get none, and controllers no CA key
 	CAKeyFile string
-
-	// SecretFiles are those that the controller's settings name. Other controllers get them with the CA key.
-	SecretFiles []string
 }
 
 // AgentStreams tells which agents are connected to this controller while it leads.

@@ -118,6 +118,8 @@ type Config struct {
 	AgentPaths *reach.Agents
 	// Rollout has the daemons' reports on the shared settings; nil: the server has a table of its own.
 	Rollout *rollout.Table
+	// SecretFiles are those that the controller's settings name. Other controllers get them with the CA key.
+	SecretFiles []string
 	// OpenStepLinks answers StepLinkService.Open for the user with the given ID; nil: steps use only the relay.
 	OpenStepLinks func(ctx context.Context, q *wire.OpenStepLinksRequest, uid uint32) (*wire.OpenStepLinksResponse, error)
 	// Attend serves AttachedJobService.Attend; nil: no job needs it.

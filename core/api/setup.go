@@ -64,7 +64,7 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 		return answer, nil
 	}
 	if id.controller {
-		answer.Secrets = readableFiles(fleet.SecretFiles)
+		answer.Secrets = readableFiles(s.server.config.SecretFiles)
 	}
 	entries, err := os.ReadDir(fleet.JoinDir)
 	for _, entry := range entries {

@@ -171,7 +171,7 @@ func (c *Controller) openComponents(context.Context) error {
 	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{
 		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
-		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey, SecretFiles: c.config.SecretFiles(),
+		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,
 	}
 	configFile := &bounded.Gate{Resource: "the configuration file of controller " + c.config.Name, Limit: 10 * time.Second}
 	c.api = api.NewServer(api.Config{
@@ -196,6 +196,7 @@ func (c *Controller) openComponents(context.Context) error {
 		Agents:         c.dispatch,
 		AgentPaths:     &c.network.agents,
 		Rollout:        &c.rollout,
+		SecretFiles:    c.config.SecretFiles(),
 		OpenStepLinks:  c.dispatch.OpenStepLinks,
 		Attend:         c.dispatch.Attend,
 		Plugins:        pluginsWithChecks{c.registry, c.health},
