@@ -166,11 +166,10 @@ func (p *progressBuffer) Write(b []byte) (int, error) {
 }
 
 func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
-	shared, _, err := s.client.SharedSettings(ctx, s.Bool("stale"))
-	if err != nil {
-		return err
-	}
-	sealed, err := sealConfig(recovery.Dir, s.contents.Cluster, shared.Text)
+	sealed, err := sealConfig(recovery.Dir, s.contents.Cluster, func() (string, error) {
+		shared, _, err := s.client.SharedSettings(ctx, s.Bool("stale"))
+		return shared.Text, err
+	})
 	if err != nil {
 		return cannotWrite(s.kind, err)
 	}
@@ -204,7 +203,7 @@ func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
 
 // sealConfig returns the encrypted configuration directory, or nil unless the caller is root on a controller of the cluster
 // that has a recovery key. A rebuild takes the shared settings from there, and never from the state.
-func sealConfig(dir, cluster, sharedSettings string) ([]byte, error) {
+func sealConfig(dir, cluster string, sharedSettings func() (string, error)) ([]byte, error) {
 	path := filepath.Join(dir, "config.hcl")
 	text, err := inputfile.ReadSmall(path)
 	if os.Geteuid() != 0 || errors.Is(err, fs.ErrNotExist) {
@@ -222,7 +221,11 @@ func sealConfig(dir, cluster, sharedSettings string) ([]byte, error) {
 	if _, err := os.Stat(key); err != nil {
 		return nil, nil
 	}
-	return recovery.Seal(dir, key, sharedSettings)
+	document, err := sharedSettings()
+	if err != nil {
+		return nil, fmt.Errorf("read the shared settings: %w", err)
+	}
+	return recovery.Seal(dir, key, document)
 }
 
 // record tells the cluster the outcome of a scheduled backup. Without that, it soon warns of a missing one.
