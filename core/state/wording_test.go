@@ -87,6 +87,9 @@ func auditedLog(t *testing.T, log []logEntry, keyed bool) (audited []logEntry) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if _, isNew := command.(core.PublishSettings); isNew { // no leader proposes it at a level that stores sentences
+				continue
+			}
 			command = core.Audited{Command: command, Event: core.AuditEvent{User: "ann"}}
 			if keyed {
 				command = core.Keyed{Command: command, Key: fmt.Sprint(i, "/", j)}
