@@ -282,6 +282,7 @@ func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
 		wireconnect.JobTableServicePutProcedure,
 		wireconnect.BackupStatusServiceRecordProcedure,
 		wireconnect.NodeDetailServiceUpdateProcedure,
+		wireconnect.SettingsServicePublishProcedure,
 	}
 	for _, call := range slices.Sorted(maps.Keys(writes)) {
 		s := newLossySite(t, 5)
