@@ -223,8 +223,7 @@ func (r *restorer) writeResult(restored core.Restored) error {
 		notes += fmt.Sprintf("Took the results of %d attempts that had ended since the save\n", r.out.Recovered)
 	}
 	if r.options.Foreign || r.out.TokensDropped > 0 {
-		notes += `The saved tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create", ` +
-			`or for machines with "rowel join-token"` + "\n"
+		notes += `The saved tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"` + "\n"
 	}
 	if !r.options.Foreign { // a new cluster gets all of it
 		notes += r.specChanges()
