@@ -21,6 +21,11 @@ type intendedDifference struct {
 
 var intendedDifferences = []intendedDifference{
 	{
+		release: "0.6.0", shell: allUpgraded, command: `^cat rowel-import/report.txt rowel-import/spec.hcl`,
+		status: "0", prints: "static {",
+		reason: "an import declares the nodes of slurm.conf",
+	},
+	{
 		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate --trace gone.txt`,
 		status: "0", prints: "never started 0",
 		reason: "the jobs of a partition that slurm.conf lacks are replayed, as in 0.5.0",
