@@ -33,19 +33,36 @@ func (s *simulation) dependencyKind(r *Request, p Prerequisite) string {
 	if s.workload.exemptions == nil || r.AnyOf || !r.ran() {
 		return p.Kind
 	}
-	switch before := &s.arrivals.all[p.Request]; {
-	case p.Kind == core.AfterNotOK:
+	switch before := &s.arrivals.all[p.Request]; p.Kind {
+	case core.AfterNotOK:
 		return core.AfterAny
-	case p.Kind == core.AfterOK && s.mayFailInBaseline(before.request) && !s.limitKills(before):
-		return core.AfterAny
+	case core.AfterOK, core.AfterCorr:
+		mayFail := hasFailedFor(r, p, before.request) || s.mayBeKilledInBaseline(before.request)
+		if mayFail && !s.limitKills(before) {
+			return core.AfterAny
+		}
 	}
 	return p.Kind
 }
 
-// mayFailInBaseline reports whether a request's jobs can end without success although nothing has changed.
-func (s *simulation) mayFailInBaseline(r *Request) bool {
-	hasNotSucceeded := slices.ContainsFunc(r.Runs, func(run Execution) bool { return run.Fails || run.Background })
-	if hasNotSucceeded || s.config.Operations != nil {
+// hasFailedFor reports whether the record lacks a success of before that a job of r needed, although that job ran.
+func hasFailedFor(r *Request, p Prerequisite, before *Request) bool {
+	isByElement := p.Kind == core.AfterCorr && r.Array && before.Array
+	if !isByElement {
+		return slices.ContainsFunc(before.Runs, hasNotSucceeded)
+	}
+	failed := map[uint32]bool{}
+	for _, run := range before.Runs {
+		failed[run.Index] = hasNotSucceeded(run)
+	}
+	return slices.ContainsFunc(r.Runs, func(run Execution) bool { return hasStarted(run) && failed[run.Index] })
+}
+
+func hasNotSucceeded(run Execution) bool { return run.Fails || run.Background }
+
+// mayBeKilledInBaseline reports whether a replay can end a request's jobs early although nothing has changed.
+func (s *simulation) mayBeKilledInBaseline(r *Request) bool {
+	if s.config.Operations != nil {
 		return true
 	}
 	baseline := s.workload.exemptions.baseline
@@ -66,7 +83,7 @@ func (s *simulation) limitKills(a *arrival) bool {
 		return false
 	}
 	return slices.ContainsFunc(a.request.Jobs(), func(run Execution) bool {
-		return !run.Fails && !run.Background && isCutShort(a.request, &run, s.allowedTime(record))
+		return !hasNotSucceeded(run) && isCutShort(a.request, &run, s.allowedTime(record))
 	})
 }
 

@@ -87,9 +87,9 @@ type exemptions struct {
 }
 
 // ran reports whether the record shows that a job of the request has started.
-func (r *Request) ran() bool {
-	return slices.ContainsFunc(r.Jobs(), func(run Execution) bool { return !run.Background || !run.Started.IsZero() })
-}
+func (r *Request) ran() bool { return slices.ContainsFunc(r.Jobs(), hasStarted) }
+
+func hasStarted(run Execution) bool { return !run.Background || !run.Started.IsZero() }
 
 // Exempt makes the jobs that ran run in all later replays, whatever a baseline with a specification would refuse. Only
 // where another configuration differs from that baseline can it refuse them.
