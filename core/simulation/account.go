@@ -116,12 +116,28 @@ func (a *account) start(s *simulation, j *job, wait, run time.Duration) {
 // eligibility returns how long after its submission a job that has just started could first have done so.
 func (s *simulation) eligibility(j *job) (after time.Duration) {
 	submitted, record := s.epoch.Add(j.arrival.at), s.store.View().Job(j.id)
-	for _, at := range []time.Time{record.Spec.On().Begin, record.Paused().Released} {
+	for _, at := range []time.Time{record.Spec.On().Begin, record.Paused().Released, s.endOfDelays(record.Spec.On())} {
 		if at.After(submitted) {
 			after = max(after, at.Sub(submitted))
 		}
 	}
 	return min(after, s.now.Sub(submitted))
+}
+
+// endOfDelays returns when the delays of dependencies such as after:ID+MINUTES are over, or the zero time.
+func (s *simulation) endOfDelays(terms *core.Terms) (end time.Time) {
+	for _, d := range terms.Dependencies {
+		if d.Delay == 0 {
+			continue
+		}
+		if on := s.store.View().Job(d.On.ID); on != nil && !on.StartedAt.IsZero() {
+			over := on.StartedAt.Add(d.Delay)
+			if over.After(end) && !over.After(s.now) { // else another of its alternatives was met
+				end = over
+			}
+		}
+	}
+	return end
 }
 
 // recount notes how many CPUs a job holds after a change of its state.

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -58,18 +59,23 @@ func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (
 	if x == nil {
 		return false
 	}
-	key := cluster.KeyOf(job)
-	pair, known := s.defaults[key]
-	if !known {
-		pair = defaultsPair{baseline: defaultsOf(x.baseline, job), own: defaultsOf(s.store.View().Rules(), job)}
-		s.defaults[key] = pair
-	}
+	pair := s.defaultsIn(a.request.recordedKey(offset).Partition, job)
 	if a.request.Submitted == nil && !job.RequestsMemory() && pair.baseline.memory != pair.own.memory {
 		return true
 	}
 	taken := pair.baseline.takenBy(job)
 	stays := pair.own.takenBy(job)
-	if taken == stays || a.exemption != 0 || job.On().Partitions != "" {
+	var newTime time.Duration // none: the job gets that of the partition in which it starts
+	if job.On().Partitions != "" {
+		taken.partition, stays.partition = "", ""
+		isCommon, isReplaced := s.commonDefaultTime(job)
+		if !isCommon {
+			newTime = pair.own.timeLimit // as in the baseline, it has in all of them the limit of where it ran
+		} else if isReplaced {
+			stays.timeLimit = 0
+		}
+	}
+	if taken == stays || a.exemption != 0 {
 		return false
 	}
 	if a.request.Submitted == nil {
@@ -81,7 +87,38 @@ func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (
 	leaveOut(&job.Account, taken.account, given.Account)
 	leaveOut(&job.QOS, taken.qos, given.QOS)
 	leaveOut(&job.TimeLimit, taken.timeLimit, given.TimeLimit)
+	job.TimeLimit = cmp.Or(job.TimeLimit, newTime)
 	return false
+}
+
+// defaultsIn returns the defaults of a job in one of its partitions.
+func (s *simulation) defaultsIn(partition string, job *core.JobSpec) defaultsPair {
+	key := cluster.KeyOf(job)
+	key.Partition = partition
+	pair, known := s.defaults[key]
+	if !known {
+		there := *job
+		there.Partition = partition
+		pair = defaultsPair{
+			baseline: defaultsOf(s.workload.exemptions.baseline, &there),
+			own:      defaultsOf(s.store.View().Rules(), &there),
+		}
+		s.defaults[key] = pair
+	}
+	return pair
+}
+
+// commonDefaultTime reports whether a job's time limit is the baseline's default in all its partitions, and if so,
+// whether this side replaces any of those.
+func (s *simulation) commonDefaultTime(job *core.JobSpec) (isCommon, isReplaced bool) {
+	for _, partition := range job.Partitions() {
+		pair := s.defaultsIn(partition, job)
+		if pair.baseline.timeLimit != job.TimeLimit {
+			return false, false
+		}
+		isReplaced = isReplaced || pair.own.timeLimit != job.TimeLimit
+	}
+	return true, isReplaced
 }
 
 // isLost reports whether a value is the baseline's default, and not this side's.

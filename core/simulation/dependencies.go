@@ -15,6 +15,9 @@ func (s *simulation) dependenciesOf(r *Request) (list []core.Dependency, anyOf b
 		}
 		if p.Kind != core.Singleton {
 			p.On.ID = s.arrivals.all[p.Request].id
+			if p.On.ID != 0 { // else it was refused
+				p.On.ID += core.JobID(p.Component)
+			}
 			if _, err := s.store.View().Resolve(p.On); err != nil && r.AnyOf {
 				return nil, false
 			} else if err != nil {

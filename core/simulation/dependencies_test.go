@@ -107,3 +107,50 @@ func TestCorrespondingElementDoesNotWaitForOthersThatFailedInTheRecord(t *testin
 	exempted(t, w, site)
 	expect(t, "the eligibility of the first", replay(t, w, site).Outcomes[2].Eligible, hour)
 }
+
+func TestCorrespondingElementsOfAnArrayWhoseRequestsDiffer(t *testing.T) {
+	usual, other := testJob{}.submission(), testJob{limit: hour}.submission()
+	order := &Order{Dependencies: []core.Dependency{{Kind: core.AfterCorr, On: core.JobRef{ID: 1}}}}
+	var h History
+	add := func(id core.JobID, index uint32, request *core.Submission, order *Order) {
+		h.Records = append(h.Records, &Record{
+			ID: id, Index: index, Kind: OfElement, Request: request, Order: order,
+			Submit: epoch, Started: epoch, Ran: true, State: core.JobCompleted,
+		})
+	}
+	add(1, 0, usual, nil)
+	add(1, 1, other, nil)
+	add(1, 2, usual, nil)
+	for index := range uint32(4) {
+		add(2, index, usual, order)
+	}
+	awaited := map[uint32][]int{}
+	for _, r := range h.Rebuild(nil).Requests[2:] {
+		for _, run := range r.Runs {
+			for _, p := range r.After {
+				awaited[run.Index] = append(awaited[run.Index], p.Request)
+			}
+		}
+	}
+	expect(t, "the requests that each element awaits", awaited, map[uint32][]int{0: {0}, 1: {1}, 2: {0}, 3: {0, 1}})
+}
+
+func TestDelayOfADependencyIsNoWait(t *testing.T) {
+	delayed := []Prerequisite{{Dependency: core.Dependency{Kind: core.After, Delay: hour}}}
+	w := workloadOf(testJob{run: day}, testJob{submit: time.Minute, after: delayed})
+	expect(t, "its eligibility", replay(t, w, siteOf(t, mainPartition(""))).Outcomes[1].Eligible, hour-time.Minute)
+}
+
+func TestDependentOfAComponentFollowsItsOwnEnd(t *testing.T) {
+	request := testJob{}.submission()
+	order := &Order{Dependencies: []core.Dependency{{Kind: core.AfterAny, On: core.JobRef{ID: 2}}}}
+	h := History{Records: []*Record{
+		{ID: 1, OwnID: 1, Kind: OfComponent, Elapsed: day},
+		{ID: 1, OwnID: 2, Kind: OfComponent, Index: 1, Elapsed: hour},
+		{ID: 3, Kind: OfJob, Order: order},
+	}}
+	for _, r := range h.Records {
+		r.Request, r.Submit, r.Started, r.Ran, r.State = request, epoch, epoch, true, core.JobCompleted
+	}
+	expect(t, "the waits", replay(t, h.Rebuild(nil), siteOf(t, mainPartition(""))).Waits, waits{0, hour})
+}

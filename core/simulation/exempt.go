@@ -224,7 +224,7 @@ func (w *Workload) ExemptLost(runs ...*Replayed) (widened bool) {
 			wider |= fromNodes
 		}
 		if x.causes[position] == "" {
-			x.causes[position] = "a budget, a rule, a reservation or a deadline kept them from starting"
+			x.causes[position] = "a limit, a budget, a rule, a reservation or a deadline kept them from starting"
 		}
 		if slices.ContainsFunc(runs, func(run *Replayed) bool { return run.Refusals[position] != "" }) {
 			x.objections[position] = objection{refused: true} // a rule with a state may refuse only in a replay

@@ -206,7 +206,7 @@ func TestExemptionsWidenForJobsThatTheBaselineLoses(t *testing.T) {
 	expect(t, "widened", w.ExemptLost(lost), true)
 	expect(t, "the exemptions", w.exemptions.granted, map[int]exemption{1: wide})
 	expect(t, "the report", w.Exempted(),
-		[]Count{{Text: "a budget, a rule, a reservation or a deadline kept them from starting", Jobs: 1}})
+		[]Count{{Text: "a limit, a budget, a rule, a reservation or a deadline kept them from starting", Jobs: 1}})
 	expect(t, "the waits without it", replay(t, w, site).Waits, waits{0, 0, 2 * week, NeverStarted})
 	expect(t, "the objections", w.exemptions.objections, nil, equateEmpty)
 

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -122,18 +123,30 @@ func (b *rebuilder) lives() []*life {
 	return all
 }
 
-// groups returns the lives of each submission, by index. Elements whose requests differ become separate arrays.
+// groups returns the lives of each submission, by index. Elements whose requests differ become separate arrays, and so do
+// those whose counterparts for aftercorr are in separate arrays.
 func (b *rebuilder) groups(lives []*life) (all [][]*life) {
 	type key struct {
-		id      core.JobID
-		kind    RecordKind
-		request *core.Submission
+		id           core.JobID
+		kind         RecordKind
+		request      *core.Submission
+		counterparts string
 	}
 	type member struct {
 		group int
 		index uint32
 	}
-	open, taken := map[key]int{}, map[member]bool{}
+	open, taken, groupsOf := map[key]int{}, map[member]bool{}, map[core.JobID][]int{}
+	counterparts := func(l *life) (groups string) {
+		for _, d := range l.first.order().Dependencies {
+			for _, group := range groupsOf[d.On.ID] {
+				if d.Kind == core.AfterCorr && len(groupsOf[d.On.ID]) > 1 && taken[member{group: group, index: l.Index}] {
+					groups += fmt.Sprint(group, " ")
+				}
+			}
+		}
+		return groups
+	}
 	for _, l := range lives {
 		if l.Kind == OfJob {
 			all = append(all, []*life{l})
@@ -141,11 +154,12 @@ func (b *rebuilder) groups(lives []*life) (all [][]*life) {
 		}
 		k := key{id: l.ID, kind: l.Kind}
 		if l.Kind == OfElement {
-			k.request = l.first.Request
+			k.request, k.counterparts = l.first.Request, counterparts(l)
 		}
 		at, known := open[k]
 		if !known || taken[member{group: at, index: l.Index}] || l.submit.Sub(all[at][0].submit) > submissionSpread {
 			at, all = len(all), append(all, nil)
+			groupsOf[l.ID] = append(groupsOf[l.ID], at)
 		}
 		open[k], taken[member{group: at, index: l.Index}], all[at] = at, true, append(all[at], l)
 	}

@@ -46,16 +46,16 @@ func (b *rebuilder) setPrerequisites(r *Request, order Order) (known bool) {
 			r.After = append(r.After, Prerequisite{Dependency: d})
 		}
 		if part := b.elements[d.On.ID]; part != nil {
-			whole := core.Dependency{Kind: d.Kind, Delay: d.Delay}
+			p := Prerequisite{Dependency: core.Dependency{Kind: d.Kind, Delay: d.Delay}, Request: part.request}
 			if part.Kind == OfElement {
-				whole.On.Index = &part.Index
+				p.On.Index = &part.Index
+			} else if int(part.Index) < len(b.partsAt(part.request)) {
+				p.Component = part.Index
 			}
-			r.After = append(r.After, Prerequisite{Dependency: whole, Request: part.request})
+			r.After = append(r.After, p)
 		}
-		for _, at := range b.requests[d.On.ID] {
-			if b.w.Requests[at].has(d.On.Index) {
-				r.After = append(r.After, Prerequisite{Dependency: d, Request: at})
-			}
+		for _, at := range b.awaited(r, d) {
+			r.After = append(r.After, Prerequisite{Dependency: d, Request: at})
 		}
 		known = known && len(r.After) > before
 	}
@@ -63,6 +63,27 @@ func (b *rebuilder) setPrerequisites(r *Request, order Order) (known bool) {
 		r.After = nil
 	}
 	return known
+}
+
+// partsAt returns the parts of an earlier request, and none of the one that is being added.
+func (b *rebuilder) partsAt(position int) []*core.Submission {
+	if position >= len(b.w.Requests) {
+		return nil
+	}
+	return b.w.Requests[position].Parts
+}
+
+// awaited returns the positions of the requests that a dependency of r names. An array may have become several.
+func (b *rebuilder) awaited(r *Request, d core.Dependency) []int {
+	having := func(index *uint32) []int {
+		return slices.DeleteFunc(slices.Clone(b.requests[d.On.ID]), func(at int) bool { return !b.w.Requests[at].has(index) })
+	}
+	if d.Kind == core.AfterCorr && r.Array && d.On.Index == nil {
+		if counterparts := having(&r.Runs[0].Index); len(counterparts) > 0 { // they are those of all its elements
+			return counterparts
+		}
+	}
+	return having(d.On.Index)
 }
 
 // has reports whether a request has an element. Any has nil.

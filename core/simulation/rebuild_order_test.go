@@ -35,7 +35,7 @@ func TestRebuildResolvesRecordedDependencies(t *testing.T) {
 		},
 		"component": {
 			order: Order{Dependencies: dependencies{on(7, nil)}},
-			want:  []Prerequisite{{Dependency: on(0, nil), Request: 2}},
+			want:  []Prerequisite{{Dependency: on(0, nil), Request: 2, Component: 1}},
 		},
 		"unknown element": {order: Order{Dependencies: dependencies{on(2, new(uint32(9)))}}, begins: true},
 		"index of a job":  {order: Order{Dependencies: dependencies{on(1, new(uint32(0)))}}, begins: true},

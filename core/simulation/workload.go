@@ -75,6 +75,8 @@ type Request struct {
 type Prerequisite struct {
 	core.Dependency     // On.ID is unused
 	Request         int // its position in the workload; unused for core.Singleton
+
+	Component uint32 // the offset of the component that it names; 0: the whole job
 }
 
 // Execution is what a job, an element or a component does once it starts, and what the record says of it.

@@ -67,9 +67,14 @@ func (j job) size() (cpus, gpus uint64) {
 	return cpus, gpus
 }
 
-func (j job) cpuHours() float64 {
-	cpus, _ := j.size()
-	return float64(cpus) * j.run.Time.Hours()
+func (j job) cpuHours() (hours float64) {
+	if j.request.Array {
+		return float64(j.run.CPUs) * j.run.Time.Hours()
+	}
+	for _, component := range j.request.Runs { // none outlasts its leader
+		hours += float64(component.CPUs) * min(component.Time, j.run.Time).Hours()
+	}
+	return hours
 }
 
 // finishedRuns returns in how many runs a job has finished, and its mean time to completion in those.
