@@ -36,6 +36,8 @@ type SlurmSettings struct {
 	// OptionalAssociations lets any user submit with any account and QOS, as Slurm does without AccountingStorageEnforce.
 	// Feature level 8.
 	OptionalAssociations bool `json:"optional_associations,omitempty"`
+
+	DefaultOptions DefaultOptions `json:"default_options,omitzero"`
 }
 
 // PreserveDefaultsOf sets the unset keys whose defaults have changed with feature level 8 to their values at an earlier
@@ -77,6 +79,7 @@ func (s SlurmSettings) Name() string { return cmp.Or(s.ClusterName, DefaultClust
 
 func (c *specChecker) checkSlurm(s SlurmSettings) {
 	c.oneOf("slurm.mpi_default", s.MPIDefault, MPIAuto, MPINone, MPIPMI2, MPIPMIx)
+	c.checkDefaultOptions(s.DefaultOptions)
 	for name := range strings.SplitSeq(s.PropagateLimits, ",") {
 		valid := []string{"ALL", "NONE", "AS", "CORE", "CPU", "DATA", "FSIZE", "MEMLOCK", "NOFILE", "NPROC", "RSS", "STACK"}
 		if s.PropagateLimits != "" && !slices.Contains(valid, name) {

@@ -32,6 +32,13 @@ type CPULayout struct {
 	SiblingThreads bool `json:"sibling_threads,omitempty"` // whole cores, of which the tasks use all threads; feature level 8
 }
 
+// GiveCorePerTask makes a request's layout that of --ntasks-per-core=1.
+func (l *CPULayout) GiveCorePerTask(cpusPerTask uint32) {
+	l.ThreadsPerCore = 1
+	l.IdleThreadMemory = cpusPerTask == 1
+	l.SiblingThreads = cpusPerTask > 1
+}
+
 // HoldsCores reports whether the job's CPUs are rounded up to whole cores.
 func (l CPULayout) HoldsCores() bool { return l.WholeCores || l.SiblingThreads || l.ThreadsPerCore > 0 }
 

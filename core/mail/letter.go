@@ -23,11 +23,15 @@ type letter struct {
 }
 
 // write puts news into words, those of Slurm's mails. Its error says that nobody can get them.
-func write(n news, cluster string, strict bool, now time.Time) (letter, error) {
-	job := n.job
+func write(n news, cluster string, site core.SlurmSettings, now time.Time) (letter, error) {
+	job, strict := n.job, site.Strict
 	to, err := job.Spec.Recipients()
 	if err != nil {
 		return letter{}, err
+	}
+	isUnqualified := job.Spec.On().MailTo == "" && !strings.Contains(to[0], "@")
+	if domain := site.DefaultOptions.MailDomain; isUnqualified && domain != "" {
+		to[0] += "@" + domain
 	}
 	mailType := string(n.event)
 	if strict {

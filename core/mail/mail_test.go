@@ -81,7 +81,7 @@ func (c *cluster) subjects(happens func()) []string {
 	happens()
 	var subjects []string
 	for _, n := range between(before, c.View()) {
-		l, err := write(n, "prod", true, c.now)
+		l, err := write(n, "prod", core.SlurmSettings{Strict: true}, c.now)
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -222,7 +222,7 @@ func TestMailGoesToAddressesOnly(t *testing.T) {
 func TestStrictMailHasSlurmsArgumentsAndType(t *testing.T) {
 	c := newCluster(t)
 	id := c.start(c.submit("ALL", func(s *core.JobSpec) { s.Terms.MailTo = "ann,bob" }))
-	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", true, c.now)
+	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", core.SlurmSettings{Strict: true}, c.now)
 	if err != nil || !slices.Equal(l.to, []string{"ann,bob"}) || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
 		t.Errorf("got %+v, %v", l, err)
 	}
@@ -239,6 +239,20 @@ func TestSubjectsOutsideStrictMode(t *testing.T) {
 		n.event = ended
 		if got := subject(n, false, c.now); got != "Rowel Job_id="+name+" Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0" {
 			t.Error(got)
+		}
+	}
+}
+
+func TestMailDomainQualifiesOnlyABareOwner(t *testing.T) {
+	site := core.SlurmSettings{DefaultOptions: core.DefaultOptions{MailDomain: "example.org"}}
+	for _, c := range []struct{ user, mailTo, want string }{
+		{user: "ann", want: "ann@example.org"},
+		{user: "ann@ad.example", want: "ann@ad.example"},
+		{user: "ann", mailTo: "bob", want: "bob"},
+	} {
+		job := &core.Job{Spec: &core.JobSpec{User: c.user, Terms: &core.Terms{MailTo: c.mailTo}}}
+		if l, err := write(news{event: began, job: job}, "prod", site, time.Time{}); err != nil || !slices.Equal(l.to, []string{c.want}) {
+			t.Errorf("%+v: got %v, %v", c, l.to, err)
 		}
 	}
 }

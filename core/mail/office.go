@@ -86,7 +86,7 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 		view, now := o.view(), time.Now()
 		dropped := 0
 		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
-			l, err := write(n, o.config.Cluster, view.Rules().Spec().Slurm.Strict, now)
+			l, err := write(n, o.config.Cluster, view.SlurmSettings(), now)
 			if err != nil {
 				o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
 				continue
@@ -160,7 +160,7 @@ func (o *Office) Notify(ctx context.Context, job *core.Job, message string) erro
 	if o.config.Program == "" {
 		return nil
 	}
-	l, err := write(news{event: notice, job: job, message: message}, o.config.Cluster, o.view().Rules().Spec().Slurm.Strict, time.Now())
+	l, err := write(news{event: notice, job: job, message: message}, o.config.Cluster, o.view().SlurmSettings(), time.Now())
 	if err != nil {
 		return err
 	}

@@ -2063,8 +2063,9 @@ type SlurmSettings struct {
 	ReportInterrupt bool                   `protobuf:"varint,6,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // at a first SIGINT, srun only prints the states of its tasks
 	KillAfterTerm   bool                   `protobuf:"varint,7,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`     // srun's SIGTERM ends its step, with SIGKILL after the kill wait
 	// The place of the receiving node in the default topology; empty: it has none.
-	TopologyAddress string `protobuf:"bytes,8,opt,name=topology_address,json=topologyAddress,proto3" json:"topology_address,omitempty"` // SLURM_TOPOLOGY_ADDR
-	TopologyPattern string `protobuf:"bytes,9,opt,name=topology_pattern,json=topologyPattern,proto3" json:"topology_pattern,omitempty"` // SLURM_TOPOLOGY_ADDR_PATTERN
+	TopologyAddress string        `protobuf:"bytes,8,opt,name=topology_address,json=topologyAddress,proto3" json:"topology_address,omitempty"` // SLURM_TOPOLOGY_ADDR
+	TopologyPattern string        `protobuf:"bytes,9,opt,name=topology_pattern,json=topologyPattern,proto3" json:"topology_pattern,omitempty"` // SLURM_TOPOLOGY_ADDR_PATTERN
+	StepDefaults    *StepDefaults `protobuf:"bytes,10,opt,name=step_defaults,json=stepDefaults,proto3" json:"step_defaults,omitempty"`         // not set: the site has none
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2160,6 +2161,13 @@ func (x *SlurmSettings) GetTopologyPattern() string {
 		return x.TopologyPattern
 	}
 	return ""
+}
+
+func (x *SlurmSettings) GetStepDefaults() *StepDefaults {
+	if x != nil {
+		return x.StepDefaults
+	}
+	return nil
 }
 
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
@@ -2904,7 +2912,7 @@ var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x18core/wire/settings.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x15core/wire/types.proto\"\xe0\x03\n" +
+	"\x15core/wire/agent.proto\x12\browel.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1acore/wire/automation.proto\x1a\x13core/wire/log.proto\x1a\x1ccore/wire/plugin_types.proto\x1a\x18core/wire/settings.proto\x1a\x14core/wire/step.proto\x1a\x1bcore/wire/step_record.proto\x1a\x19core/wire/step_link.proto\x1a\x1ccore/wire/step_manager.proto\x1a\x15core/wire/types.proto\"\xe0\x03\n" +
 	"\fAgentMessage\x12,\n" +
 	"\x05hello\x18\x01 \x01(\v2\x14.rowel.v1.AgentHelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.rowel.v1.HeartbeatH\x00R\theartbeat\x120\n" +
@@ -3064,7 +3072,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
 	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\x12'\n" +
-	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xe4\x02\n" +
+	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xa1\x03\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
@@ -3075,7 +3083,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10report_interrupt\x18\x06 \x01(\bR\x0freportInterrupt\x12&\n" +
 	"\x0fkill_after_term\x18\a \x01(\bR\rkillAfterTerm\x12)\n" +
 	"\x10topology_address\x18\b \x01(\tR\x0ftopologyAddress\x12)\n" +
-	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\"\xb5\x01\n" +
+	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
+	"\rstep_defaults\x18\n" +
+	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\"\xb5\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -3218,7 +3228,8 @@ var (
 		(*SharedSettings)(nil),        // 52: rowel.v1.SharedSettings
 		(*Activation)(nil),            // 53: rowel.v1.Activation
 		(*Payload)(nil),               // 54: rowel.v1.Payload
-		(*StepRange)(nil),             // 55: rowel.v1.StepRange
+		(*StepDefaults)(nil),          // 55: rowel.v1.StepDefaults
+		(*StepRange)(nil),             // 56: rowel.v1.StepRange
 	}
 )
 
@@ -3290,24 +3301,25 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	22, // 64: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
 	21, // 65: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
 	50, // 66: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	0,  // 67: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 68: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 69: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 70: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 71: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	55, // 72: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	50, // 73: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 74: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	34, // 75: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	50, // 76: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	46, // 77: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 78: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 79: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	79, // [79:80] is the sub-list for method output_type
-	78, // [78:79] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	55, // 67: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,  // 68: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 69: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 70: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 71: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 72: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	56, // 73: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	50, // 74: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 75: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	34, // 76: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	50, // 77: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	46, // 78: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 79: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 80: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	80, // [80:81] is the sub-list for method output_type
+	79, // [79:80] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3322,6 +3334,7 @@ func file_core_wire_agent_proto_init() {
 	file_core_wire_step_proto_init()
 	file_core_wire_step_record_proto_init()
 	file_core_wire_step_link_proto_init()
+	file_core_wire_step_manager_proto_init()
 	file_core_wire_types_proto_init()
 	file_core_wire_agent_proto_msgTypes[0].OneofWrappers = []any{
 		(*AgentMessage_Hello)(nil),

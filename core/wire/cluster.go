@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -34,6 +35,20 @@ func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
 		SharedTmpdir:    !*cmp.Or(s.PrivateTmpDir, new(false)),
 		ReportInterrupt: !*cmp.Or(s.ForwardInterrupt, new(!s.Strict)),
 		KillAfterTerm:   *cmp.Or(s.KillAfterTerm, new(true)),
+		StepDefaults:    fromDefaultOptions(s.DefaultOptions),
+	}
+}
+
+func fromDefaultOptions(d core.DefaultOptions) *StepDefaults {
+	if d == (core.DefaultOptions{}) {
+		return nil
+	}
+	return &StepDefaults{
+		KillOnBadExit: d.KillOnBadExit,
+		KillOnOom:     d.OOMKillStep,
+		WaitSeconds:   uint32(time.Duration(d.Wait) / time.Second),
+		Append:        d.Append,
+		CpuBind:       d.CPUBind,
 	}
 }
 

@@ -33,6 +33,7 @@ func enumerations() map[string][]string {
 		"spec.reservations.days":               {core.Weekdays, core.Weekends},
 		"spec.reservations.replace":            {core.ReplaceDown, core.ReplaceBusy},
 		"spec.rights.others_jobs":              {core.OthersFull, core.OthersRedacted, core.OthersHidden},
+		"spec.slurm.default_options.cpu_bind":  {"none", "threads", "cores", "sockets", "ldoms"},
 		"spec.slurm.mpi_default":               {core.MPIAuto, core.MPINone, core.MPIPMI2, core.MPIPMIx},
 		"spec.plugins.routine.when":            when,
 		"spec.plugins.routine.on":              on,

@@ -560,6 +560,7 @@ type StepContext struct {
 	Attempt              uint32                 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	ReportInterrupt      bool                   `protobuf:"varint,11,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // as in SlurmSettings, like the next
 	KillAfterTerm        bool                   `protobuf:"varint,12,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`
+	Defaults             *StepDefaults          `protobuf:"bytes,13,opt,name=defaults,proto3" json:"defaults,omitempty"` // not set: the site has none
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -678,6 +679,90 @@ func (x *StepContext) GetKillAfterTerm() bool {
 	return false
 }
 
+func (x *StepContext) GetDefaults() *StepDefaults {
+	if x != nil {
+		return x.Defaults
+	}
+	return nil
+}
+
+// The site's values for the options that a step leaves out: slurm.default_options of the specification.
+type StepDefaults struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	KillOnBadExit bool                   `protobuf:"varint,1,opt,name=kill_on_bad_exit,json=killOnBadExit,proto3" json:"kill_on_bad_exit,omitempty"`
+	KillOnOom     bool                   `protobuf:"varint,2,opt,name=kill_on_oom,json=killOnOom,proto3" json:"kill_on_oom,omitempty"`
+	WaitSeconds   uint32                 `protobuf:"varint,3,opt,name=wait_seconds,json=waitSeconds,proto3" json:"wait_seconds,omitempty"`
+	Append        bool                   `protobuf:"varint,4,opt,name=append,proto3" json:"append,omitempty"`
+	CpuBind       string                 `protobuf:"bytes,5,opt,name=cpu_bind,json=cpuBind,proto3" json:"cpu_bind,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepDefaults) Reset() {
+	*x = StepDefaults{}
+	mi := &file_core_wire_step_manager_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepDefaults) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepDefaults) ProtoMessage() {}
+
+func (x *StepDefaults) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_manager_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepDefaults.ProtoReflect.Descriptor instead.
+func (*StepDefaults) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *StepDefaults) GetKillOnBadExit() bool {
+	if x != nil {
+		return x.KillOnBadExit
+	}
+	return false
+}
+
+func (x *StepDefaults) GetKillOnOom() bool {
+	if x != nil {
+		return x.KillOnOom
+	}
+	return false
+}
+
+func (x *StepDefaults) GetWaitSeconds() uint32 {
+	if x != nil {
+		return x.WaitSeconds
+	}
+	return 0
+}
+
+func (x *StepDefaults) GetAppend() bool {
+	if x != nil {
+		return x.Append
+	}
+	return false
+}
+
+func (x *StepDefaults) GetCpuBind() string {
+	if x != nil {
+		return x.CpuBind
+	}
+	return ""
+}
+
 type StepNode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -692,7 +777,7 @@ type StepNode struct {
 
 func (x *StepNode) Reset() {
 	*x = StepNode{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[4]
+	mi := &file_core_wire_step_manager_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +789,7 @@ func (x *StepNode) String() string {
 func (*StepNode) ProtoMessage() {}
 
 func (x *StepNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[4]
+	mi := &file_core_wire_step_manager_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +802,7 @@ func (x *StepNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepNode.ProtoReflect.Descriptor instead.
 func (*StepNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StepNode) GetName() string {
@@ -778,7 +863,7 @@ type StepOrder struct {
 
 func (x *StepOrder) Reset() {
 	*x = StepOrder{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[5]
+	mi := &file_core_wire_step_manager_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +875,7 @@ func (x *StepOrder) String() string {
 func (*StepOrder) ProtoMessage() {}
 
 func (x *StepOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[5]
+	mi := &file_core_wire_step_manager_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +888,7 @@ func (x *StepOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepOrder.ProtoReflect.Descriptor instead.
 func (*StepOrder) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StepOrder) GetSignal() int32 {
@@ -865,7 +950,7 @@ type StepAttach struct {
 
 func (x *StepAttach) Reset() {
 	*x = StepAttach{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	mi := &file_core_wire_step_manager_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -877,7 +962,7 @@ func (x *StepAttach) String() string {
 func (*StepAttach) ProtoMessage() {}
 
 func (x *StepAttach) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[6]
+	mi := &file_core_wire_step_manager_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -890,7 +975,7 @@ func (x *StepAttach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepAttach.ProtoReflect.Descriptor instead.
 func (*StepAttach) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StepAttach) GetStep() uint32 {
@@ -917,7 +1002,7 @@ type StepProgress struct {
 
 func (x *StepProgress) Reset() {
 	*x = StepProgress{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[7]
+	mi := &file_core_wire_step_manager_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1014,7 @@ func (x *StepProgress) String() string {
 func (*StepProgress) ProtoMessage() {}
 
 func (x *StepProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[7]
+	mi := &file_core_wire_step_manager_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1027,7 @@ func (x *StepProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepProgress.ProtoReflect.Descriptor instead.
 func (*StepProgress) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StepProgress) GetUsage() *StepUsage {
@@ -1024,7 +1109,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_core_wire_step_manager_proto_msgTypes[8]
+	mi := &file_core_wire_step_manager_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1036,7 +1121,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_manager_proto_msgTypes[8]
+	mi := &file_core_wire_step_manager_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1049,7 +1134,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_manager_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StepResult) GetState() JobState {
@@ -1156,7 +1241,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\awaiting\x18\x02 \x01(\bR\awaiting\x12/\n" +
 	"\acontext\x18\x03 \x01(\v2\x15.rowel.v1.StepContextR\acontext\x12(\n" +
 	"\x05nodes\x18\x04 \x03(\v2\x12.rowel.v1.StepNodeR\x05nodes\x12\x1a\n" +
-	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\x8a\x03\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarnings\"\xbe\x03\n" +
 	"\vStepContext\x12\x17\n" +
 	"\x04step\x18\x01 \x01(\rH\x00R\x04step\x88\x01\x01\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12\x1f\n" +
@@ -1172,8 +1257,15 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\aattempt\x18\n" +
 	" \x01(\rR\aattempt\x12)\n" +
 	"\x10report_interrupt\x18\v \x01(\bR\x0freportInterrupt\x12&\n" +
-	"\x0fkill_after_term\x18\f \x01(\bR\rkillAfterTermB\a\n" +
-	"\x05_step\"\xa9\x01\n" +
+	"\x0fkill_after_term\x18\f \x01(\bR\rkillAfterTerm\x122\n" +
+	"\bdefaults\x18\r \x01(\v2\x16.rowel.v1.StepDefaultsR\bdefaultsB\a\n" +
+	"\x05_step\"\xad\x01\n" +
+	"\fStepDefaults\x12'\n" +
+	"\x10kill_on_bad_exit\x18\x01 \x01(\bR\rkillOnBadExit\x12\x1e\n" +
+	"\vkill_on_oom\x18\x02 \x01(\bR\tkillOnOom\x12!\n" +
+	"\fwait_seconds\x18\x03 \x01(\rR\vwaitSeconds\x12\x16\n" +
+	"\x06append\x18\x04 \x01(\bR\x06append\x12\x19\n" +
+	"\bcpu_bind\x18\x05 \x01(\tR\acpuBind\"\xa9\x01\n" +
 	"\bStepNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05ranks\x18\x02 \x03(\rR\x05ranks\x12)\n" +
@@ -1239,7 +1331,7 @@ func file_core_wire_step_manager_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_manager_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
+	file_core_wire_step_manager_proto_msgTypes  = make([]protoimpl.MessageInfo, 10)
 	file_core_wire_step_manager_proto_goTypes   = []any{
 		Distribution(0),       // 0: rowel.v1.Distribution
 		SocketDistribution(0), // 1: rowel.v1.SocketDistribution
@@ -1247,15 +1339,16 @@ var (
 		(*StepShape)(nil),     // 3: rowel.v1.StepShape
 		(*StepGrant)(nil),     // 4: rowel.v1.StepGrant
 		(*StepContext)(nil),   // 5: rowel.v1.StepContext
-		(*StepNode)(nil),      // 6: rowel.v1.StepNode
-		(*StepOrder)(nil),     // 7: rowel.v1.StepOrder
-		(*StepAttach)(nil),    // 8: rowel.v1.StepAttach
-		(*StepProgress)(nil),  // 9: rowel.v1.StepProgress
-		(*StepResult)(nil),    // 10: rowel.v1.StepResult
-		(*StepShare)(nil),     // 11: rowel.v1.StepShare
-		(*StepUsage)(nil),     // 12: rowel.v1.StepUsage
-		(*TaskFailure)(nil),   // 13: rowel.v1.TaskFailure
-		JobState(0),           // 14: rowel.v1.JobState
+		(*StepDefaults)(nil),  // 6: rowel.v1.StepDefaults
+		(*StepNode)(nil),      // 7: rowel.v1.StepNode
+		(*StepOrder)(nil),     // 8: rowel.v1.StepOrder
+		(*StepAttach)(nil),    // 9: rowel.v1.StepAttach
+		(*StepProgress)(nil),  // 10: rowel.v1.StepProgress
+		(*StepResult)(nil),    // 11: rowel.v1.StepResult
+		(*StepShare)(nil),     // 12: rowel.v1.StepShare
+		(*StepUsage)(nil),     // 13: rowel.v1.StepUsage
+		(*TaskFailure)(nil),   // 14: rowel.v1.TaskFailure
+		JobState(0),           // 15: rowel.v1.JobState
 	}
 )
 
@@ -1266,18 +1359,19 @@ var file_core_wire_step_manager_proto_depIdxs = []int32{
 	2,  // 3: rowel.v1.StepRequest.others:type_name -> rowel.v1.StepRequest
 	1,  // 4: rowel.v1.StepRequest.socket_distribution:type_name -> rowel.v1.SocketDistribution
 	5,  // 5: rowel.v1.StepGrant.context:type_name -> rowel.v1.StepContext
-	6,  // 6: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
-	11, // 7: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
-	12, // 8: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
-	13, // 9: rowel.v1.StepProgress.failure:type_name -> rowel.v1.TaskFailure
-	14, // 10: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
-	12, // 11: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
-	10, // 12: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
-	13, // [13:13] is the sub-list for method output_type
-	13, // [13:13] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	7,  // 6: rowel.v1.StepGrant.nodes:type_name -> rowel.v1.StepNode
+	6,  // 7: rowel.v1.StepContext.defaults:type_name -> rowel.v1.StepDefaults
+	12, // 8: rowel.v1.StepNode.share:type_name -> rowel.v1.StepShare
+	13, // 9: rowel.v1.StepProgress.usage:type_name -> rowel.v1.StepUsage
+	14, // 10: rowel.v1.StepProgress.failure:type_name -> rowel.v1.TaskFailure
+	15, // 11: rowel.v1.StepResult.state:type_name -> rowel.v1.JobState
+	13, // 12: rowel.v1.StepResult.usage:type_name -> rowel.v1.StepUsage
+	11, // 13: rowel.v1.StepResult.components:type_name -> rowel.v1.StepResult
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_manager_proto_init() }
@@ -1297,7 +1391,7 @@ func file_core_wire_step_manager_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_manager_proto_rawDesc), len(file_core_wire_step_manager_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

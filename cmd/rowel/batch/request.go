@@ -172,9 +172,9 @@ func (r *Request) Submission(payload core.Payload, name string, by Submitter) (j
 		}
 	}
 	terms.Layout.ThreadsPerCore = r.binding.threadsPerCore()
-	onlyTasksPerCore := terms.Layout.ThreadsPerCore > r.binding.inheritedThreads()
-	terms.Layout.IdleThreadMemory = onlyTasksPerCore && spec.CPUsPerTask == 1
-	terms.Layout.SiblingThreads = onlyTasksPerCore && spec.CPUsPerTask > 1
+	if terms.Layout.ThreadsPerCore > r.binding.inheritedThreads() { // only --ntasks-per-core has asked for that
+		terms.Layout.GiveCorePerTask(spec.CPUsPerTask)
+	}
 	if !reflect.ValueOf(terms).IsZero() {
 		spec.Terms = &terms
 	}

@@ -142,6 +142,7 @@ func (r *Request) JobStep(argv []string, by Submitter) (*Step, error) {
 // newStep returns what the steps of new and existing jobs have in common.
 func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 	settings, binding := &r.steps, r.Binding()
+	omits := func(option string) bool { return !slices.Contains(r.given, option) }
 	binding.Distribution = settings.distribution.text
 	s = &Step{Input: r.TakeInput(), Directory: r.directory(by), Prolog: settings.prolog, Epilog: settings.epilog}
 	s.Options = &step.Options{
@@ -157,6 +158,13 @@ func (r *Request) newStep(argv []string, by Submitter) (s *Step, err error) {
 		Immediate: settings.immediate, KillOnBadExit: settings.killOnBadExit, Wait: settings.wait,
 		QuitOnInterrupt: settings.quitOnInterrupt, Quiet: r.Quiet, Verbose: settings.verbose, X11: settings.x11,
 		QuietInterrupt: settings.quietInterrupt, IgnoredSignals: settings.ignoredSignals, KillOnOOM: settings.killOnOOM,
+		Omitted: step.Omitted{
+			KillOnBadExit: omits("kill-on-bad-exit"),
+			KillOnOOM:     omits("oom-kill-step"),
+			Wait:          omits("wait"),
+			Append:        omits("open-mode"),
+			CPUBind:       omits("hint"), // and only if nothing else implies a binding
+		},
 	}
 	if s.Broadcast = settings.broadcast; s.Broadcast.Destination != "" && settings.multiProg {
 		return nil, fmt.Errorf("--bcast and --multi-prog are mutually exclusive: copy the programs with sbcast")

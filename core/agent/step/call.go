@@ -85,6 +85,8 @@ type Options struct {
 	Quiet           bool          // print errors only
 	Verbose         bool          // also print the layout
 
+	Omitted Omitted
+
 	// Granted is called before the tasks start, with the step's variables. It may set the call's Terminal, Resized,
 	// Argv and Environment.
 	Granted func(variables []string) error
@@ -102,6 +104,9 @@ func (c *Call) Run(ctx context.Context) (exitCode int, err error) {
 	grant, manager, err := c.acquire(ctx)
 	if err != nil {
 		return core.ExitFailure, err
+	}
+	for _, part := range c.parts() {
+		part.options().applyDefaults(grant.GetContext().GetDefaults())
 	}
 	r := newRun(c, grant, manager)
 	err = r.start(ctx)

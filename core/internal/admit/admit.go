@@ -42,6 +42,7 @@ func Job(ctx context.Context, view *state.View, ask Rules, job *core.Submission)
 	if notes, err = ask(ctx, job); err != nil {
 		return nil, err
 	}
+	applyDefaultOptions(view, job)
 	rules.Redirect(&job.Spec)
 	rules.Assign(&job.Spec)
 	rules.ApplyDefaults(job)

@@ -253,7 +253,7 @@ func (r *requests) addColumns(made *request, row *row) bool {
 	terms.Licenses = cmp.Or(row.requested.licenses, terms.Licenses, row.allocated.licenses)
 	terms.MinTime = min(terms.MinTime, spec.TimeLimit)
 	spec.Terms = &terms
-	contradicted := made.dropContradictedSize(row)
+	contradicted := made.dropContradictedSize(row) || r.gotMoreByDefault(row)
 	if (contradicted || !made.complete) && !r.addSize(made, row) {
 		return false
 	}

@@ -61,6 +61,12 @@ func (r *requests) cpusOf(made *request, row *row) uint64 {
 	return got
 }
 
+// gotMoreByDefault reports whether a job may have got further CPUs from the site's one_task_per_core, which a replay
+// does not apply.
+func (r *requests) gotMoreByDefault(row *row) bool {
+	return r.site.Spec != nil && r.site.Spec.Slurm.DefaultOptions.OneTaskPerCore && row.allocatedCPUs() > row.requested.cpus
+}
+
 // areWholeNodes reports whether so many nodes of one or two kinds have so many CPUs.
 func (r *requests) areWholeNodes(cpus, nodes uint64) bool {
 	for small := range r.nodeCPUs {

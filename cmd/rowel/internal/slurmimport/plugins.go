@@ -83,6 +83,8 @@ func (im *importer) selectParameters(policy *policyConfig, s *setting) {
 		switch {
 		case item == "cr_lln":
 			policy.Placement = "worst-fit"
+		case item == "cr_one_task_per_core":
+			im.spec.Slurm.DefaultOptions.OneTaskPerCore = true
 		case item == "ll_shared_gres":
 			policy.Shards = "spread"
 		case !inList(resourceParameters, item):

@@ -7,6 +7,7 @@ import "github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
 const (
 	unset           = "0 no false none unlimited infinite -1"
 	nodeStateReason = `the nodes take jobs once their agents run: keep them out with "rowel node drain"`
+	cpuBindReason   = "tasks get the cluster's default binding: set that with TaskPluginParam, or use srun's --cpu-bind"
 	admissionReason = "not enforced: check it in an admission rule (docs/plugins/admissions.md)"
 )
 
@@ -45,14 +46,31 @@ func globalRules() []rule {
 		{Unsupported, "metrics*", "", "Rowel has its own metrics; see docs/metrics.md"},
 		{Unsupported, "healthchecktimeout", "60", "set timeout in the agents' command health"},
 		{Unneeded, "maxjobid", "", "Rowel never reuses a job ID"},
-		{Unsupported, "tmpfs", "/tmp", "--tmp refers to /tmp; agent.tmp_dir sets the place of SLURM_TMPDIR"},
-		{Unsupported, "maildomain", "", "mail goes to the bare user name; let the mail server add the domain"},
-		{Unsupported, "inactivelimit waittime killonbadexit jobfileappend resvoverrun requeueexit* trackwckey " +
-			"propagateprioprocess allowspecresourcesusage completewait", unset, "Rowel has no such cluster-wide setting"},
-		{Unsupported, "burstbuffer* bcast* cpufreq* gpufreqdef dependencyparameters federationparameters " +
-			"sallocdefaultcommand nodefeaturesplugins " +
-			"taskpluginparam x11parameters mpiparams checkpointtype jobcheckpointdir corespecplugin " +
-			"schedulertimeslice sbcast* defruntimeplugin licenseparameters slurmrestd*", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
+		{
+			Unsupported, "tmpfs", "/tmp", "--tmp is compared with a node's TmpDisk, or else with the size of /tmp; agent.tmp_dir " +
+				"sets the place of SLURM_TMPDIR",
+		},
+		{
+			Unsupported, "requeueexit*", unset, "a job that exits with such a code fails, and is not requeued: an automation " +
+				`can requeue it; see "Holding a job's end open" in docs/plugins/automations.md`,
+		},
+		{
+			Unsupported, "resvoverrun", unset, "a job is ended with its reservation, without this further time: extend the " +
+				"reservation, or give it Flags=FLEX",
+		},
+		{Unneeded, "inactivelimit", unset, "the job of an srun or salloc that has vanished always ends"},
+		{Unneeded, "completewait", unset, "jobs start on free nodes while others are completing"},
+		{Unsupported, "trackwckey", unset, "a job's --wckey is always recorded, and never checked"},
+		{Unsupported, "propagateprioprocess", unset, "tasks do not inherit the nice value of the submitting shell"},
+		{Unsupported, "allowspecresourcesusage", unset, "no job can use the CPUs that are reserved for the system"},
+		{Unsupported, "cpufreq* gpufreqdef", "none", "jobs run at the frequencies that a node has: set them in a prolog"},
+		{Unsupported, "mpiparams", "none", "no ports are reserved for steps: Open MPI needs none with PMIx"},
+		{Unsupported, "sallocdefaultcommand", "none", "salloc opens a local shell: use LaunchParameters=use_interactive_step"},
+		{Unsupported, "burstbuffer*", "none", "no data is staged: jobs with --bb are refused, and #DW and #BB_LUA lines are comments"},
+		{Unsupported, "nodefeaturesplugins", "none", "no node reboots to gain a feature: --constraint matches only those that it has"},
+		{Unsupported, "schedulertimeslice", "none", "jobs are never suspended in turn"},
+		{Unsupported, "bcast* federationparameters x11parameters checkpointtype jobcheckpointdir corespecplugin " +
+			"sbcast* defruntimeplugin licenseparameters slurmrestd*", "none checkpoint/none core_spec/none", "Rowel has no equivalent"},
 		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},
 		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* certgen* tls* hashplugin", "", "Rowel uses TLS; name the " +
 			"login nodes in rights.login_nodes"},
@@ -71,7 +89,7 @@ func nodeRules() []rule {
 	return []rule{
 		{Restriction, "state reason", "unknown idle", nodeStateReason},
 		{Restriction, "restrictedcorespergpu", unset, "not enforced: jobs without GPUs can use every core"},
-		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
+		{Unsupported, "cpubind", "", cpuBindReason},
 		{Unneeded, "nodeaddr bcastaddr port", "", "agents connect to the controllers, and tell them their addresses"},
 	}
 }
@@ -82,7 +100,7 @@ func partitionRules() []rule {
 		{Restriction, "maxcpuspersocket", "unlimited infinite -1", "not enforced: set max_cpus_per_node instead"},
 		{Unsupported, "lln selecttypeparameters", unset, "give the partition its own policy; see " +
 			"docs/plugins/policies.md"},
-		{Unsupported, "cpubind", "", "set the binding with srun's --cpu-bind"},
+		{Unsupported, "cpubind", "", cpuBindReason},
 	}...)
 }
 

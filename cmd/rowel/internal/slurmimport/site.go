@@ -13,6 +13,7 @@ func (im *importer) convertSite() {
 	im.spec.Rights.LoginNodes = im.LoginNodes
 	im.convertPriority()
 	im.convertLaunch()
+	im.convertDefaultOptions()
 	im.spec.Slurm.RootTokensActForOthers = new(true) // portals renew theirs with root's "scontrol token"
 	im.convertLicenses(im.take(im.global, "licenses"))
 	im.convertPrivacy(im.take(im.global, "privatedata"))

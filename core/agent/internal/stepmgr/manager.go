@@ -260,6 +260,7 @@ func (m *Manager) start(s *step) bool {
 			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
 			ReportInterrupt: m.config.Slurm.GetReportInterrupt(), KillAfterTerm: m.config.Slurm.GetKillAfterTerm(),
+			Defaults: m.config.Slurm.GetStepDefaults(),
 		},
 	})
 	s.demand = nil

@@ -41,18 +41,14 @@ FederationParameters = (null)
 InactiveLimit = 0 sec
 JobAcctGatherFrequency = 5
 JobAcctGatherType = jobacct_gather/linux
-JobFileAppend = 0
-KillOnBadExit = 0
 LaunchType = launch/slurm
 SchedulerParameters = (null)
 SchedulerTimeSlice = 1 sec
 SchedulerType = sched/backfill
 SelectType = select/cons_tres
-SelectTypeParameters = CR_CPU_MEMORY
 SwitchType = (null)
 TmpFS = /tmp
-TrackWCKey = Yes
-WaitTime = 0 sec`
+TrackWCKey = Yes`
 
 // settings returns the values of Slurm's configuration keys.
 func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
@@ -98,6 +94,13 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"PriorityWeightAge":     weights.Age, "PriorityWeightFairShare": weights.FairShare, "PriorityWeightQOS": weights.QOS,
 		"PriorityWeightJobSize": weights.JobSize, "PriorityWeightPartition": weights.Partition,
 	}
+	defaults := spec.Slurm.DefaultOptions
+	values["JobFileAppend"] = either(defaults.Append, "1", "0")
+	values["KillOnBadExit"] = either(defaults.KillOnBadExit, "1", "0")
+	values["WaitTime"] = fmt.Sprintf("%.0f sec", time.Duration(defaults.Wait).Seconds())
+	values["DependencyParameters"] = either(defaults.KillOnInvalidDep, "kill_invalid_depend", null)
+	values["SelectTypeParameters"] = "CR_CPU_MEMORY" + either(defaults.OneTaskPerCore, ",CR_ONE_TASK_PER_CORE", "")
+	values["MailDomain"] = orNull(defaults.MailDomain)
 	agents := cmp.Or(status.GetAgentSettings(), &wire.AgentSettings{KillWaitSeconds: 30, Cgroups: true}) // the defaults
 	values["KillWait"] = fmt.Sprintf("%d sec", agents.GetKillWaitSeconds())
 	values["SlurmdUser"] = fmt.Sprintf("%s(%d)", slurmfmt.UserName(agents.GetUid()), agents.GetUid())

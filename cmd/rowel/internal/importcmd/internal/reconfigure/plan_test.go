@@ -262,6 +262,8 @@ DefCpuPerGPU=1 DefMemPerGPU=1 DefMemPerCPU=1 MaxMemPerCPU=2 OverTimeLimit=1 Sele
 PreemptType=preempt/partition_prio PreemptMode=CANCEL PreemptExemptTime=1 PreemptParameters=reclaim_licenses
 AccountingStoreFlags=job_script,job_env MpiDefault=pmix LaunchParameters=use_interactive_step InteractiveStepOptions=--pty
 SlurmdParameters=config_overrides SlurmctldParameters=node_reg_mem_percent=90 Prolog=/p MaxArraySize=5
+KillOnBadExit=1 WaitTime=1 JobFileAppend=1 MailDomain=example.org DependencyParameters=kill_invalid_depend
+TaskPluginParam=cores,OOMKillStep SelectTypeParameters=CR_Core,CR_ONE_TASK_PER_CORE
 TopologyPlugin=topology/tree
 NodeName=m Weight=2
 PartitionName=DEFAULT Nodes=n1 State=DOWN MaxTime=9 DefaultTime=1 MinNodes=1 MaxNodes=2 PriorityTier=2 PriorityJobFactor=2 QOS=q

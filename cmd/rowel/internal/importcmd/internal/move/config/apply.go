@@ -122,6 +122,7 @@ func (plan Plan) forLevel8(ours *core.ClusterSpec, installed []*core.Plugin) (*c
 		}
 	}
 	next.Nodes, next.OnlyDeclaredNodes = blocks, false
+	next.Slurm.DefaultOptions = core.DefaultOptions{}
 	return next, nil
 }
 
