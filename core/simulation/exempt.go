@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
@@ -67,6 +68,7 @@ func (r *Request) needless(e exemption) exemption {
 
 // exemptions is what Workload.Exempt has found. Replays only read it.
 type exemptions struct {
+	given    *core.ClusterSpec // the baseline's Config.Spec
 	baseline *cluster.Rules
 	rules    []string // the names of the baseline's scheduling rules
 
@@ -130,7 +132,7 @@ func (w *Workload) Exempt(ctx context.Context, baseline Config) error {
 
 func newExemptions(w *Workload, baseline *Config, rules *cluster.Rules) *exemptions {
 	x := &exemptions{
-		baseline: rules, end: w.Start, usedNodes: nodesOfLostPartitions(w, baseline.Identities, rules),
+		given: baseline.Spec, baseline: rules, end: w.Start, usedNodes: nodesOfLostPartitions(w, baseline.Identities, rules),
 		granted: map[int]exemption{}, causes: map[int]string{}, unfit: map[int]bool{}, twins: map[twinKey]bool{},
 		objections: map[int]objection{}, bounds: boundsOf(rules.Spec()),
 	}

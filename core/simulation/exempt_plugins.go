@@ -115,7 +115,7 @@ func identify(ctx context.Context, plugins []*plugin.Plugin) (identities []strin
 // applyAdmissionRules has the admission rules review one part of a request. A request that is exempt from the
 // baseline's rules is still bound by whatever else the rules of another side do to it.
 func (s *simulation) applyAdmissionRules(ctx context.Context, a *arrival, job *core.Submission) ([]string, error) {
-	if len(s.config.Admissions) == 0 {
+	if len(s.config.Admissions) == 0 || s.isPast(a.request) {
 		return nil, nil
 	}
 	var excused objection

@@ -18,6 +18,9 @@ const (
 
 	// startDelay is the longest that a scheduler takes to start a job for which resources are free.
 	startDelay = 5 * time.Minute
+
+	// maxPrerequisites is how many dependencies a job may have.
+	maxPrerequisites = 256
 )
 
 // rebuilder turns the records of a history into requests.
@@ -34,7 +37,10 @@ type life struct {
 	*Record // the last
 	first   *Record
 	submit  time.Time
-	request int // its position in the workload
+	request int // its position in the workload, once isRequested
+
+	isRequested bool
+	previous    *life // the attempt that its user has requeued; nil: it is the first
 }
 
 // Rebuild returns the workload that the history has recorded. spec says how jobs are billed, for the earlier usage; nil:
@@ -109,6 +115,7 @@ func (b *rebuilder) lives() []*life {
 				before.Record = r
 				continue
 			}
+			next.previous = before
 			if end := before.end(); end.After(r.Submit) { // Rowel keeps the first submission's time
 				next.submit = end
 			}
@@ -119,7 +126,10 @@ func (b *rebuilder) lives() []*life {
 		ended := l.State.Terminal() && !l.end().IsZero() && !l.end().After(b.w.Start) && l.submit.Before(b.w.Start)
 		return ended || (!b.Until.IsZero() && !l.submit.Before(b.Until))
 	})
-	slices.SortStableFunc(all, func(a, b *life) int { return a.submit.Compare(b.submit) })
+	bySubmission := func(a, b *life) int { return a.submit.Compare(b.submit) }
+	slices.SortStableFunc(all, bySubmission)
+	postponeDependents(all)
+	slices.SortStableFunc(all, bySubmission)
 	return all
 }
 
@@ -175,7 +185,8 @@ func (b *rebuilder) addRequest(group []*life) {
 			r.Parts = append(r.Parts, l.first.Request)
 			r.Submitted = append(r.Submitted, l.first.Submitted)
 		}
-		if l.request = len(b.w.Requests); l.Kind != OfJob && l.OwnID != 0 && l.OwnID != l.ID {
+		l.request, l.isRequested = len(b.w.Requests), true
+		if l.Kind != OfJob && l.OwnID != 0 && l.OwnID != l.ID {
 			b.elements[l.OwnID] = l
 		}
 	}
@@ -188,7 +199,10 @@ func (b *rebuilder) addRequest(group []*life) {
 		r.Submitted = nil
 	}
 	r.Unsupported, r.RefusedScript = group[0].first.Unsupported, group[0].first.RefusedScript
+	r.isInteractive = len(r.Parts[0].Payload.Script) == 0
 	b.setOrder(&r, group)
+	followEarlierAttempts(&r, group)
+	r.After = r.After[max(len(r.After)-maxPrerequisites, 0):] // an array can have become many requests; the latest stay
 	b.requests[group[0].ID] = append(b.requests[group[0].ID], len(b.w.Requests))
 	b.w.Requests = append(b.w.Requests, r)
 }

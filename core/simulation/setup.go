@@ -17,7 +17,7 @@ func (s *simulation) setUp() error {
 	if err := s.registerNodes(); err != nil {
 		return err
 	}
-	spec, err := s.specification()
+	spec, err := s.specification(s.config.Spec)
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,13 @@ func (s *simulation) replaceSpec(spec core.ClusterSpec) error {
 	return err
 }
 
-// specification returns Config.Spec without plugins, and with what the workload needs and it does not speak of.
-func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
-	if given := s.config.Spec; given != nil {
+// specification returns a given one, which may be nil, without plugins, and with what the workload needs and it does not
+// speak of. It also sets the twins.
+func (s *simulation) specification(given *core.ClusterSpec) (spec core.ClusterSpec, _ error) {
+	if given != nil {
 		spec = *given
 		spec.Plugins, spec.Partitions, spec.FirstJobID = nil, slices.Clone(given.Partitions), 0
+		spec.Slurm.DefaultOptions.OneTaskPerCore = false // a record has the CPUs that this gave
 		for i := range spec.Partitions {
 			spec.Partitions[i].Plugins = nil
 		}
@@ -94,8 +96,9 @@ func (s *simulation) specification() (spec core.ClusterSpec, _ error) {
 	}
 	s.workload.listRemovedNodes(&spec)
 	if x := s.workload.exemptions; x != nil {
-		spec, s.twins = x.addTwins(x.restore(spec))
-		s.policies.originals = s.twins.originals
+		var added twins
+		spec, added = x.addTwins(x.restore(spec))
+		s.useTwins(added)
 	}
 	s.addReservations(&spec)
 	return spec, s.config.Operations.addHighPartition(s, &spec)

@@ -57,7 +57,7 @@ func TestSpecificationGainsWhatTheWorkloadNeeds(t *testing.T) {
 		},
 	} {
 		s := &simulation{config: Config{Spec: c.given}, workload: workloadOf(c.jobs...)}
-		got, err := s.specification()
+		got, err := s.specification(s.config.Spec)
 		must(t, err)
 		expect(t, name, got, c.want)
 		expect(t, name+": the notes", s.account.notes.List(), c.notes)

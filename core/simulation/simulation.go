@@ -30,7 +30,8 @@ type simulation struct {
 	epoch, now time.Time
 	opens      time.Duration // Workload.Start
 
-	twins    twins // for the exempt requests
+	twins    twins          // for the exempt requests
+	change   *awaitedChange // nil: the warm-up is over, or under this side's specification
 	defaults map[cluster.Key]defaultsPair
 
 	arrivals arrivals
@@ -63,6 +64,9 @@ func Run(ctx context.Context, trace *Trace, config Config) (*Result, error) {
 func Replay(ctx context.Context, workload *Workload, config Config) (*Replayed, error) {
 	s, err := begin(workload, config)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.warmUpUnderBaseline(); err != nil {
 		return nil, err
 	}
 	for s.unfinished() {
@@ -147,6 +151,11 @@ func (s *simulation) nextEvent() time.Duration {
 func (s *simulation) advance(ctx context.Context, to time.Duration) error {
 	s.now = s.epoch.Add(to)
 	s.timers.advance(to)
+	if s.change != nil && to >= s.opens {
+		if err := s.applyChange(); err != nil {
+			return err
+		}
+	}
 	if err := s.endComponents(to); err != nil {
 		return err
 	}

@@ -74,6 +74,9 @@ func (s *simulation) submissionsOf(a *arrival) []core.Submission {
 		if spec.Origin != nil {
 			spec.Origin = new(*spec.Origin)
 		}
+		if r.isInteractive { // its srun or salloc ends with its first attempt
+			spec.Requeue, spec.NoRequeue = false, true
+		}
 		if !r.Begin.IsZero() {
 			terms.Begin = r.Begin.Add(a.shift)
 		}

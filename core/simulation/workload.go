@@ -68,7 +68,8 @@ type Request struct {
 	// Submitted has the parts as their user gave them, without anything from the record. Nil: they were not seen whole.
 	Submitted []*core.Submission
 
-	injected bool // it is one of Operations.FailingJobs
+	injected      bool // it is one of Operations.FailingJobs
+	isInteractive bool // its record is of srun or salloc
 }
 
 // Prerequisite is a dependency on an earlier request.

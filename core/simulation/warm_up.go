@@ -1,0 +1,85 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
+)
+
+// A changed specification takes effect at Workload.Start, as it would in a cluster: the jobs of before were submitted and
+// started under the baseline's. Otherwise the change could free the nodes of running jobs, which would look like a gain.
+
+// awaitedChange is this side's specification while the baseline's is in effect.
+type awaitedChange struct {
+	spec  core.ClusterSpec
+	twins twins
+}
+
+// warmUpUnderBaseline puts the baseline's specification into effect, if there are earlier jobs. It does not if the change
+// removes what one of them uses, since a cluster would refuse that change.
+func (s *simulation) warmUpUnderBaseline() error {
+	x := s.workload.exemptions
+	if x == nil || x.given == nil || x.given == s.config.Spec || s.opens == 0 {
+		return nil
+	}
+	change := &awaitedChange{twins: s.twins}
+	change.spec, _ = s.store.View().Spec()
+	notes := s.account.notes
+	s.account.notes = Tally{}
+	baseline, err := s.specification(x.given)
+	s.account.notes = notes // those of this side
+	if err != nil {
+		return err
+	}
+	if s.strandsEarlierJobs(cluster.New(&baseline)) {
+		s.useTwins(change.twins)
+		return nil
+	}
+	baseline.Plugins, s.change = change.spec.Plugins, change
+	if err := s.replaceSpec(baseline); err != nil {
+		return fmt.Errorf("apply the baseline's specification: %w", err)
+	}
+	return nil
+}
+
+// strandsEarlierJobs reports whether the state's rules lack the partition, account or QOS of a job from before the start.
+func (s *simulation) strandsEarlierJobs(baseline *cluster.Rules) bool {
+	for i := range s.workload.Requests {
+		r := &s.workload.Requests[i]
+		if !r.Submit.Before(s.workload.Start) {
+			break
+		}
+		for offset, part := range r.Parts {
+			job := part.Spec
+			job.Partition = r.recordedKey(offset).Partition
+			baseline.Assign(&job)
+			if baseline.Lost(s.store.View().Rules(), &job) != "" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// applyChange ends the warm-up.
+func (s *simulation) applyChange() error {
+	change := s.change
+	s.change = nil
+	s.useTwins(change.twins)
+	clear(s.defaults)
+	if err := s.replaceSpec(change.spec); err != nil {
+		return fmt.Errorf("apply the changed specification to the jobs that were there at the start: %w", err)
+	}
+	return nil
+}
+
+func (s *simulation) useTwins(t twins) {
+	s.twins, s.policies.originals = t, t.originals
+}
+
+// isPast reports whether a job of a request already ran at the start of a comparison, so that no rule can refuse it.
+func (s *simulation) isPast(r *Request) bool {
+	return s.workload.exemptions != nil && slices.ContainsFunc(r.Jobs(), func(run Execution) bool { return s.ranAtStart(&run) })
+}
