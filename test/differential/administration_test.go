@@ -21,8 +21,8 @@ import (
 func TestAdministration(t *testing.T) {
 	testenv.Slow(t)
 	for _, name := range []string{
-		"accounts", "attributes-accounting", "attributes-jobs", "attributes-partitions", "defaults", "limits", "minutes",
-		"reservations", "scontrol", "shards", "steps",
+		"accounts", "attributes-accounting", "attributes-jobs", "attributes-partitions", "defaults", "host-functions",
+		"limits", "minutes", "reservations", "scontrol", "shards", "steps",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -27,16 +27,16 @@ func nodeOptions() []Option {
 		{
 			Name: "nodelist", Short: "w", Value: "NODES",
 			Usage: "nodes that the allocation must include: n[1-4,7], or a file path containing a /",
-			set:   func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, strings.Contains(v, "/")) },
+			set:   func(r *Request, v string) error { return r.setHosts(&r.terms.NodeList, v, strings.Contains(v, "/")) },
 		},
 		{
 			Name: "nodefile", Short: "F", Value: "FILE",
 			Usage: "file of nodes that the allocation must include, instead of --nodelist",
-			set:   func(r *Request, v string) error { return setHosts(&r.terms.NodeList, v, true) },
+			set:   func(r *Request, v string) error { return r.setHosts(&r.terms.NodeList, v, true) },
 		},
 		{
 			Name: "exclude", Short: "x", Value: "NODES", Usage: "nodes that the allocation must not include",
-			set: func(r *Request, v string) error { return setHosts(&r.terms.Exclude, v, strings.Contains(v, "/")) },
+			set: func(r *Request, v string) error { return r.setHosts(&r.terms.Exclude, v, strings.Contains(v, "/")) },
 		},
 		{
 			Name: "tmp", Value: "SIZE",
@@ -119,7 +119,7 @@ func setChoice(to *bool, text, no, yes string) error {
 }
 
 // setHosts reads a host list, from a file if it is the name of one.
-func setHosts(to *string, text string, inFile bool) error {
+func (r *Request) setHosts(to *string, text string, inFile bool) error {
 	if inFile {
 		content, err := inputfile.ReadSmall(text)
 		if err != nil {
@@ -130,6 +130,19 @@ func setHosts(to *string, text string, inFile bool) error {
 			return fmt.Errorf("%s: %w", text, problem)
 		}
 		text = strings.Join(strings.FieldsFunc(string(content), func(c rune) bool { return c == ',' || c <= ' ' }), ",")
+	}
+	if core.HasHostFunctions(text) && r.ExpandHosts != nil {
+		expanded, err := r.ExpandHosts(text)
+		switch {
+		case err != nil:
+			return err
+		case expanded == "" && to == &r.terms.Exclude:
+			*to = ""
+			return nil
+		case expanded == "":
+			return core.Refuse(core.Invalid, "host_function_empty", text)
+		}
+		text = expanded
 	}
 	if _, err := core.ExpandHosts(text); err != nil {
 		return err

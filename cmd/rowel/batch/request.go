@@ -32,6 +32,9 @@ type Request struct {
 	Line     CommandLine // to record with the job
 	Alloc    AllocSettings
 
+	// ExpandHosts replaces the functions in a host list, as core.HostFunctions does. Nil: a list may have none.
+	ExpandHosts func(list string) (string, error)
+
 	now   time.Time // that points in time are read by
 	spec  core.JobSpec
 	terms core.Terms

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/hostfunc"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -93,7 +94,17 @@ func nodeNames(c *cli.Context) ([]string, error) {
 	if c.NArg() == 0 {
 		return nil, nil
 	}
-	names, err := core.ExpandHosts(strings.Join(c.Args().Slice(), ","))
+	list := strings.Join(c.Args().Slice(), ",")
+	if core.HasHostFunctions(list) {
+		err := remote.Do(c, func(client *api.Client) (err error) {
+			list, err = hostfunc.ExpandSome(c.Context, client, list)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	names, err := core.ExpandHosts(list)
 	if err != nil {
 		return nil, command.UsageErrorf("%s: %w", command.Name(c), err)
 	}

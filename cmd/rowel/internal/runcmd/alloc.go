@@ -55,7 +55,7 @@ func alloc(c *cli.Context, now time.Time) error {
 	}
 	var requests batch.Components
 	for i, line := range lines {
-		r := batch.New(now)
+		r := withHostFunctions(c, batch.New(now))
 		flags := command.OptionSettings(line, batch.OnAlloc)
 		if err := cmp.Or(requests.Add(r), r.ApplyAllocVariables(os.Environ()), r.Apply(flags)); err != nil {
 			return command.UsageErrorf("%s: %w", command.Name(c), batch.Blame(err, i, len(lines)))

@@ -98,7 +98,7 @@ func blame(c *cli.Context, err error, i, parts int) error {
 // newJobRequests makes each part a component of a new job.
 func newJobRequests(c *cli.Context, now time.Time, parts []*part, environment []string) (requests batch.Components, err error) {
 	for i, p := range parts {
-		p.component, p.request = uint32(i), batch.New(now)
+		p.component, p.request = uint32(i), withHostFunctions(c, batch.New(now))
 		if p.line.IsSet("het-group") {
 			return nil, command.UsageErrorf(`%s: --het-group needs an existing job: use it in a batch script, under salloc or with --jobid`,
 				command.Name(c))
@@ -131,7 +131,7 @@ func (a *allocation) stepParts(c *cli.Context, now time.Time, lines []*part, sen
 			if a.components != nil {
 				by.Environment = batch.ComponentEnvironment(by.Environment, offset)
 			}
-			p.request, earlier = batch.NewStep(now, by.Environment), before
+			p.request, earlier = withHostFunctions(c, batch.NewStep(now, by.Environment)), before
 			if err = cmp.Or(earlier.Add(p.request), applyRunOptions(p.line, p.request, by.Environment)); err == nil {
 				p.step, err = p.request.Step(p.argv, by)
 			}

@@ -208,7 +208,7 @@ func batchRequests(lines []*cli.Context, directives [][]batch.Setting, label str
 	var requests batch.Components
 	name, size := command.Name(lines[0]), max(len(lines), len(directives))
 	for i := range size {
-		r := batch.New(now)
+		r := withHostFunctions(lines[0], batch.New(now))
 		if err := requests.Add(r); err != nil {
 			return nil, command.UsageErrorf("%s: %w", name, err)
 		}

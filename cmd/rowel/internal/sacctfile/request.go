@@ -228,12 +228,12 @@ func (r *requests) fromLine(row *row, key *requestKey, submitted time.Time) (mad
 
 // ignores reports whether an option stays out of the request.
 func (k *requestKey) ignores(s batch.Setting) bool {
-	namesFile := strings.Contains(s.Value, "/")
+	isIndirect := strings.Contains(s.Value, "/") || core.HasHostFunctions(s.Value) // its nodes of that time are unknown
 	switch s.Option.Name {
 	case "nodelist":
-		return namesFile || k.withoutListed
+		return isIndirect || k.withoutListed
 	case "exclude":
-		return namesFile || k.withoutExcluded
+		return isIndirect || k.withoutExcluded
 	}
 	return slices.Contains(unapplied, s.Option.Name)
 }

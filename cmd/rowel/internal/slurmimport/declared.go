@@ -32,7 +32,7 @@ func (im *importer) convertDownNodes() {
 	for _, record := range im.records["downnodes"] {
 		line := settingsOf(record)
 		list, first := im.take(line, "downnodes"), im.takeFirstState(line, "down")
-		for _, name := range im.hosts(list) {
+		for _, name := range im.hosts(im.withoutFunctions(list)) {
 			if n := im.nodeNamed[name]; n != nil && n.cloudLine == nil {
 				n.first = first
 			} else {

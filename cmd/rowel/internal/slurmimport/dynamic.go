@@ -23,6 +23,7 @@ func (im *importer) partitionNodes(p *partition, s *setting, sets map[string][]s
 		}
 		return
 	}
+	s = im.withoutFunctions(s)
 	var features []string
 	for _, name := range im.hosts(s) {
 		if feature := im.setFeatures[name]; feature != nil && (dynamic || len(sets[name]) == 0) {

@@ -219,7 +219,7 @@ func (im *importer) nodeSets() map[string][]string {
 
 // nodeList expands a list of nodes, node sets and ALL.
 func (im *importer) nodeList(s *setting, sets map[string][]string) (names []string) {
-	for _, name := range im.hosts(s) {
+	for _, name := range im.hosts(im.withoutFunctions(s)) {
 		members, isSet := sets[name]
 		switch {
 		case isSet:

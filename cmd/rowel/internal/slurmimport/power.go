@@ -216,6 +216,7 @@ func (im *importer) excludePartitions(config *powerConfig, s *setting) {
 
 // excludeNodes converts SuspendExcNodes, in which a count applies to all the nodes since the last one.
 func (im *importer) excludeNodes(config *powerConfig, s *setting) {
+	s = im.withoutFunctions(s)
 	if s == nil {
 		return
 	}

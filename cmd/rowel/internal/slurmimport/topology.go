@@ -22,18 +22,13 @@ type topologyKey struct {
 // topologyKeys are the keys Topology and ExclusiveTopo.
 type topologyKeys struct {
 	partitions, exclusive, nodes []topologyKey
+
+	areRead, arePlaced bool // a host list function needs the topologies and their nodes early
 }
 
-// convertTopology reads topology.yaml or, like Slurm only without that file, topology.conf. It reports whether there are
-// any switches or blocks.
+// convertTopology reports whether there are any switches or blocks.
 func (im *importer) convertTopology() bool {
-	plugin := im.take(im.global, "topologyplugin")
-	path := cmp.Or(im.TopologyConf, im.beside("topology.yaml"))
-	if _, err := os.Lstat(path); inList(".yaml .yml", strings.ToLower(filepath.Ext(path))) && (err == nil || im.TopologyConf != "") {
-		im.convertTopologyYAML(path)
-	} else {
-		im.convertTopologyConf(plugin)
-	}
+	im.readTopologies()
 	im.checkTopologyNames()
 	if !slices.ContainsFunc(im.spec.Topologies, func(t core.Topology) bool { return !t.IsFlat() }) {
 		im.spec.Topologies = nil
@@ -42,6 +37,21 @@ func (im *importer) convertTopology() bool {
 	im.placeNodes()
 	im.usePartitionTopologies()
 	return im.spec.Topologies != nil
+}
+
+// readTopologies reads topology.yaml or, like Slurm only without that file, topology.conf. It does so once.
+func (im *importer) readTopologies() {
+	if im.topologyKeys.areRead {
+		return
+	}
+	im.topologyKeys.areRead = true
+	plugin := im.take(im.global, "topologyplugin")
+	path := cmp.Or(im.TopologyConf, im.beside("topology.yaml"))
+	if _, err := os.Lstat(path); inList(".yaml .yml", strings.ToLower(filepath.Ext(path))) && (err == nil || im.TopologyConf != "") {
+		im.convertTopologyYAML(path)
+	} else {
+		im.convertTopologyConf(plugin)
+	}
 }
 
 func (im *importer) convertTopologyConf(plugin *setting) {

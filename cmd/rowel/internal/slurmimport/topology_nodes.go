@@ -17,8 +17,12 @@ type placement struct {
 	keys   []*setting
 }
 
-// placeNodes adds the nodes that have the key Topology to their switches or blocks.
+// placeNodes adds the nodes that have the key Topology to their switches or blocks. It does so once.
 func (im *importer) placeNodes() {
+	if im.topologyKeys.arePlaced {
+		return
+	}
+	im.topologyKeys.arePlaced = true
 	placements := map[*core.Topology]*placement{}
 	for _, key := range im.topologyKeys.nodes {
 		for _, item := range split(key.at.Value) {

@@ -133,7 +133,7 @@ func (c *call) readBody() (body object, err error) {
 	if err != nil {
 		return nil, failf(slurmerr.Unparsable, "invalid request body: %w", err)
 	}
-	return body, nil
+	return body, c.expandHostFunctions(body)
 }
 
 func parseBody(content []byte) (object, error) {

@@ -111,5 +111,7 @@ func (e *entry) addOptions(text string, site batch.Site) error {
 		}
 		e.settings = append(e.settings, s)
 	}
-	return batch.New(time.Now()).Apply(line.Parts[0].Settings)
+	trial := batch.New(time.Now())
+	trial.ExpandHosts = func(string) (string, error) { return "node", nil } // Table.submission asks the cluster
+	return trial.Apply(line.Parts[0].Settings)
 }

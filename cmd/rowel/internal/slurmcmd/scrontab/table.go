@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/hostfunc"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/core"
@@ -131,7 +132,7 @@ func (t Table) prepare(ctx context.Context, text string) (table *core.JobTable, 
 		return nil, nil, err
 	}
 	for _, e := range entries {
-		job, more, err := t.submission(e, old)
+		job, more, err := t.submission(ctx, e, old)
 		if err != nil {
 			return nil, nil, core.Errorf(core.Invalid, "line %d: %w", e.last, err)
 		}
@@ -142,8 +143,9 @@ func (t Table) prepare(ctx context.Context, text string) (table *core.JobTable, 
 }
 
 // submission returns the job of an entry. It waits for those of the user's unfinished jobs that have its command.
-func (t Table) submission(e entry, old []*core.Job) (*core.Submission, []string, error) {
+func (t Table) submission(ctx context.Context, e entry, old []*core.Job) (*core.Submission, []string, error) {
 	request := batch.New(time.Now())
+	request.ExpandHosts = func(list string) (string, error) { return hostfunc.Expand(ctx, t.Client, list) }
 	implied, _ := batch.ParseOptions("--requeue --get-user-env")
 	localName := cmp.Or(t.localName, t.User)
 	account, err := client.PatientAccounts().User(localName)

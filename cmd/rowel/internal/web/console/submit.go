@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/hostfunc"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
@@ -177,6 +178,7 @@ func (r *request) buildJob(page *submitPage) (*jobform.Job, error) {
 			page.Environment = earlier.Environment
 		}
 	}
+	page.ExpandHosts = func(list string) (string, error) { return hostfunc.Expand(r.ctx, r.Caller.Client, list) }
 	job, err := page.Build(r.Caller.Identity, r.Now)
 	if err == nil && original != nil {
 		markRerun(&job.Components[0].Spec, original)

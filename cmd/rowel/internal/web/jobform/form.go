@@ -30,6 +30,7 @@ type Form struct {
 	Name        string   // unless an option gives one
 	Environment []string // nil: that of the user's login on the node
 	Site        batch.Site
+	ExpandHosts func(list string) (string, error) // as in batch.Request
 
 	Partition, Account, QOS string // for every component, in place of the options; empty: not chosen
 }
@@ -117,6 +118,7 @@ func (f Form) requests(now time.Time) (requests batch.Components, notes []string
 	directives = append(directives, make([][]batch.Setting, size-len(directives))...)
 	for i := range size {
 		r, options := batch.New(now), line.Parts[min(i, len(line.Parts)-1)].Settings
+		r.ExpandHosts = f.ExpandHosts
 		if err := requests.Add(r); err != nil {
 			return nil, nil, err
 		}

@@ -91,15 +91,20 @@ func Apply(ctx context.Context, run *move.Run, plan Plan) error {
 	err := applyPlan(ctx, run, func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
 		next, err := plan(ours, installed)
 		hasLevel9 := slices.ContainsFunc(ours.Nodes, isStatic)
-		needsLevel9 = err == nil && !hasLevel9 && (slices.ContainsFunc(next.Partitions, isOrdered) || slices.ContainsFunc(next.Nodes, isStatic))
+		needsLevel9 = err == nil && !hasLevel9 && usesLevel9(next)
 		return next, err
 	})
-	// A cluster below feature level 9 refuses the order of partitions, and static nodes. To an older leader, they are invalid keys.
+	// A cluster below feature level 9 refuses those keys. To an older leader, they are invalid keys.
 	mayBeOlder := core.MessageOf(err).Code() == "feature_level_too_low" || core.KindOf(err) == core.Invalid
 	if needsLevel9 && mayBeOlder {
 		return applyPlan(ctx, run, plan.forLevel8)
 	}
 	return err
+}
+
+func usesLevel9(spec *core.ClusterSpec) bool {
+	hasDefaults := spec.Slurm.DefaultOptions != (core.DefaultOptions{})
+	return hasDefaults || slices.ContainsFunc(spec.Partitions, isOrdered) || slices.ContainsFunc(spec.Nodes, isStatic)
 }
 
 func isOrdered(p core.Partition) bool { return p.Order != 0 }

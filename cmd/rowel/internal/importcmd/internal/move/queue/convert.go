@@ -53,6 +53,7 @@ type converter struct {
 	saved   *slurmlive.JobState
 	assume  []string
 	site    batch.Site
+	hosts   func(list string) (string, error) // Slurm shows a host list function as it was given
 	now     time.Time
 
 	line       submitline.Line
@@ -194,6 +195,7 @@ func (c *converter) submissions(parts []*record, originals []core.Submission) ([
 	var requests batch.Components
 	for i, r := range parts {
 		request := batch.New(c.now)
+		request.ExpandHosts = c.hosts
 		if c.line.Script != "" {
 			request.Command = path.Clean(c.line.Script)
 		}

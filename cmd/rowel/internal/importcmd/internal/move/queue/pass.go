@@ -51,7 +51,7 @@ func runPart(ctx context.Context, run *move.Run, part string, do func(*pass, con
 		return err
 	}
 	p := &pass{Run: run, rowel: run.Rowel, part: part, cluster: status.GetClusterId()}
-	p.reader = reader{run: run.Slurm.Run, assume: run.Assume, site: siteOf(ctx, run), patience: 15 * time.Second}
+	p.reader = reader{run: run.Slurm.Run, assume: run.Assume, site: siteOf(ctx, run), hosts: hostsOf(ctx, run), patience: 15 * time.Second}
 	if !run.DryRun {
 		if err := p.lock(ctx); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/hostfunc"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/importcmd/internal/move"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmlive"
 	"github.com/rowelhq/rowel/core"
@@ -32,7 +33,7 @@ type Job struct {
 // Pending converts Slurm's pending jobs, by ID, except those that have moved. It makes every assumption of
 // --queue-assume, and changes nothing.
 func Pending(ctx context.Context, run *move.Run) ([]*Job, error) {
-	r := &reader{run: run.Slurm.Run, site: siteOf(ctx, run), assume: Assumptions()}
+	r := &reader{run: run.Slurm.Run, site: siteOf(ctx, run), hosts: hostsOf(ctx, run), assume: Assumptions()}
 	records, err := readQueue(ctx, r.run)
 	if err != nil {
 		return nil, err
@@ -46,6 +47,10 @@ func Pending(ctx context.Context, run *move.Run) ([]*Job, error) {
 
 func siteOf(ctx context.Context, run *move.Run) batch.Site {
 	return sync.OnceValues(func() ([]core.SiteOption, error) { return run.Rowel.SiteOptions(ctx) })
+}
+
+func hostsOf(ctx context.Context, run *move.Run) func(string) (string, error) {
+	return func(list string) (string, error) { return hostfunc.Expand(ctx, run.Rowel, list) }
 }
 
 // pendingJobs groups the pending records by job.
@@ -67,7 +72,8 @@ type reader struct {
 	run      runner
 	assume   []string
 	site     batch.Site
-	patience time.Duration // how long to wait for slurmdbd to learn of new jobs
+	hosts    func(list string) (string, error) // see batch.Request.ExpandHosts
+	patience time.Duration                     // how long to wait for slurmdbd to learn of new jobs
 
 	config slurmlive.Settings  // once read
 	saved  *slurmlive.JobState // nil: unreadable
@@ -142,7 +148,7 @@ func (r *reader) convert(ctx context.Context, jobs []*Job) error {
 		return err
 	}
 	for _, job := range jobs {
-		c := &converter{source: job.source, details: all, saved: r.saved, assume: r.assume, site: r.site, now: time.Now().UTC()}
+		c := &converter{source: job.source, details: all, saved: r.saved, assume: r.assume, site: r.site, hosts: r.hosts, now: time.Now().UTC()}
 		job.Adoption, job.included, job.Stays = c.convert(job.records)
 		if job.notes = c.notes; r.patience > 0 && r.arriving(job) {
 			job.Stays = errArriving
