@@ -182,6 +182,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("mending", c.repairHistory)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
 	parts.AddTask("retention", c.pruneHistory)
+	parts.AddTask("unsent mail", c.collectMail)
 	parts.AddTask("api", func(ctx context.Context) error {
 		return c.api.Serve(ctx, c.listeners.API, c.listeners.Socket)
 	})

@@ -235,6 +235,10 @@ func (c *Controller) openComponents(context.Context) error {
 		Commands: c.daemon().Commands, Socket: c.daemon().Socket,
 	}, view, c.log.Named("mail"))
 	c.mail.Steps = c.history
+	c.mail.Record = func(ctx context.Context, sent core.RecordMail) error {
+		_, err := c.proposer().Propose(ctx, sent)
+		return err
+	}
 	c.mail.Diagnose = func(ctx context.Context, attempt *core.Job) *core.Diagnosis {
 		if attempt.Spec.On().MailTo != "" { // a coordinator may have set it
 			ctx = diagnose.ForOtherReader(ctx)

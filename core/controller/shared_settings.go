@@ -29,6 +29,14 @@ func (c *Controller) pruneHistory(ctx context.Context) error {
 	return c.history.Prune(ctx, c.retention())
 }
 
+// collectMail begins once this controller has caught up, because the jobs of an old log have had their mail.
+func (c *Controller) collectMail(ctx context.Context) error {
+	if c.Settled != nil && !chans.Await(ctx, c.Settled) {
+		return nil
+	}
+	return c.mail.Collect(ctx)
+}
+
 // settingsDifferences counts the daemons that differ from the shared settings, by kind.
 func settingsDifferences(c *Controller) map[string]float64 {
 	values := map[string]float64{}

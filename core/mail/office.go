@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
@@ -23,6 +24,8 @@ const (
 	lookEvery  = time.Second
 	carriers   = 4   // programs at a time
 	mostQueued = 500 // letters that wait for one
+
+	recordTimeout = 5 * time.Second
 )
 
 // Config says how letters leave the cluster.
@@ -46,6 +49,10 @@ type Office struct {
 	Steps StepReader
 	// Diagnose describes an attempt that has failed, with its output. It may be set before Run.
 	Diagnose func(ctx context.Context, attempt *core.Job) *core.Diagnosis
+	// Record proposes how far the mail has been sent, for the next leader. It may be set before Run.
+	Record func(context.Context, core.RecordMail) error
+
+	backlog backlog
 
 	config Config
 	view   func() *state.View
@@ -60,13 +67,30 @@ func New(config Config, view func() *state.View, log hclog.Logger) *Office {
 	return &Office{config: config, view: view, log: log, every: lookEvery}
 }
 
-// Run sends mail about what happens from now on until ctx is done, and then returns nil. It is a
+// Collect keeps the news that the leader has not sent yet, until ctx is done, and then returns nil. It is a task of every
+// controller that has caught up with the log.
+func (o *Office) Collect(ctx context.Context) error {
+	if o.config.Program == "" {
+		<-ctx.Done()
+		return nil
+	}
+	o.backlog.collect(o.view, time.Now())
+	for retry.Tick(ctx, o.every) {
+		o.backlog.collect(o.view, time.Now())
+	}
+	return nil
+}
+
+// Run sends mail about what Collect has kept, and about what happens until ctx is done, and then returns nil. It is a
 // task of the leader.
 func (o *Office) Run(ctx context.Context) error {
 	if o.config.Program == "" {
 		<-ctx.Done()
 		return nil
 	}
+	o.backlog.collect(o.view, time.Now()) // still as a follower, which drops what the last leader has sent
+	o.backlog.setLeading(true)
+	defer o.backlog.setLeading(false)
 	letters := make(chan letter, mostQueued)
 	var group sync.WaitGroup
 	for range carriers {
@@ -80,34 +104,65 @@ func (o *Office) Run(ctx context.Context) error {
 
 // follow queues a letter for each piece of news until ctx is done.
 func (o *Office) follow(ctx context.Context, letters chan<- letter) {
-	seen, last := o.view(), time.Now()
+	last, unrecorded := time.Now(), uint64(0)
 	for retry.Tick(ctx, o.every) {
 		watchdog.Busy(ctx)
-		view, now := o.view(), time.Now()
-		dropped := 0
-		for _, n := range append(between(seen, view), milestonesPassed(view, last, now)...) {
-			l, err := write(n, o.config.Cluster, view.SlurmSettings(), now)
-			if err != nil {
-				o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
-				continue
-			}
-			if !chans.Offer(letters, l) {
-				dropped++
-			}
+		now, dropped := time.Now(), 0
+		o.backlog.collect(o.view, now)
+		for _, next := range o.backlog.take() {
+			dropped += o.queue(letters, next.news, next, now)
 		}
+		dropped += o.queue(letters, milestonesPassed(o.view(), last, now), nil, now)
 		if dropped > 0 {
 			o.log.Warn("mail dropped: the mail program is too slow", "letters", dropped)
 		}
-		seen, last = view, now
+		last = now
 		watchdog.Idle(ctx)
+
+		unrecorded = max(unrecorded, o.backlog.dropFinished())
+		if unrecorded > 0 && o.record(ctx, unrecorded) == nil { // else the next look repeats it
+			unrecorded = 0
+		}
 	}
+}
+
+// queue writes the letters of a batch, which may be nil, and returns how many have found no room.
+func (o *Office) queue(letters chan<- letter, all []news, of *batch, now time.Time) (dropped int) {
+	for _, n := range all {
+		l, err := write(n, o.config.Cluster, o.view().SlurmSettings(), now)
+		l.batch = of
+		switch {
+		case err != nil:
+			o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
+		case chans.Offer(letters, l):
+			continue
+		default:
+			dropped++
+		}
+		o.backlog.sent(of)
+	}
+	return dropped
+}
+
+func (o *Office) record(ctx context.Context, index uint64) error {
+	if o.Record == nil || !o.view().Has(feature.MailProgress) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
+	defer cancel()
+	return o.Record(ctx, core.RecordMail{Index: index})
 }
 
 func (o *Office) carry(ctx context.Context, letters <-chan letter) {
 	for l := range chans.Values(ctx, letters) {
-		if err := o.sendWhenPossible(ctx, l); err != nil && ctx.Err() == nil {
+		err := o.sendWhenPossible(ctx, l)
+		if err != nil && ctx.Err() != nil {
+			return // the next leader sends it
+		}
+		if err != nil {
 			o.log.Warn("mail not sent", "program", o.config.Program, "error", err)
 		}
+		o.backlog.sent(l.batch)
 	}
 }
 

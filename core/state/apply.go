@@ -58,6 +58,8 @@ func (e *entry) apply(command core.Command) core.Result {
 			return err
 		}
 		e.Settings = &next
+	case core.RecordMail:
+		e.MailIndex = min(c.Index, e.Index)
 	case core.AnnounceMember:
 		return e.Nodes.AnnounceMember(c.Member)
 	case core.ReplaceSpec:

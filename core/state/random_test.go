@@ -56,6 +56,9 @@ func (r *random) command(t testing.TB, v *View) core.Command {
 		return r.pluginCommand()
 	}
 	if r.plugins && r.IntN(50) == 0 {
+		if r.IntN(4) == 0 {
+			return core.RecordMail{Index: v.Index()}
+		}
 		seen := v.SharedSettings().Version + uint64(r.IntN(4)/3)
 		return core.PublishSettings{Seen: seen, ID: fmt.Sprint(r.Int()), Text: pick(r, nodeNames), Rollback: r.IntN(3) == 0, By: "root"}
 	}

@@ -87,7 +87,8 @@ func auditedLog(t *testing.T, log []logEntry, keyed bool) (audited []logEntry) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, isNew := command.(core.PublishSettings); isNew { // no leader proposes it at a level that stores sentences
+			switch command.(type) {
+			case core.PublishSettings, core.RecordMail: // no leader proposes these at a level that stores sentences
 				continue
 			}
 			command = core.Audited{Command: command, Event: core.AuditEvent{User: "ann"}}

@@ -87,6 +87,7 @@ func examples(t testing.TB) map[string]core.Command {
 		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{
 			Role: "agent", Name: "n1", Serial: "0a", Key: "0b", All: true, Reason: "lost", By: "ann", RevokedAt: day, ExpiresAt: day,
 		}}},
+		"record_mail":        core.RecordMail{Index: 7},
 		"publish_settings":   core.PublishSettings{Seen: 2, ID: "id", Text: "log {}", Rollback: true, By: "root"},
 		"put_feed":           core.PutFeed{Name: "racks", SHA256: "ab", Upload: "u", Content: []byte("r1"), By: "ann"},
 		"remove_feed":        core.RemoveFeed{Name: "racks"},

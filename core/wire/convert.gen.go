@@ -2881,6 +2881,13 @@ func decodeRecordEvents(v *core.RecordEvents, m *RecordEvents) (err error) {
 	return nil
 }
 
+func decodeRecordMail(v *core.RecordMail, m *RecordMail) {
+	if m == nil {
+		m = new(RecordMail)
+	}
+	v.Index = m.Index
+}
+
 func decodeRecordSteps(v *core.RecordSteps, m *RecordSteps) (err error) {
 	if m == nil {
 		m = new(RecordSteps)
@@ -5134,6 +5141,10 @@ func encodeRecordEvents(m *RecordEvents, v *core.RecordEvents) {
 	}
 }
 
+func encodeRecordMail(m *RecordMail, v *core.RecordMail) {
+	m.Index = v.Index
+}
+
 func encodeRecordSteps(m *RecordSteps, v *core.RecordSteps) (err error) {
 	if len(v.Steps) > 0 {
 		m.Steps = make([]*StepRecord, len(v.Steps))
@@ -5971,6 +5982,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.RecordEvents = new(RecordEvents)
 		encodeRecordEvents(m.RecordEvents, &v)
 		kind = m
+	case core.RecordMail:
+		m := new(Command_RecordMail)
+		m.RecordMail = new(RecordMail)
+		encodeRecordMail(m.RecordMail, &v)
+		kind = m
 	case core.RecordSteps:
 		m := new(Command_RecordSteps)
 		m.RecordSteps = new(RecordSteps)
@@ -6264,6 +6280,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		if err = decodeRecordEvents(&v, m.RecordEvents); err != nil {
 			return nil, err
 		}
+		command = v
+	case *Command_RecordMail:
+		var v core.RecordMail
+		decodeRecordMail(&v, m.RecordMail)
 		command = v
 	case *Command_RecordSteps:
 		var v core.RecordSteps

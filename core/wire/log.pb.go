@@ -156,6 +156,7 @@ type Command struct {
 	//	*Command_RecordBackup
 	//	*Command_UpdateNodes
 	//	*Command_PublishSettings
+	//	*Command_RecordMail
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -705,6 +706,15 @@ func (x *Command) GetPublishSettings() *PublishSettings {
 	return nil
 }
 
+func (x *Command) GetRecordMail() *RecordMail {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_RecordMail); ok {
+			return x.RecordMail
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -954,6 +964,10 @@ type Command_PublishSettings struct {
 	PublishSettings *PublishSettings `protobuf:"bytes,170,opt,name=publish_settings,json=publishSettings,proto3,oneof"`
 }
 
+type Command_RecordMail struct {
+	RecordMail *RecordMail `protobuf:"bytes,171,opt,name=record_mail,json=recordMail,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1065,6 +1079,8 @@ func (*Command_RecordBackup) isCommand_Kind() {}
 func (*Command_UpdateNodes) isCommand_Kind() {}
 
 func (*Command_PublishSettings) isCommand_Kind() {}
+
+func (*Command_RecordMail) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -4913,6 +4929,50 @@ func (x *Forget) GetHistoryIndex() uint64 {
 	return 0
 }
 
+type RecordMail struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordMail) Reset() {
+	*x = RecordMail{}
+	mi := &file_core_wire_log_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordMail) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordMail) ProtoMessage() {}
+
+func (x *RecordMail) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordMail.ProtoReflect.Descriptor instead.
+func (*RecordMail) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *RecordMail) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 type AnnounceMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Member        *Member                `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
@@ -4922,7 +4982,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +4994,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5007,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -4972,7 +5032,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4984,7 +5044,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4997,7 +5057,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -5059,7 +5119,7 @@ type RecoverJobs struct {
 
 func (x *RecoverJobs) Reset() {
 	*x = RecoverJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5071,7 +5131,7 @@ func (x *RecoverJobs) String() string {
 func (*RecoverJobs) ProtoMessage() {}
 
 func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5084,7 +5144,7 @@ func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
 func (*RecoverJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RecoverJobs) GetRecords() []byte {
@@ -5107,7 +5167,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5119,7 +5179,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5132,7 +5192,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -5177,7 +5237,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5189,7 +5249,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5202,7 +5262,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5257,7 +5317,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5269,7 +5329,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5282,7 +5342,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5353,7 +5413,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5365,7 +5425,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5378,7 +5438,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5425,7 +5485,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5437,7 +5497,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5450,7 +5510,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -5551,7 +5611,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5563,7 +5623,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5576,7 +5636,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -6146,13 +6206,14 @@ type SnapshotHeader struct {
 	Backup         *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
 	ImportLease    *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
 	SharedSettings *SharedSettings        `protobuf:"bytes,29,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
+	MailIndex      uint64                 `protobuf:"varint,30,opt,name=mail_index,json=mailIndex,proto3" json:"mail_index,omitempty"` // see RecordMail
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6225,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6238,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6278,6 +6339,13 @@ func (x *SnapshotHeader) GetSharedSettings() *SharedSettings {
 	return nil
 }
 
+func (x *SnapshotHeader) GetMailIndex() uint64 {
+	if x != nil {
+		return x.MailIndex
+	}
+	return 0
+}
+
 // The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6294,7 +6362,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6306,7 +6374,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6319,7 +6387,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -6385,7 +6453,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6397,7 +6465,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6410,7 +6478,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -6459,7 +6527,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6471,7 +6539,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6484,7 +6552,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -6513,7 +6581,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6593,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6606,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -6577,7 +6645,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6589,7 +6657,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6602,7 +6670,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -6661,7 +6729,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6673,7 +6741,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6686,7 +6754,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -6736,7 +6804,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6748,7 +6816,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6761,7 +6829,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -6796,7 +6864,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6808,7 +6876,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6821,7 +6889,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -6856,7 +6924,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6868,7 +6936,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6881,7 +6949,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -6902,7 +6970,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6914,7 +6982,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6927,7 +6995,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -6964,7 +7032,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6976,7 +7044,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6989,7 +7057,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -7033,7 +7101,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7045,7 +7113,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7058,7 +7126,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -7105,7 +7173,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd7\x1b\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x91\x1c\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -7179,7 +7247,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\frecover_jobs\x18\xa1\x01 \x01(\v2\x15.rowel.v1.RecoverJobsH\x00R\vrecoverJobs\x12>\n" +
 	"\rrecord_backup\x18\xa2\x01 \x01(\v2\x16.rowel.v1.RecordBackupH\x00R\frecordBackup\x12;\n" +
 	"\fupdate_nodes\x18\xa3\x01 \x01(\v2\x15.rowel.v1.UpdateNodesH\x00R\vupdateNodes\x12G\n" +
-	"\x10publish_settings\x18\xaa\x01 \x01(\v2\x19.rowel.v1.PublishSettingsH\x00R\x0fpublishSettings\x12*\n" +
+	"\x10publish_settings\x18\xaa\x01 \x01(\v2\x19.rowel.v1.PublishSettingsH\x00R\x0fpublishSettings\x128\n" +
+	"\vrecord_mail\x18\xab\x01 \x01(\v2\x14.rowel.v1.RecordMailH\x00R\n" +
+	"recordMail\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7515,7 +7585,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"l\n" +
 	"\x06Forget\x12=\n" +
 	"\fended_before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\vendedBefore\x12#\n" +
-	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\":\n" +
+	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"\"\n" +
+	"\n" +
+	"RecordMail\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\":\n" +
 	"\x0eAnnounceMember\x12(\n" +
 	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\xc5\x01\n" +
 	"\fRestoreState\x12\x16\n" +
@@ -7608,7 +7681,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xbf\x04\n" +
+	"\x04kind\"\xde\x04\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -7623,7 +7696,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\arebuild\x18\x1a \x01(\v2\x11.rowel.v1.RebuildR\arebuild\x12.\n" +
 	"\x06backup\x18\x1b \x01(\v2\x16.rowel.v1.BackupStatusR\x06backup\x128\n" +
 	"\fimport_lease\x18\x1c \x01(\v2\x15.rowel.v1.ImportLeaseR\vimportLease\x12A\n" +
-	"\x0fshared_settings\x18\x1d \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\"\xcb\x01\n" +
+	"\x0fshared_settings\x18\x1d \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\x12\x1d\n" +
+	"\n" +
+	"mail_index\x18\x1e \x01(\x04R\tmailIndex\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -7704,7 +7779,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -7762,91 +7837,92 @@ var (
 		(*Judgement)(nil),             // 53: rowel.v1.Judgement
 		(*ClaimNodes)(nil),            // 54: rowel.v1.ClaimNodes
 		(*Forget)(nil),                // 55: rowel.v1.Forget
-		(*AnnounceMember)(nil),        // 56: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 57: rowel.v1.RestoreState
-		(*RecoverJobs)(nil),           // 58: rowel.v1.RecoverJobs
-		(*Rebuild)(nil),               // 59: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 60: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 61: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 62: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 63: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 64: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 65: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 66: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 67: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 68: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 69: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 70: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 71: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 72: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 73: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 74: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 75: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 76: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 77: rowel.v1.ResetUsage
-		nil,                           // 78: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 79: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 80: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 81: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 82: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 83: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 84: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 85: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 86: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 87: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 88: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 89: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 90: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 91: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 92: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 93: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 94: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 95: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 96: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 97: rowel.v1.ImportUsage
-		(*PublishSettings)(nil),       // 98: rowel.v1.PublishSettings
-		(*AuditEvent)(nil),            // 99: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 100: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 101: rowel.v1.Token
-		(*Certificate)(nil),           // 102: rowel.v1.Certificate
-		(*Revocation)(nil),            // 103: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 104: rowel.v1.JobSpec
-		(*Payload)(nil),               // 105: rowel.v1.Payload
-		(*StateChange)(nil),           // 106: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 107: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 108: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 109: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 110: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 111: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 112: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 113: rowel.v1.CodedMessage
-		JobState(0),                   // 114: rowel.v1.JobState
-		(*Usage)(nil),                 // 115: rowel.v1.Usage
-		(*Counters)(nil),              // 116: rowel.v1.Counters
-		(*Failure)(nil),               // 117: rowel.v1.Failure
-		(*StepRecord)(nil),            // 118: rowel.v1.StepRecord
-		(*Resources)(nil),             // 119: rowel.v1.Resources
-		(*Member)(nil),                // 120: rowel.v1.Member
-		(*Node)(nil),                  // 121: rowel.v1.Node
-		(*Job)(nil),                   // 122: rowel.v1.Job
-		(*Plugin)(nil),                // 123: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 124: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 125: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 126: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 127: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 128: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 129: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 130: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 131: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 132: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 133: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 134: rowel.v1.Allowance
-		(*Outage)(nil),                // 135: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 136: rowel.v1.StoredReceipt
-		(*SharedSettings)(nil),        // 137: rowel.v1.SharedSettings
-		(*StepBatch)(nil),             // 138: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 139: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 140: rowel.v1.EditedBlock
+		(*RecordMail)(nil),            // 56: rowel.v1.RecordMail
+		(*AnnounceMember)(nil),        // 57: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 58: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 59: rowel.v1.RecoverJobs
+		(*Rebuild)(nil),               // 60: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 61: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 62: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 63: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 64: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 65: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 66: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 67: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 68: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 69: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 70: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 71: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 72: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 73: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 74: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 75: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 76: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 77: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 78: rowel.v1.ResetUsage
+		nil,                           // 79: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 80: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 81: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 82: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 83: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 84: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 85: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 86: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 87: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 88: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 89: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 90: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 91: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 92: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 93: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 94: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 95: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 96: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 97: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 98: rowel.v1.ImportUsage
+		(*PublishSettings)(nil),       // 99: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 100: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 101: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 102: rowel.v1.Token
+		(*Certificate)(nil),           // 103: rowel.v1.Certificate
+		(*Revocation)(nil),            // 104: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 105: rowel.v1.JobSpec
+		(*Payload)(nil),               // 106: rowel.v1.Payload
+		(*StateChange)(nil),           // 107: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 108: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 109: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 110: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 111: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 112: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 113: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 114: rowel.v1.CodedMessage
+		JobState(0),                   // 115: rowel.v1.JobState
+		(*Usage)(nil),                 // 116: rowel.v1.Usage
+		(*Counters)(nil),              // 117: rowel.v1.Counters
+		(*Failure)(nil),               // 118: rowel.v1.Failure
+		(*StepRecord)(nil),            // 119: rowel.v1.StepRecord
+		(*Resources)(nil),             // 120: rowel.v1.Resources
+		(*Member)(nil),                // 121: rowel.v1.Member
+		(*Node)(nil),                  // 122: rowel.v1.Node
+		(*Job)(nil),                   // 123: rowel.v1.Job
+		(*Plugin)(nil),                // 124: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 125: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 126: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 127: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 128: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 129: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 130: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 131: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 132: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 133: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 134: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 135: rowel.v1.Allowance
+		(*Outage)(nil),                // 136: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 137: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 138: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 139: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 140: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 141: rowel.v1.EditedBlock
 	}
 )
 
@@ -7859,25 +7935,25 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
 	50,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
 	55,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	56,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	57,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	79,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	80,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	81,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	82,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	83,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	84,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	85,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	86,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	87,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	88,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	89,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	90,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	57,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	62,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	80,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	81,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	82,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	83,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	84,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	85,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	86,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	87,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	88,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	89,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	90,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	91,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	58,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	63,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
 	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
@@ -7892,161 +7968,162 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	91,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	92,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	93,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	94,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	75,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	77,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	95,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	96,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	92,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	93,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	94,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	95,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	76,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	78,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	96,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	97,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	97,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	98,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	58,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	60,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	59,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	61,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
 	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	98,  // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
-	99,  // 56: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	100, // 57: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 58: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 59: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 60: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	101, // 61: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	102, // 62: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	102, // 63: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	102, // 64: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	103, // 65: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	99,  // 66: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	104, // 67: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	105, // 68: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 69: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 70: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 71: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	106, // 72: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 73: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 74: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	106, // 75: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	107, // 76: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	107, // 77: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	107, // 78: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	107, // 79: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	108, // 80: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	107, // 81: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	108, // 82: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 83: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 84: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	107, // 85: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	108, // 86: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	108, // 87: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	108, // 88: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	108, // 89: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 90: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 91: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 92: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	108, // 93: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 94: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 95: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 96: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	109, // 97: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	110, // 98: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	111, // 99: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 100: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 101: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 102: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 103: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	106, // 104: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	111, // 105: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	112, // 106: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 107: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 108: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 109: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 110: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 111: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	106, // 112: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 113: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	108, // 114: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 115: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 116: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 117: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 118: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	113, // 119: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 120: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	114, // 121: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	108, // 122: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	115, // 123: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	116, // 124: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	117, // 125: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	118, // 126: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 127: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 128: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	115, // 129: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	116, // 130: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	78,  // 131: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	119, // 132: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 133: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	51,  // 134: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	108, // 135: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	53,  // 136: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	108, // 137: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	120, // 138: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	108, // 139: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	108, // 140: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	108, // 141: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	108, // 142: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	108, // 143: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	65,  // 144: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	120, // 145: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	66,  // 146: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	70,  // 147: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	121, // 148: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	122, // 149: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	122, // 150: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	71,  // 151: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	73,  // 152: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	123, // 153: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	124, // 154: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	125, // 155: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	126, // 156: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	127, // 157: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	101, // 158: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	99,  // 159: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 160: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	128, // 161: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	129, // 162: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	130, // 163: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	69,  // 164: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	67,  // 165: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	103, // 166: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	68,  // 167: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	131, // 168: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	132, // 169: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	133, // 170: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	134, // 171: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	76,  // 172: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	135, // 173: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	136, // 174: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	133, // 175: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 176: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	135, // 177: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 178: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	74,  // 179: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 180: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	59,  // 181: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	61,  // 182: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 183: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	137, // 184: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	102, // 185: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	138, // 186: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	105, // 187: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	72,  // 188: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	139, // 189: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	140, // 190: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	191, // [191:191] is the sub-list for method output_type
-	191, // [191:191] is the sub-list for method input_type
-	191, // [191:191] is the sub-list for extension type_name
-	191, // [191:191] is the sub-list for extension extendee
-	0,   // [0:191] is the sub-list for field type_name
+	99,  // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	56,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
+	100, // 57: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	101, // 58: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 59: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 60: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 61: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	102, // 62: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	103, // 63: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	103, // 64: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	103, // 65: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	104, // 66: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	100, // 67: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	105, // 68: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	106, // 69: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 70: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 71: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 72: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	107, // 73: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 74: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 75: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	107, // 76: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	108, // 77: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	108, // 78: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	108, // 79: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	108, // 80: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	109, // 81: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	108, // 82: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	109, // 83: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 84: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 85: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	108, // 86: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	109, // 87: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	109, // 88: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	109, // 89: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	109, // 90: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 91: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 92: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 93: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	109, // 94: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 95: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 96: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 97: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	110, // 98: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	111, // 99: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	112, // 100: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	112, // 101: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	112, // 102: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	112, // 103: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	112, // 104: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	107, // 105: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	112, // 106: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	113, // 107: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 108: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 109: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 110: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 111: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 112: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	107, // 113: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 114: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	109, // 115: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 116: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 117: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 118: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 119: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	114, // 120: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 121: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	115, // 122: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	109, // 123: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	116, // 124: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	117, // 125: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	118, // 126: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	119, // 127: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 128: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 129: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	116, // 130: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	117, // 131: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	79,  // 132: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	120, // 133: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 134: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	51,  // 135: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	109, // 136: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	53,  // 137: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	109, // 138: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	121, // 139: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	109, // 140: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	109, // 141: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	109, // 142: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	109, // 143: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	109, // 144: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	66,  // 145: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	121, // 146: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	67,  // 147: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	71,  // 148: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	122, // 149: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	123, // 150: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	123, // 151: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	72,  // 152: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	74,  // 153: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	124, // 154: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	125, // 155: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	126, // 156: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	127, // 157: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	128, // 158: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	102, // 159: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	100, // 160: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 161: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	129, // 162: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	130, // 163: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	131, // 164: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	70,  // 165: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	68,  // 166: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	104, // 167: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	69,  // 168: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	132, // 169: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	133, // 170: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	134, // 171: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	135, // 172: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	77,  // 173: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	136, // 174: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	137, // 175: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	134, // 176: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 177: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	136, // 178: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 179: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	75,  // 180: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 181: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	60,  // 182: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	62,  // 183: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 184: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	138, // 185: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	103, // 186: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	139, // 187: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	106, // 188: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	73,  // 189: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	140, // 190: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	141, // 191: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	192, // [192:192] is the sub-list for method output_type
+	192, // [192:192] is the sub-list for method input_type
+	192, // [192:192] is the sub-list for extension type_name
+	192, // [192:192] is the sub-list for extension extendee
+	0,   // [0:192] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8122,9 +8199,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_RecordBackup)(nil),
 		(*Command_UpdateNodes)(nil),
 		(*Command_PublishSettings)(nil),
+		(*Command_RecordMail)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[64].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[65].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -8168,7 +8246,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   79,
+			NumMessages:   80,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

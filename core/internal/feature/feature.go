@@ -108,6 +108,7 @@ const (
 const (
 	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
 	ImageTokens          = 9 // a rebuild keeps the join tokens of images, and an expired reusable one stays until it is revoked
+	MailProgress         = 9 // core.RecordMail
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
 	LaunchNames          = 9 // a rename can leave the name in a job's paths and variables as it is
 	SharedSettings       = 9 // core.SharedSettings

@@ -73,11 +73,11 @@ func TestJourneySettings(t *testing.T) {
 
 	mails += first.output(t, "cat "+mailLog+" 2>/dev/null || true")
 	first.powerOff(t)
-	for i, leader := range controllers[1:] {
+	for _, leader := range controllers[1:] {
 		second.until(t, "rowel member transfer "+leader+" || rowel status | grep 'Leader *"+leader+"'")
 		s.login.sh(t, asUser(job))
-		s.awaitMails(t, mails, 3+i, controllers[1:]...) // a leader change loses the mail of its last second
 	}
+	s.awaitMails(t, mails, 4, controllers[1:]...)
 	s.login.until(t, "psql '"+database+" password=se:cret' -Atc 'SELECT count(*) || chr(46) FROM rowel_jobs'", "4.")
 }
 

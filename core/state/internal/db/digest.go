@@ -104,6 +104,9 @@ func (v *State) Digest() core.Digest {
 			b = binary.LittleEndian.AppendUint64(b, xxhash.Sum64String(text))
 		}
 	}
+	if v.MailIndex > 0 {
+		b = binary.LittleEndian.AppendUint64(b, v.MailIndex)
+	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))

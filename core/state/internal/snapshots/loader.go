@@ -170,7 +170,7 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.NextJob, b.Skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
-	b.UpgradedFrom = h.GetUpgradedFrom()
+	b.UpgradedFrom, b.MailIndex = h.GetUpgradedFrom(), h.GetMailIndex()
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())
 	backup, badBackup := wire.ToBackupStatus(h.GetBackup())
 	lease, badLease := wire.ToImportLease(h.GetImportLease())

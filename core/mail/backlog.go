@@ -1,0 +1,129 @@
+package mail
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// Every controller collects the news. The leader sends it, and records in the log how far it has come. The others then
+// forget that much, and a new leader sends what it has left. So a leader change can repeat a mail, but loses none.
+
+// staleAfter is how long a follower keeps news that no leader sends, as when that has no mail program.
+const staleAfter = time.Hour
+
+// batch is what one look at the state has found of the jobs that ask for mail.
+type batch struct {
+	index uint64 // of their last change
+	found time.Time
+	news  []news // may be empty: another controller can have drawn the line between two batches elsewhere
+
+	// These are guarded by backlog.mu, and belong to the present term as the leader.
+	isTaken bool
+	unsent  int // of its letters, once it is taken
+}
+
+// backlog has the batches whose mail may be unsent, oldest first.
+type backlog struct {
+	mu        sync.Mutex
+	seen      *state.View // nil: nothing has been collected yet
+	batches   []*batch
+	isLeading bool
+}
+
+// collect adds what has happened since its last call. view is called under the lock, so that no view follows a later one.
+func (b *backlog) collect(view func() *state.View, now time.Time) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	before := b.seen
+	b.seen = view()
+	if before == nil {
+		return
+	}
+	if index := lastChange(before, b.seen); index > 0 {
+		b.batches = append(b.batches, &batch{index: index, found: now, news: between(before, b.seen)})
+	}
+	if !b.isLeading {
+		b.forgetSent(now)
+	}
+}
+
+// lastChange returns the index of the last change between two views to a job that asks for mail, or 0.
+func lastChange(before, now *state.View) (index uint64) {
+	for job := range now.JobsModifiedSince(before.Index()) {
+		if job.Spec.On().MailOn != "" {
+			index = max(index, job.ModifyIndex)
+		}
+	}
+	return index
+}
+
+// forgetSent drops what another leader has sent, and the oldest beyond the bounds. The caller holds mu.
+func (b *backlog) forgetSent(now time.Time) {
+	if !b.seen.Has(feature.MailProgress) {
+		b.batches = nil
+		return
+	}
+	b.batches = slices.DeleteFunc(b.batches, func(old *batch) bool {
+		return old.index <= b.seen.MailIndex() || now.Sub(old.found) > staleAfter
+	})
+	room := mostQueued
+	for i, kept := range slices.Backward(b.batches) {
+		kept.news = slices.Delete(kept.news, 0, max(len(kept.news)-room, 0))
+		room -= len(kept.news)
+		if room == 0 {
+			b.batches = slices.Delete(b.batches, 0, i)
+			return
+		}
+	}
+}
+
+// setLeading begins or ends a term as the leader.
+func (b *backlog) setLeading(isLeading bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.isLeading = isLeading
+	for _, left := range b.batches {
+		left.isTaken = false
+	}
+}
+
+// take returns the batches that are new in this term. The caller calls sent for each piece of their news.
+func (b *backlog) take() (taken []*batch) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, next := range b.batches {
+		if !next.isTaken {
+			next.isTaken, next.unsent = true, len(next.news)
+			taken = append(taken, next)
+		}
+	}
+	return taken
+}
+
+// sent notes that a letter of a batch has gone out, or has failed for good. The batch may be nil.
+func (b *backlog) sent(of *batch) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if of != nil {
+		of.unsent--
+	}
+}
+
+// dropFinished removes the first batches whose letters have all gone out. It returns the last one's index, or 0.
+func (b *backlog) dropFinished() (index uint64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	finished := 0
+	for _, next := range b.batches {
+		if !next.isTaken || next.unsent > 0 {
+			break
+		}
+		finished, index = finished+1, next.index
+	}
+	b.batches = slices.Delete(b.batches, 0, finished)
+	return index
+}

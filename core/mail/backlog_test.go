@@ -1,0 +1,102 @@
+package mail
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+func (c *cluster) startWithMail() core.JobID {
+	return c.start(c.submit("BEGIN", func(*core.JobSpec) {}))
+}
+
+func jobsOf(batches []*batch) (ids []core.JobID) {
+	for _, b := range batches {
+		for _, n := range b.news {
+			ids = append(ids, n.job.ID)
+		}
+	}
+	return ids
+}
+
+func TestFollowerKeepsOnlyWhatTheLeaderHasNotSent(t *testing.T) {
+	c := newCluster(t)
+	var b backlog
+	b.collect(c.View, noon)
+	c.startWithMail()
+	b.collect(c.View, noon)
+	c.apply(core.RecordMail{Index: c.View().Index()})
+	unsent := c.startWithMail()
+	b.collect(c.View, noon)
+	if got := jobsOf(b.batches); !slices.Equal(got, []core.JobID{unsent}) {
+		t.Errorf("it keeps the news of %v", got)
+	}
+	if b.collect(c.View, noon.Add(staleAfter+time.Second)); len(b.batches) > 0 {
+		t.Error("it keeps stale news")
+	}
+}
+
+func TestFollowerKeepsTheLatestNewsUpToABound(t *testing.T) {
+	c := newCluster(t)
+	b := backlog{seen: c.View()}
+	for index, size := range []int{1, 3, mostQueued - 2} {
+		b.batches = append(b.batches, &batch{index: uint64(index + 1), found: noon, news: make([]news, size)})
+	}
+	b.collect(c.View, noon)
+	if len(b.batches) != 2 || len(b.batches[0].news) != 2 || len(b.batches[1].news) != mostQueued-2 {
+		t.Errorf("it keeps %d batches, the first with %d pieces", len(b.batches), len(b.batches[0].news))
+	}
+}
+
+func TestProgressStopsAtAnUnsentLetter(t *testing.T) {
+	b := backlog{batches: []*batch{{index: 1}, {index: 2, news: make([]news, 1)}, {index: 3, news: make([]news, 1)}}}
+	taken := b.take()
+	b.sent(taken[2])
+	if index := b.dropFinished(); index != 1 {
+		t.Errorf("with the second unsent, the progress is %d", index)
+	}
+	b.sent(taken[1])
+	if index := b.dropFinished(); index != 3 || len(b.take()) > 0 {
+		t.Errorf("in the end it is %d", index)
+	}
+}
+
+func TestNewLeaderSendsWhatItHasKept(t *testing.T) {
+	dir := t.TempDir()
+	program, sent := filepath.Join(dir, "mail"), filepath.Join(dir, "sent")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\necho $SLURM_JOB_ID >>"+sent+"\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	c := newCluster(t)
+	o := New(Config{Program: program, Timeout: time.Minute}, c.View, hclog.NewNullLogger())
+	o.every = time.Millisecond
+	o.backlog.collect(c.View, time.Now())
+	c.startWithMail()
+	o.backlog.collect(c.View, time.Now())
+	c.apply(core.RecordMail{Index: c.View().Index()})
+	unsent := c.startWithMail()
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var recorded uint64
+	o.Record = func(_ context.Context, progress core.RecordMail) error {
+		recorded = progress.Index
+		cancel()
+		return nil
+	}
+	if err := o.Run(ctx); err != nil {
+		t.Fatal(err)
+	}
+	ids, _ := os.ReadFile(sent)
+	if strings.TrimSpace(string(ids)) != unsent.String() || recorded != c.View().Job(unsent).ModifyIndex {
+		t.Errorf("it has sent the mail of %q, and recorded %d", ids, recorded)
+	}
+}
