@@ -56,7 +56,7 @@ func ifEqual[T comparable](a, b T) (common T) {
 // baseline's default is no request in any case.
 func (s *simulation) followDefaults(a *arrival, offset int, job *core.JobSpec) (isInDoubt bool) {
 	x := s.workload.exemptions
-	if x == nil {
+	if x == nil || a.request.wasQueued {
 		return false
 	}
 	pair := s.defaultsIn(a.request.recordedKey(offset).Partition, job)

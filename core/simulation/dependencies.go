@@ -61,7 +61,7 @@ func hasFailedFor(r *Request, p Prerequisite, before *Request) bool {
 	return slices.ContainsFunc(r.Runs, func(run Execution) bool { return hasStarted(run) && failed[run.Index] })
 }
 
-func hasNotSucceeded(run Execution) bool { return run.Fails || run.Background }
+func hasNotSucceeded(run Execution) bool { return run.Fails || !hasStarted(run) }
 
 // mayBeKilledInBaseline reports whether a replay can end a request's jobs early although nothing has changed.
 func (s *simulation) mayBeKilledInBaseline(r *Request) bool {
@@ -86,7 +86,7 @@ func (s *simulation) limitKills(a *arrival) bool {
 		return false
 	}
 	return slices.ContainsFunc(a.request.Jobs(), func(run Execution) bool {
-		return !hasNotSucceeded(run) && isCutShort(a.request, &run, s.allowedTime(record))
+		return !run.Fails && !run.Background && isCutShort(a.request, &run, s.allowedTime(record))
 	})
 }
 

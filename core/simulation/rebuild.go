@@ -200,6 +200,7 @@ func (b *rebuilder) addRequest(group []*life) {
 	}
 	r.Unsupported, r.RefusedScript = group[0].first.Unsupported, group[0].first.RefusedScript
 	r.isInteractive = len(r.Parts[0].Payload.Script) == 0
+	r.wasQueued = !r.Submit.Before(b.w.Start) && group[0].firstSubmission().Before(b.w.Start)
 	b.setOrder(&r, group)
 	followEarlierAttempts(&r, group)
 	r.After = r.After[max(len(r.After)-maxPrerequisites, 0):] // an array can have become many requests; the latest stay

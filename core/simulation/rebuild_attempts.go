@@ -39,6 +39,14 @@ func postponeDependents(lives []*life) {
 	}
 }
 
+// firstSubmission returns when the job was submitted in the record.
+func (l *life) firstSubmission() time.Time {
+	for l.previous != nil {
+		l = l.previous
+	}
+	return l.first.Submit
+}
+
 // hasAwaited reports whether a dependency has kept a job waiting for an attempt of the job that it names.
 func (l *life) hasAwaited(d core.Dependency, on *life) bool {
 	switch {
@@ -66,7 +74,28 @@ func followEarlierAttempts(r *Request, group []*life) {
 		}
 		earlier = append(earlier, p)
 	}
-	if len(earlier) == len(r.Jobs()) {
-		r.After, r.AnyOf = earlier, false
+	if len(earlier) < len(r.Jobs()) {
+		return
+	}
+	r.After, r.AnyOf = earlier, false
+	if r.MaxAtOnce > 0 {
+		beginAsRecorded(r)
+	}
+}
+
+// beginAsRecorded stands in for the limit of an array whose other elements are in another request.
+func beginAsRecorded(r *Request) {
+	var first time.Time
+	for _, run := range r.Runs {
+		if !run.Started.IsZero() && (first.IsZero() || run.Started.Before(first)) {
+			first = run.Started
+		}
+	}
+	if !first.After(r.Begin) {
+		return
+	}
+	r.Begin = first
+	for i := range r.Runs {
+		r.Runs[i].Eligible = first
 	}
 }

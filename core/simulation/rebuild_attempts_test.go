@@ -90,3 +90,13 @@ func TestDependentOfAnArrayWithManyRequeuedElementsRuns(t *testing.T) {
 	}
 	expect(t, "its start", startsOf(t, h.Rebuild(nil), siteOf(t, mainPartition("")))[2], end+hour)
 }
+
+func TestRequeuedElementOfALimitedArrayBeginsAsRecorded(t *testing.T) {
+	first, second := attempt(1, 0, 0, hour, core.JobRequeued), attempt(1, hour, day, hour, core.JobCompleted)
+	second.Eligible, second.Request = second.Submit, first.Request
+	for _, r := range []*Record{first, second} {
+		r.Kind, r.Order = OfElement, &Order{MaxAtOnce: 1}
+	}
+	h := History{Records: []*Record{first, second}}
+	expect(t, "its start", startsOf(t, h.Rebuild(nil), siteOf(t, mainPartition("")))[1], day)
+}

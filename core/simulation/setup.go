@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // setUp gives the state its nodes, its specification, its automations and what the workload begins with.
@@ -163,7 +164,11 @@ func (s *simulation) importUsage() error {
 	for bills := range slices.Chunk(s.workload.Usage.Bills, batch) {
 		commands = append(commands, core.ImportUsage{Bills: bills})
 	}
-	needed := slices.DeleteFunc(slices.Clone(s.workload.Usage.Budgets), func(b core.ImportedBudget) bool { // an automation's state is small
+	spent := slices.Clone(s.workload.Usage.Budgets)
+	if earlier := s.workload.earlier; earlier != nil && s.config.Spec != nil {
+		spent = earlier.spentBudgets(cluster.New(s.config.Spec))
+	}
+	needed := slices.DeleteFunc(spent, func(b core.ImportedBudget) bool { // an automation's state is small
 		return strings.HasPrefix(b.Holder, core.UserHolder) && s.store.View().Rules().Holder(b.Holder).Minutes == ""
 	})
 	for budgets := range slices.Chunk(needed, batch) {

@@ -116,13 +116,31 @@ func (h *History) addEarlierUsage(w *Workload, spec *core.ClusterSpec) {
 			w.Usage.Bills = append(w.Usage.Bills, core.ImportedBill{Account: payer.Account, User: payer.User, Seconds: uint64(min(earlier, core.MaxAmount))})
 		}
 	}
-	h.addSpentBudgets(w, rules)
+	w.earlier = h.earlierUsage(w.Start, halfLife)
+	w.Usage.Budgets = w.earlier.spentBudgets(rules)
 	if matters := spec.Priority.FairShare > 0 || rules.HasBudgets(); matters && h.UsageAt.IsZero() {
 		w.Gaps.Add("the usage before the first record is unknown, so fair share and budgets count from there", 0)
 	}
 }
 
-func (h *History) addSpentBudgets(w *Workload, rules *cluster.Rules) {
+// earlierUsage has what tells the spent budgets under any specification, since a change may add a budget.
+type earlierUsage struct {
+	counts *History // without its records
+	start  time.Time
+
+	keys                  []usageKey
+	decayed, withoutDecay map[usageKey]*seconds
+}
+
+func (h *History) earlierUsage(start time.Time, halfLife time.Duration) *earlierUsage {
+	e := &earlierUsage{counts: &History{Usage: h.Usage, UsageAt: h.UsageAt}, start: start}
+	e.keys, e.decayed = h.runTimes(start, halfLife)
+	_, e.withoutDecay = h.runTimes(start, 0)
+	return e
+}
+
+func (e *earlierUsage) spentBudgets(rules *cluster.Rules) (all []core.ImportedBudget) {
+	h := e.counts
 	counted := map[string]core.Budget{} // by holder, with each resource that matters
 	for holder := range rules.Budgeted() {
 		for resource := range holder.Minutes.Amounts() {
@@ -136,31 +154,32 @@ func (h *History) addSpentBudgets(w *Workload, rules *cluster.Rules) {
 	}
 	type pool struct{ holder, resource string }
 	recorded := map[pool]seconds{}
-	for _, halfLife := range []time.Duration{rules.Holder("").HalfLife, 0} {
-		keys, sums := h.runTimes(w.Start, halfLife)
-		for _, key := range keys {
-			job := key.job()
-			for _, holder := range rules.HoldersOf(job) {
-				for resource := range counted[holder.Name].Amounts() {
-					if at := (pool{holder: holder.Name, resource: resource}); holder.HalfLife == halfLife {
-						sum := recorded[at]
-						sum.add(*sums[key], float64(rules.ResourceSeconds(job, &key.size, resource))*float64(rules.UsageFactor(job))/100)
-						recorded[at] = sum
-					}
-				}
+	for _, key := range e.keys {
+		job := key.job()
+		for _, holder := range rules.HoldersOf(job) {
+			times := e.decayed[key]
+			if holder.HalfLife == 0 {
+				times = e.withoutDecay[key]
+			}
+			for resource := range counted[holder.Name].Amounts() {
+				at := pool{holder: holder.Name, resource: resource}
+				sum := recorded[at]
+				sum.add(*times, float64(rules.ResourceSeconds(job, &key.size, resource))*float64(rules.UsageFactor(job))/100)
+				recorded[at] = sum
 			}
 		}
 	}
 	for _, holder := range slices.Sorted(maps.Keys(counted)) {
 		spent := core.ImportedBudget{Holder: holder}
 		for resource, amount := range counted[holder].Amounts() {
-			earlier := h.atStart(float64(amount), recorded[pool{holder: holder, resource: resource}], w.Start, rules.Holder(holder).HalfLife)
+			earlier := h.atStart(float64(amount), recorded[pool{holder: holder, resource: resource}], e.start, rules.Holder(holder).HalfLife)
 			if earlier >= 1 {
 				spent.Seconds = spent.Seconds.With(resource, int64(min(earlier, core.MaxAmount)))
 			}
 		}
 		if spent.Seconds != "" {
-			w.Usage.Budgets = append(w.Usage.Budgets, spent)
+			all = append(all, spent)
 		}
 	}
+	return all
 }

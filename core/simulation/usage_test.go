@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 )
 
 // lastWeek is what is left of the seconds of the week that has just ended, under a half-life of a week.
@@ -129,4 +130,13 @@ func TestUnknownUsageIsAGapWhereItMatters(t *testing.T) {
 		h := History{UsageAt: c.usageAt}
 		expectGap(t, name, h.Rebuild(specOf(t, c.spec)), c.want, 0)
 	}
+}
+
+func TestBudgetThatAChangeAddsHasTheEarlierUsage(t *testing.T) {
+	h := historyOf(Record{Request: testJob{account: "lab"}.submission(), Started: epoch, Ended: onDay(7), CPUs: 3})
+	h.Since = onDay(7)
+	w := h.Rebuild(specOf(t, block(`account "lab"`)))
+	got := w.earlier.spentBudgets(cluster.New(specOf(t, block(`account "lab"`, limits(`budget_minutes = "cpu=1"`)))))
+	want := core.Budget("").With("cpu", int64(math.Floor(3*lastWeek)))
+	expect(t, "the budgets", got, []core.ImportedBudget{{Holder: "account:lab", Seconds: want}})
 }

@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -79,7 +78,7 @@ func (s *simulation) useTwins(t twins) {
 	s.twins, s.policies.originals = t, t.originals
 }
 
-// isPast reports whether a job of a request already ran at the start of a comparison, so that no rule can refuse it.
+// isPast reports whether a request's jobs were accepted before the start of a comparison, so that no rule judges them.
 func (s *simulation) isPast(r *Request) bool {
-	return s.workload.exemptions != nil && slices.ContainsFunc(r.Jobs(), func(run Execution) bool { return s.ranAtStart(&run) })
+	return s.workload.exemptions != nil && (r.wasQueued || r.Submit.Before(s.workload.Start))
 }

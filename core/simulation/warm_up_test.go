@@ -3,6 +3,8 @@ package simulation
 import (
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/core"
 )
 
 func TestChangeLeavesTheJobsOfTheStartRunning(t *testing.T) {
@@ -31,4 +33,26 @@ func TestChangeThatRemovesThePartitionOfARunningJobRefusesIt(t *testing.T) {
 	old := testJob{partition: "old", submit: -2 * hour, started: -hour, nodes: "n2", run: day}
 	w := exempted(t, workloadOf(old, testJob{}), siteOf(t, mainPartition("")+block(`partition "old"`)))
 	expect(t, "the fates", fatesOf(replay(t, w, siteOf(t, mainPartition(""))).Outcomes), []Fate{FateRefused, FateFinished})
+}
+
+func TestDependentOfAJobOfTheStartSharesItsPreemption(t *testing.T) {
+	const high = `partition "high" { tier = 2 }` + "\n"
+	running := testJob{cpus: 8, submit: -2 * hour, started: -hour, nodes: "n[1-2]", run: day, background: true}
+	w := workloadOf(running, testJob{after: dependsOn(core.AfterOK, 0)}, testJob{partition: "high", cpus: 8, submit: hour})
+	exempted(t, w, siteOf(t, mainPartition("")+high))
+	got := replay(t, w, siteOf(t, mainPartition(`preempt = "cancel"`)+high))
+	expect(t, "the fates", fatesOf(got.Outcomes), []Fate{FateKilled, FateWaiting, FateFinished})
+}
+
+func TestAttemptAfterTheStartKeepsTheDefaultsOfItsSubmission(t *testing.T) {
+	h := History{Since: epoch.Add(hour), Records: []*Record{
+		attempt(1, 0, 0, 90*time.Minute, core.JobRequeued),
+		attempt(1, 90*time.Minute, 90*time.Minute, hour, core.JobCompleted),
+	}}
+	for _, r := range h.Records {
+		r.Request, r.Submitted, r.Nodes = testJob{limit: 2 * hour}.submission(), testJob{}.submission(), "n1"
+	}
+	w := exempted(t, h.Rebuild(nil), siteOf(t, mainPartition(`time_limit = "2h"`)))
+	got := replay(t, w, siteOf(t, mainPartition(`time_limit = "30m"`)))
+	expect(t, "the fates", fatesOf(got.Outcomes), []Fate{FateFinished, FateFinished})
 }

@@ -27,6 +27,7 @@ type Workload struct {
 	LeftOut int   // jobs that no figure counts: unusable records, and runs with Background
 	Gaps    Tally // what the input does not tell, with the number of jobs concerned
 
+	earlier    *earlierUsage // nil: Usage has all that is known
 	exemptions *exemptions   // nil: the configuration binds all jobs; see Exempt
 	removed    []removedNode // see RestoreNodes
 }
@@ -70,6 +71,7 @@ type Request struct {
 
 	injected      bool // it is one of Operations.FailingJobs
 	isInteractive bool // its record is of srun or salloc
+	wasQueued     bool // its job was submitted before Workload.Start, although this attempt or its prerequisite's is later
 }
 
 // Prerequisite is a dependency on an earlier request.

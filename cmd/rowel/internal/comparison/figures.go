@@ -89,7 +89,10 @@ func finishedCPUHours(run *simulation.Replayed, j job) float64 {
 	return finishedJobs(run, j) * j.cpuHours()
 }
 
-func starts(run *simulation.Replayed, j job) bool { return run.Waits[j.number] >= 0 }
+// starts reports whether a job has a wait that counts.
+func starts(run *simulation.Replayed, j job) bool {
+	return run.Waits[j.number] >= 0 && !j.run.Background
+}
 
 func finishes(run *simulation.Replayed, j job) bool {
 	return run.Outcomes[j.number].Fate == simulation.FateFinished
@@ -175,7 +178,7 @@ func (s *Side) waitsOf(jobs selection, started []job) Waits {
 	for _, j := range jobs.all {
 		if starts(s.Runs[0], j) {
 			w.LongestSeconds = max(w.LongestSeconds, waitFromSubmission(s.Runs[0], j))
-		} else {
+		} else if !j.run.Background {
 			w.NotStarted++
 		}
 	}

@@ -47,6 +47,25 @@ func (in *Input) jobs() iter.Seq[job] {
 	}
 }
 
+// harmedEarlierJobs returns the jobs that ran at the start, and lose work in some run of a comparison. That loss counts,
+// although their waits do not.
+func (in *Input) harmedEarlierJobs() (harmed []job) {
+	if in.Changed == nil {
+		return nil
+	}
+	number, runs := -1, slices.Concat(in.Simulated.Runs, in.Changed.Runs)
+	for request, run := range in.Workload.Jobs() {
+		number++
+		j := job{request: request, run: run, number: number}
+		ranAtStart := !run.Started.IsZero() && run.Started.Before(in.Workload.Start)
+		loses := func(in *simulation.Replayed) bool { return !finishes(in, j) || lostCPUHours(in, j) > 0 }
+		if run.Background && ranAtStart && slices.ContainsFunc(runs, loses) {
+			harmed = append(harmed, j)
+		}
+	}
+	return harmed
+}
+
 func (j job) recordedWait() (wait time.Duration, known bool) {
 	if j.run.Started.IsZero() {
 		return 0, false

@@ -86,3 +86,17 @@ func TestShorterWaitIsAGainUnlessTheJobEndsWorse(t *testing.T) {
 		expect(t, name+": gains and losses", []int{len(r.Gains), len(r.Losses)}, []int{c.gains, c.losses})
 	}
 }
+
+func TestLossOfAJobThatRanAtTheStartCountsButNotItsWait(t *testing.T) {
+	w := weekly("ann bob")
+	earlier := &w.Requests[0].Runs[0]
+	earlier.Started, earlier.Background = monday.Add(-hour), true
+	expect(t, "the jobs without a loss", compare(w, "9 5", "9 3").All.Jobs, 1)
+
+	r := compare(w, "9 5", "1k 3")
+	expect(t, "the fates", r.All.Changed.Runs, []Fates{{Finished: 1, Killed: 1}})
+	expect(t, "the lost hours", r.All.Changed.LostCPUHours, 8)
+	expect(t, "the mean wait", r.All.Changed.MeanSeconds, hours(3))
+	expect(t, "the jobs that did not start", r.All.Changed.NotStarted, 0)
+	expect(t, "the first user, who loses", []string{r.Users[0].Name, r.Users[0].Outcome}, []string{"ann", "loses"})
+}

@@ -144,7 +144,7 @@ func New(in *Input) *Report {
 		r.GuessedRanks = guessed
 	}
 	r.RuleErrors, r.SharingJobs = in.Simulated.Runs[0].RuleErrors, in.Simulated.Runs[0].SharingJobs
-	r.addGroups(in, jobs)
+	r.addGroups(in, slices.Concat(in.harmedEarlierJobs(), jobs))
 	r.Fidelity = fidelityOf(in, jobs)
 	if in.Paced != nil {
 		selected := in.selectFrom(jobs, &in.Simulated, in.Paced)
