@@ -93,8 +93,8 @@ func TestLossOfAJobThatRanAtTheStartCountsButNotItsWait(t *testing.T) {
 	earlier.Started, earlier.Background = monday.Add(-hour), true
 	expect(t, "the jobs without a loss", compare(w, "9 5", "9 3").All.Jobs, 1)
 
-	r := compare(w, "9 5", "1k 3")
-	expect(t, "the fates", r.All.Changed.Runs, []Fates{{Finished: 1, Killed: 1}})
+	r := compare(w, "9 5, 9 5, 9 5", "1k 3, 1k 3, 1k 3")
+	expect(t, "the fates", r.All.Changed.Runs[0], Fates{Finished: 1, Killed: 1})
 	expect(t, "the lost hours", r.All.Changed.LostCPUHours, 8)
 	expect(t, "the mean wait", r.All.Changed.MeanSeconds, hours(3))
 	expect(t, "the jobs that did not start", r.All.Changed.NotStarted, 0)
