@@ -30,6 +30,7 @@ type Shared struct {
 	sections []section        // in the order in which they apply
 	general  []int            // the positions of those that name no nodes
 	byNode   map[string][]int // and of those that name a node
+	lists    []string         // of the site's own nodes blocks
 	imported *hcl.Range       // of that block; nil: there is none
 }
 
@@ -40,6 +41,9 @@ type section struct {
 	daemons    Daemon
 	isImported bool
 }
+
+// NodeLists returns the host lists of the nodes blocks, except for ALL and the imported ones.
+func (s *Shared) NodeLists() []string { return s.lists }
 
 // sharedParser collects the sections and all problems of a document.
 type sharedParser struct {
@@ -88,6 +92,9 @@ func (p *sharedParser) addSections(body *hclsyntax.Body, isImported bool) {
 		case block.Type == ControllersBlock:
 			p.problems.add(block.LabelRanges[0], block.Type, "takes no label: all controllers have the same settings")
 		case block.Type == NodesBlock && len(block.Labels) == 1:
+			if list := block.Labels[0]; !isImported && !strings.EqualFold(list, core.AllNodes) {
+				p.lists = append(p.lists, list)
+			}
 			p.nameNodes(block)
 			p.add(block.Body, section{daemons: AgentDaemon, isImported: isImported})
 		case block.Type == NodesBlock:

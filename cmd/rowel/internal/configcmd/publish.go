@@ -1,11 +1,8 @@
 package configcmd
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -127,6 +124,11 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return &command.ExitError{Code: core.ExitBadInput, Err: err}
 		}
+		if sharedconf.ChangesImport(present.Text, whole) {
+			command.Warn(c.App.ErrWriter, "warning: this changes the block imported, which has the settings of slurm.conf: if your "+
+				"file is older than the last reconfiguration, delete that block from it")
+		}
+		warnOfUnknownNodes(c, cluster, whole)
 		return publish(c, cluster, present, whole, func() error { return cluster.PublishSettings(c.Context, present.Version, whole) })
 	})
 }
@@ -178,7 +180,9 @@ func rollback(c *cli.Context, cluster *client.Client) error {
 	if len(present.Earlier) == 0 {
 		return core.Refuse(core.Conflict, "settings_no_earlier")
 	}
-	return publish(c, cluster, present, present.Earlier[0], func() error { return cluster.RollBackSettings(c.Context, present.Version) })
+	err = publish(c, cluster, present, present.Earlier[0], func() error { return cluster.RollBackSettings(c.Context, present.Version) })
+	warnOfDrains(c, cluster, present)
+	return err
 }
 
 // publish shows the difference, stores the next text, and waits for the daemons. It also waits if the text is the present one.
@@ -205,7 +209,8 @@ func publish(c *cli.Context, cluster *client.Client, present core.SharedSettings
 		return command.Printf(c, out, "%s\n", summary)
 	}
 
-	findings, err := awaitDaemons(c.Context, cluster, c.Duration("wait"))
+	restarted := restartedHosts{}
+	findings, err := awaitDaemons(c.Context, cluster, c.Duration("wait"), restarted)
 	if err != nil {
 		return fmt.Errorf(`%s Check its effect with "rowel status": %w`, summary, err)
 	}
@@ -213,7 +218,8 @@ func publish(c *cli.Context, cluster *client.Client, present core.SharedSettings
 	for _, finding := range findings {
 		command.Warn(c.App.ErrWriter, "warning: "+view.Printable(finding.GetText()))
 	}
-	isUnapplied := hasKind(findings, core.SettingsPending, core.SettingsBlocked, core.SettingsFailed)
+	isUnapplied := hasKind(findings, core.SettingsPending, core.SettingsBlocked, core.SettingsFailed) ||
+		restarted.hasSilent(findings)
 	if !isUnapplied {
 		summary += " Every running daemon that follows the shared settings has it."
 	}
@@ -221,32 +227,4 @@ func publish(c *cli.Context, cluster *client.Client, present core.SharedSettings
 		return err
 	}
 	return core.Errorf(core.Conflict, `not every daemon has applied version %d: "rowel status" names them until they have`, out.Version)
-}
-
-func hasKind(findings []*wire.SettingsFinding, kinds ...string) bool {
-	return slices.ContainsFunc(findings, func(f *wire.SettingsFinding) bool { return slices.Contains(kinds, f.GetKind()) })
-}
-
-// silencePatience is how long a daemon may be silent, or a controller be missed, while daemons restart. It exceeds the
-// time in which every daemon reports to a new leader.
-const silencePatience = 20 * time.Second
-
-// awaitDaemons returns the findings once no daemon is about to apply the newest version, or else the last ones in time.
-func awaitDaemons(ctx context.Context, cluster *client.Client, limit time.Duration) ([]*wire.SettingsFinding, error) {
-	deadline, lastProgress := time.Now().Add(limit), time.Now()
-	for {
-		_, findings, err := cluster.SharedSettings(ctx, false)
-		if err != nil && (core.KindOf(err) == core.Denied || errors.Is(err, context.Canceled)) {
-			return nil, err
-		}
-		if err != nil || hasKind(findings, core.SettingsPending) { // the controller that it asks restarts too
-			lastProgress = time.Now()
-		}
-		mayBeRestarting := hasKind(findings, core.SettingsSilent, core.SettingsBlocked) && time.Since(lastProgress) < silencePatience
-		isOver := err == nil && !hasKind(findings, core.SettingsPending) && !mayBeRestarting
-		if isOver || time.Now().After(deadline) {
-			return findings, err
-		}
-		time.Sleep(250 * time.Millisecond)
-	}
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/rogpeppe/go-internal/diff"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -87,6 +87,19 @@ func KeepImport(next, present string) (string, error) {
 		return appendBlock(next, present[start:end]+"\n"), nil
 	}
 	return next, nil
+}
+
+// ChangesImport reports whether two documents have different imported blocks.
+func ChangesImport(present, next string) bool {
+	blockOf := func(document string) string {
+		shared, err := config.ParseShared(SourceName, []byte(document))
+		if err != nil {
+			return ""
+		}
+		start, end := shared.Imported()
+		return format(document[start:end])
+	}
+	return blockOf(present) != "" && blockOf(present) != blockOf(next)
 }
 
 func appendBlock(document, block string) string {

@@ -63,3 +63,16 @@ func TestFileWithoutAnImportedBlockKeepsThePresentOne(t *testing.T) {
 		}
 	}
 }
+
+func TestChangesImportComparesOnlyThatBlock(t *testing.T) {
+	const present = "imported {\n  log { level = \"info\" }\n}\n"
+	for next, want := range map[string]bool{
+		present + "controllers {}\n":                false,
+		"imported {\nlog { level=\"info\" }\n}\n":   false,
+		"imported {\nlog { level = \"warn\" }\n}\n": true,
+	} {
+		if got := ChangesImport(present, next); got != want {
+			t.Errorf("%q: got %v", next, got)
+		}
+	}
+}

@@ -71,7 +71,9 @@ func (p *pass) controllerNotes(next *memory) []string {
 	keys := slices.DeleteFunc(was.Changes(wanted), func(key string) bool {
 		setUp := key == "cluster" || key == "api.listen" || strings.HasPrefix(key, "tls.") // by rowel init
 		firstPeers := key == "raft.peers" && len(p.last.Applied) == 0
-		return setUp || firstPeers || key == "command" || !slices.Contains(differing, key) || !p.shared.leavesOut(key)
+		isApplied := !slices.Contains(differing, key) || !p.shared.leavesOut(key)
+		isListedBelow := key == "command"
+		return setUp || firstPeers || isApplied || isListedBelow
 	})
 	for _, command := range wanted.Commands {
 		same := func(other config.Command) bool { return reflect.DeepEqual(command, other) }
