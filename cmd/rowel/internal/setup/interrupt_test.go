@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"archive/zip"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -86,6 +89,79 @@ func TestJoinOfAControllerCanBeRepeatedAfterAnyStep(t *testing.T) {
 		must(t, err)
 		return func() error { return second.join(t, invitations[0], Controller) }, second, []*testHost{first}
 	})
+}
+
+func TestResetCanBeRepeatedAfterAnyStep(t *testing.T) {
+	failEachStep(t, func(t *testing.T) (func() error, *testHost, []*testHost) {
+		host := newTestHost(t, "n1")
+		_, err := host.found(t, map[string][]string{})
+		must(t, err)
+		return func() error {
+			host.install() // in place of the defaults, which name this machine's directories
+			if _, err := host.machine().Reset(t.Context(), false); err != nil {
+				return err
+			}
+			for _, pattern := range []string{"data/former/*/raft", "etc/rowel/former/*/tls/own.key"} {
+				if kept, _ := filepath.Glob(filepath.Join(host.root, pattern)); len(kept) != 1 {
+					t.Errorf("%s matches %q", pattern, kept)
+				}
+			}
+			return nil
+		}, host, nil
+	})
+}
+
+func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
+	failEachStep(t, func(t *testing.T) (func() error, *testHost, []*testHost) {
+		host, backup := newTestHost(t, "n1"), filepath.Join(t.TempDir(), "backup")
+		lost := host.machine()
+		lost.Advertise = hostOf(host.addresses[0])
+		plan := Plan{Cluster: "prod", Port: portOf(host.addresses[0]), Hosts: map[string][]string{}, TokenLife: time.Hour}
+		_, err := lost.Init(t.Context(), plan)
+		must(t, err)
+		host.ok("scontrol", "create", "PartitionName=saved")
+		host.ok("backup", "save", backup)
+		sealed := host.sealConfig(t)
+		_, err = host.machine().Reset(t.Context(), false)
+		must(t, err)
+		host.install()
+
+		plan.Rebuild = &Rebuild{
+			Backup: sealed,
+			Key:    func() (string, error) { return lost.RecoveryKey, nil },
+			Restore: func(string) error {
+				return host.step("restore", func() error {
+					if r := host.rowel("backup", "restore", "--foreign", backup); r.code != 0 {
+						return errors.New(r.String())
+					}
+					return nil
+				})
+			},
+		}
+		return func() error {
+			m := host.machine()
+			m.Name, m.Advertise = host.name, lost.Advertise
+			if _, err := m.Init(t.Context(), plan); err != nil {
+				return err
+			}
+			host.ok("scontrol", "show", "partition", "saved")
+			return nil
+		}, host, nil
+	})
+}
+
+// sealConfig returns an archive with a backup's encrypted part. "rowel backup save" would take that of this machine.
+func (h *testHost) sealConfig(t *testing.T) string {
+	sealed, err := recovery.Seal(h.path(""), filepath.Join(h.path(joinName), recovery.PublicKeyName), h.ok("config", "export"))
+	must(t, err)
+	file, err := os.Create(filepath.Join(t.TempDir(), "sealed"))
+	must(t, err)
+	archive := zip.NewWriter(file)
+	entry, err := archive.Create(recovery.EntryName)
+	must(t, err)
+	_, err = entry.Write(sealed)
+	must(t, errors.Join(err, archive.Close(), file.Close()))
+	return file.Name()
 }
 
 func (h *testHost) join(t *testing.T, invitation Invitation, roles ...string) error {

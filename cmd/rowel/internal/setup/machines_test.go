@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -59,8 +60,12 @@ raft {
   election_timeout   = "100ms"
   stabilization_time = "200ms"
 }
-probes { enabled = false }
-metrics { enabled = false }
+probes {
+  enabled = false
+}
+metrics {
+  enabled = false
+}
 agent {
   spool_dir      = "%[2]s/spool"
   socket         = "%[2]s/agent.sock"
@@ -80,10 +85,19 @@ func newTestHost(t *testing.T, name string) *testHost {
 		h.stop(controllerUnit, syscall.SIGTERM)
 		must(t, os.RemoveAll(root))
 	})
-	must(t, os.MkdirAll(h.path(""), 0o755))
-	must(t, os.WriteFile(h.path(configName), fmt.Appendf(nil, testConfig, name, root, addresses[1], addresses[2], addresses[0]), 0o644))
-	testguest.LinkCodeCache(t, filepath.Join(root, "data", "cache"))
+	h.install()
 	return h
+}
+
+// install gives a host without a configuration one that keeps its files and addresses apart from this machine's.
+func (h *testHost) install() {
+	if exists(h.path(configName)) {
+		return
+	}
+	text := fmt.Appendf(nil, testConfig, h.name, h.root, h.addresses[1], h.addresses[2], h.addresses[0])
+	must(h.t, os.MkdirAll(h.path(""), 0o755))
+	must(h.t, os.WriteFile(h.path(configName), text, 0o644))
+	testguest.LinkCodeCache(h.t, filepath.Join(h.root, "data", "cache"))
 }
 
 func must(t *testing.T, err error) {
@@ -259,6 +273,9 @@ func (h *testHost) state(others ...*testHost) (lines []string) {
 	}
 	must(h.t, filepath.WalkDir(h.path(""), func(path string, entry fs.DirEntry, err error) error {
 		must(h.t, err)
+		if entry.Name() == recovery.FormerName { // its directories are named by the time
+			return fs.SkipDir
+		}
 		info, err := entry.Info()
 		must(h.t, err)
 		lines = append(lines, fmt.Sprint(strings.TrimPrefix(path, h.root), " ", info.Mode()))
