@@ -13,8 +13,11 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmconf"
 )
 
-// maxYAMLValues bounds what aliases can expand to.
-const maxYAMLValues = 5_000_000
+// These admit about 100,000 switches. The parser takes a hundred times a file's size, and a controller reads it.
+const (
+	maxYAMLBytes  = 4 << 20
+	maxYAMLValues = 500_000 // also bounds what aliases can expand to
+)
 
 // Topology is one entry of topology.yaml.
 type Topology struct {
@@ -42,6 +45,9 @@ type topologyReader struct {
 }
 
 func parseTopologies(file, text string) (all []*Topology, _ error) {
+	if len(text) > maxYAMLBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB: write its nodes and switches as ranges, such as n[001-500]", file, maxYAMLBytes>>20)
+	}
 	var document, second yaml.Node
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	err := decoder.Decode(&document)

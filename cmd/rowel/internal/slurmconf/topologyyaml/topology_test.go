@@ -44,3 +44,13 @@ func FuzzTopologies(f *testing.F) {
 		}
 	})
 }
+
+func TestHugeFileIsRefusedBeforeItIsParsed(t *testing.T) {
+	const small = "- topology: t\n  flat: true\n"
+	if _, err := parseTopologies("f", small+strings.Repeat("\n", maxYAMLBytes-len(small))); err != nil {
+		t.Errorf("at the limit: %v", err)
+	}
+	if _, err := parseTopologies("f", small+strings.Repeat("\n", maxYAMLBytes)); err == nil {
+		t.Error("beyond the limit, it was read")
+	}
+}
