@@ -39,7 +39,8 @@ func TestFollowerKeepsOnlyWhatTheLeaderHasNotSent(t *testing.T) {
 	if got := jobsOf(b.batches); !slices.Equal(got, []core.JobID{unsent}) {
 		t.Errorf("it keeps the news of %v", got)
 	}
-	if b.collect(c.View, noon.Add(staleAfter+time.Second)); len(b.batches) > 0 {
+	b.collect(c.View, noon.Add(staleAfter+time.Second))
+	if len(b.batches) > 0 {
 		t.Error("it keeps stale news")
 	}
 }
