@@ -22,7 +22,7 @@ func submit(t *testing.T, owner, text string, old ...*core.Job) *core.Submission
 	if err != nil {
 		t.Fatal(err)
 	}
-	job, _, err := Table{User: owner}.submission(entries[0], old)
+	job, _, err := Table{User: owner}.submission(t.Context(), entries[0], old)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestAnotherUsersEntryGetsItsIDsFromTheCluster(t *testing.T) {
 	if job := submit(t, "nobody", "@daily x"); job.Spec.User != "nobody" || job.Spec.UID != core.DelegatedUID {
 		t.Errorf("the job is of %s, UID %d", job.Spec.User, job.Spec.UID)
 	}
-	if _, _, err := (Table{User: "no such user"}).submission(entry{}, nil); err == nil {
+	if _, _, err := (Table{User: "no such user"}).submission(t.Context(), entry{}, nil); err == nil {
 		t.Error("an unknown user has a table")
 	}
 }
