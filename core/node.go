@@ -111,6 +111,8 @@ func SelfDrainer(node string) string { return "root@" + node }
 // else a health check's. It is empty if the node accepts jobs or no reason was given.
 func (n *Node) Why() string {
 	switch {
+	case n.Awaited() && n.DrainReason != "": // that it has never booted says less
+		return n.DrainReason
 	case n.Down && n.DownReason != "":
 		return n.DownReason
 	case n.Drain:

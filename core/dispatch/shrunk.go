@@ -17,13 +17,24 @@ func (t *leaderTerm) drainIfShrunk(ctx context.Context, registration core.Regist
 	}
 	t.logger.Warn("node registers with fewer resources than before", "node", node.Name,
 		"before", node.Capacity.String(), "now", registration.Capacity.String())
-	if node.HasLastingDrain() || (rule.Drain != nil && !*rule.Drain) { // a drained node keeps its reason
+	drain, isNeeded := drainForLoss(node, registration.Capacity)
+	if !isNeeded || (rule.Drain != nil && !*rule.Drain) {
 		return nil
 	}
-	reason := fmt.Sprintf("resources shrank from %v to %v: resume the node if that is intended",
-		node.Capacity, registration.Capacity)
-	_, err := t.proposer.Propose(ctx, core.DrainNode{Name: node.Name, Drain: true, Reason: reason, By: "agent"})
+	_, err := t.proposer.Propose(ctx, drain)
 	return err
+}
+
+// drainForLoss returns the drain of a node that now has less. A drained node keeps its reason, and only one that has never
+// booted gets the loss added to it: a burn-in must not hide what a new node lacks.
+func drainForLoss(node *core.Node, now core.Resources) (_ core.DrainNode, isNeeded bool) {
+	drain := core.DrainNode{Name: node.Name, Drain: true, By: "agent"}
+	drain.Reason = fmt.Sprintf("resources shrank from %v to %v: resume the node if that is intended", node.Capacity, now)
+	if !node.HasLastingDrain() {
+		return drain, true
+	}
+	drain.Reason, drain.Down = fmt.Sprintf("%.200s; %s", node.DrainReason, drain.Reason), node.SetDown
+	return drain, node.Awaited() && node.DrainedBy != drain.By // else an earlier try to register has added it
 }
 
 // hasShrunk allows a small loss of memory, which the kernel's own share can cause, and renamed types.

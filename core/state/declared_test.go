@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -28,6 +29,7 @@ func TestStaticNodeAppearsInItsFirstState(t *testing.T) {
 		declare(staticNodes("s[1-2]", first))
 		want(t, first+" before its boot", describe(), "2 true false "+state)
 		want(t, first+" is an outage", len(slices.Collect(r.View().Outages())) > 0, first != "")
+		want(t, first+" is the reason", r.View().Node("s1").Why(), cmp.Or(first, core.NotRegistered))
 		r.accepted(boot("s1"))
 		want(t, first+" after its boot", describe(), fmt.Sprint("8 false ", first == "", " ", state))
 

@@ -2063,9 +2063,10 @@ type SlurmSettings struct {
 	ReportInterrupt bool                   `protobuf:"varint,6,opt,name=report_interrupt,json=reportInterrupt,proto3" json:"report_interrupt,omitempty"` // at a first SIGINT, srun only prints the states of its tasks
 	KillAfterTerm   bool                   `protobuf:"varint,7,opt,name=kill_after_term,json=killAfterTerm,proto3" json:"kill_after_term,omitempty"`     // srun's SIGTERM ends its step, with SIGKILL after the kill wait
 	// The place of the receiving node in the default topology; empty: it has none.
-	TopologyAddress string        `protobuf:"bytes,8,opt,name=topology_address,json=topologyAddress,proto3" json:"topology_address,omitempty"` // SLURM_TOPOLOGY_ADDR
-	TopologyPattern string        `protobuf:"bytes,9,opt,name=topology_pattern,json=topologyPattern,proto3" json:"topology_pattern,omitempty"` // SLURM_TOPOLOGY_ADDR_PATTERN
-	StepDefaults    *StepDefaults `protobuf:"bytes,10,opt,name=step_defaults,json=stepDefaults,proto3" json:"step_defaults,omitempty"`         // not set: the site has none
+	TopologyAddress string        `protobuf:"bytes,8,opt,name=topology_address,json=topologyAddress,proto3" json:"topology_address,omitempty"`    // SLURM_TOPOLOGY_ADDR
+	TopologyPattern string        `protobuf:"bytes,9,opt,name=topology_pattern,json=topologyPattern,proto3" json:"topology_pattern,omitempty"`    // SLURM_TOPOLOGY_ADDR_PATTERN
+	StepDefaults    *StepDefaults `protobuf:"bytes,10,opt,name=step_defaults,json=stepDefaults,proto3" json:"step_defaults,omitempty"`            // not set: the site has none
+	OneTaskPerCore  bool          `protobuf:"varint,11,opt,name=one_task_per_core,json=oneTaskPerCore,proto3" json:"one_task_per_core,omitempty"` // the default option; a job's variables then count the idle threads of its cores
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2168,6 +2169,13 @@ func (x *SlurmSettings) GetStepDefaults() *StepDefaults {
 		return x.StepDefaults
 	}
 	return nil
+}
+
+func (x *SlurmSettings) GetOneTaskPerCore() bool {
+	if x != nil {
+		return x.OneTaskPerCore
+	}
+	return false
 }
 
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
@@ -3072,7 +3080,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
 	"\x10threads_per_core\x18\x03 \x03(\rR\x0ethreadsPerCore\x12'\n" +
-	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xa1\x03\n" +
+	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xcc\x03\n" +
 	"\rSlurmSettings\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x12\x1f\n" +
 	"\vmpi_default\x18\x02 \x01(\tR\n" +
@@ -3085,7 +3093,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10topology_address\x18\b \x01(\tR\x0ftopologyAddress\x12)\n" +
 	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
 	"\rstep_defaults\x18\n" +
-	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\"\xb5\x01\n" +
+	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\x12)\n" +
+	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xb5\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +

@@ -35,6 +35,7 @@ func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
 		SharedTmpdir:    !*cmp.Or(s.PrivateTmpDir, new(false)),
 		ReportInterrupt: !*cmp.Or(s.ForwardInterrupt, new(!s.Strict)),
 		KillAfterTerm:   *cmp.Or(s.KillAfterTerm, new(true)),
+		OneTaskPerCore:  s.DefaultOptions.OneTaskPerCore,
 		StepDefaults:    fromDefaultOptions(s.DefaultOptions),
 	}
 }

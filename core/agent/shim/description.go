@@ -113,7 +113,7 @@ func identify(job *core.Job) variables {
 func (d Description) describeNodes(v *variables) {
 	names, cpus := make([]string, len(d.Job.Placements)), make([]uint32, len(d.Job.Placements))
 	for i, placement := range d.Job.Placements {
-		names[i], cpus[i] = placement.Node, d.usableCPUs(i)
+		names[i], cpus[i] = placement.Node, d.reportedCPUs(i)
 	}
 	plain := strings.Join(names, ",")
 	list := plain

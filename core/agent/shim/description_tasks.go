@@ -62,6 +62,14 @@ func (d Description) taskSlots(node int) uint32 {
 	return max(1, d.usableCPUs(node)/max(1, d.Job.Spec.CPUsPerTask))
 }
 
+// reportedCPUs returns the job's CPUs on one of its nodes for its variables. One task per core leaves a task all threads.
+func (d Description) reportedCPUs(node int) uint32 {
+	if d.Slurm.GetOneTaskPerCore() && d.Job.Spec.On().Layout.IdleThreadMemory {
+		return d.Job.Placements[node].CPUs
+	}
+	return d.usableCPUs(node)
+}
+
 // usableCPUs returns the job's CPUs on one of its nodes, without the threads that it leaves idle on whole cores.
 func (d Description) usableCPUs(node int) uint32 {
 	if node >= len(d.Threads) {

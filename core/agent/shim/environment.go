@@ -157,7 +157,7 @@ func describeJob(d Description, node string, host bool) []string {
 	}
 	cpus := d.Job.ShareOf(node).CPUs
 	if i := int(nodeIndex(d.Job, node)); i < len(d.Threads) {
-		cpus = d.usableCPUs(i)
+		cpus = d.reportedCPUs(i)
 	}
 	v.set("CPUS_ON_NODE", number(uint64(cpus)))
 	v.set("NODEID", number(nodeIndex(d.Job, node)))

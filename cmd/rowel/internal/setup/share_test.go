@@ -280,6 +280,31 @@ func TestReconfigurationReachesTheNodes(t *testing.T) {
 	}
 }
 
+func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T) {
+	s := newSite(t, 1, nil)
+	first, conf := s.controllers[0], filepath.Join(s.dir, "slurm.conf")
+	reconfigure := func(more string) result {
+		text := "ClusterName=prod\nSlurmctldHost=ctl-1\nNodeName=n1 CPUs=1 RealMemory=100\nPartitionName=main Nodes=ALL Default=YES\n"
+		must(t, os.WriteFile(conf, []byte(text+more), 0o644))
+		return first.rowel("scontrol", "reconfigure")
+	}
+	s.mustApply(fmt.Sprintf("controllers {\nreconfigure { slurm_conf = %q }\n}", conf))
+	reconfigure("")
+	s.awaitDifferences()
+	first.rowel("node", "resume", "n1")
+	const down = "DownNodes=n1 State=DRAIN Reason=dimm"
+	if r := reconfigure(down); r.code != 0 || first.ok("sinfo", "-h", "-o", "%t %E") != "drain dimm\n" {
+		t.Errorf("n1 is not drained: %v", r)
+	}
+	first.ok("node", "resume", "n1")
+	if r := reconfigure(down); r.code != 0 || first.ok("sinfo", "-h", "-o", "%t") != "idle\n" {
+		t.Errorf("an unchanged line has drained n1 again: %v", r)
+	}
+	if r := reconfigure("MailProg=/no/mail\nPartitionName=new"); r.code == 0 || first.ok("sinfo", "-h", "-o", "%R") != "main\n" {
+		t.Errorf("a file with a missing program was applied: %v", r)
+	}
+}
+
 func TestNodeThatAVersionMakesSmallerStaysInService(t *testing.T) {
 	s := newSite(t, 1, nil)
 	s.mustApply("nodes \"n1\" {\nagent { memory = \"24MiB\" }\n}")

@@ -2,6 +2,7 @@ package sharedconf
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -57,6 +58,19 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 
 // slurmsMailProgram is in every import without MailProg, also at sites that send no mail. A failed mail has its own warning.
 const slurmsMailProgram = "/bin/mail"
+
+// NewlyMissing describes the files that only the second of two valid documents names, and that this controller cannot use.
+func NewlyMissing(present, next string) []string {
+	missingIn := func(document string) []string {
+		shared, err := config.ParseShared(SourceName, []byte(document))
+		if err != nil {
+			return nil
+		}
+		return missingFiles(shared.For(config.ControllerDaemon, ""), config.ControllerDaemon)
+	}
+	known := missingIn(present)
+	return slices.DeleteFunc(missingIn(next), func(file string) bool { return slices.Contains(known, file) })
+}
 
 // missingFiles describes the unusable files of the keys that a daemon takes from the shared settings.
 func missingFiles(c *config.Config, daemon config.Daemon) (missing []string) {

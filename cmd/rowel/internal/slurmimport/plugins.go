@@ -85,6 +85,10 @@ func (im *importer) selectParameters(policy *policyConfig, s *setting) {
 			policy.Placement = "worst-fit"
 		case item == "cr_one_task_per_core":
 			im.spec.Slurm.DefaultOptions.OneTaskPerCore = true
+		case item == "cr_pack_nodes":
+			im.note(Unsupported, s, "CR_PACK_NODES: a step's tasks are spread evenly over its nodes, unless it has -m block,pack")
+		case item == "cr_core_default_dist_block":
+			im.note(Unsupported, s, "CR_CORE_DEFAULT_DIST_BLOCK: tasks take the sockets in turn, unless SLURM_DISTRIBUTION is *:block")
 		case item == "ll_shared_gres":
 			policy.Shards = "spread"
 		case !inList(resourceParameters, item):

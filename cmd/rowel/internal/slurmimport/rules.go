@@ -30,7 +30,8 @@ func globalRules() []rule {
 		{Changed, "enforcepartlimits", "any yes", "as with ANY, Rowel refuses a job that exceeds the limits of all its partitions"},
 		{Changed, "returntoservice", "2", "a node returns to service when its agent reconnects, unless it is drained"},
 		{Changed, "healthchecknodestate", "any", "the check runs whatever the node's state; see routine.when"},
-		{Unsupported, "srunprolog srunepilog resvprolog resvepilog unkillablestepprogram " +
+		{Unsupported, "srunprolog srunepilog", "", "it does not run: set SLURM_PROLOG or SLURM_EPILOG in the users' environment"},
+		{Unsupported, "resvprolog resvepilog unkillablestepprogram " +
 			"slurmctldprimary* prep*", "", "Rowel's hooks are prolog, epilog, task_prolog " +
 			"and task_epilog"},
 		{Unsupported, "priority* fairsharedampeningfactor", "0 none fair_tree", "Rowel's priority has age, Fair Tree, job " +
@@ -74,6 +75,7 @@ func globalRules() []rule {
 		{Unsupported, "switchtype switchparameters", "switch/none", "Rowel does not configure the interconnect"},
 		{Unneeded, "auth* cred* cryptotype jobcredential* certmgr* certgen* tls* hashplugin", "", "Rowel uses TLS; name the " +
 			"login nodes in rights.login_nodes"},
+		{Changed, "jobacctgatherparams", "", "only cgroups enforce memory limits, so OverMemoryKill needs agents that have them"},
 		{Unneeded, "accountingstor* defaultstorage* jobacctgather* maxdbdmsgs", "", "accounting is built in; see " +
 			"docs/accounting.md"},
 		{Unneeded, "grestypes", "*", ""},

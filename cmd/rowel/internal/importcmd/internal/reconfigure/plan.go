@@ -169,6 +169,7 @@ func (p *pass) remember() memory {
 		Imported: p.imported,
 		Nodes:    core.FoldHosts(p.result.Source.Nodes),
 		Licenses: p.result.Spec.Licenses,
+		States:   statesOf(p.result.Spec),
 		Held:     slices.Concat(p.result.Source.Closed, p.retired),
 	}
 }

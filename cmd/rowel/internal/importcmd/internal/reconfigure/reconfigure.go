@@ -48,6 +48,7 @@ type memory struct {
 	Imported core.ClusterSpec `json:"imported"` // only what withShared copies
 	Nodes    string           `json:"nodes"`    // the host list of the NodeName lines
 	Licenses core.Gres        `json:"licenses"` // of the file
+	States   []stateLine      `json:"states"`   // nil: an earlier version has stored the memory
 	Held     []string         `json:"held"`     // the partitions whose state neither the file nor a command has chosen
 	Reported []string         `json:"reported"` // digests of the notes that still apply
 
@@ -168,6 +169,9 @@ func (s *Source) Apply(ctx context.Context, copies []*wire.SlurmConfCopy) ([]str
 	notes := p.report(&next, s.Logger)
 	left, err := followNodes(ctx, run.Rowel, p.droppedNodes(), p.result.Source.Nodes)
 	if err == nil {
+		err = drainAll(ctx, run.Rowel, newStates(p.last.States, next.States, p.nodes))
+	}
+	if err == nil {
 		err = stored.Store(ctx, &next)
 	}
 	var published []string
@@ -192,7 +196,7 @@ func (s *Source) replace(ctx context.Context, run *move.Run, p *pass) (err error
 	if p.nodes, err = run.Rowel.Nodes(ctx, false); err != nil {
 		return err
 	}
-	if p.shared.present, _, err = run.Rowel.SharedSettings(ctx, false); err != nil {
+	if p.shared.present, p.shared.findings, err = run.Rowel.SharedSettings(ctx, false); err != nil {
 		return err
 	}
 	for {

@@ -11,13 +11,15 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // sharing is what a reconfiguration does to the shared settings.
 type sharing struct {
 	present  core.SharedSettings
-	next     string   // the text with the file's imported block
-	shadowed []string // the file's keys that the rest of that text overrides
+	findings []*wire.SettingsFinding // about that version
+	next     string                  // the text with the file's imported block
+	shadowed []string                // the file's keys that the rest of that text overrides
 }
 
 func (s *sharing) isUsed() bool { return s.present.Version > 0 }
@@ -53,6 +55,9 @@ func (s *sharing) plan(result *slurmimport.Result) error {
 	if len(s.next) > core.MaxSharedSettingsBytes {
 		return core.Refuse(core.Invalid, "settings_too_large", len(s.next), core.MaxSharedSettingsBytes)
 	}
+	if missing := sharedconf.NewlyMissing(s.present.Text, s.next); len(missing) > 0 { // the controllers would refuse the version
+		return core.Errorf(core.Invalid, "this controller cannot use %s: install it on all controllers, and repeat", strings.Join(missing, ", "))
+	}
 	s.shadowed = imported.Shadowed(present)
 	return nil
 }
@@ -64,6 +69,11 @@ func (s *sharing) publish(ctx context.Context, cluster *client.Client) (notes []
 			strings.Join(s.shadowed, ", ")))
 	}
 	if !s.isUsed() || s.next == s.present.Text {
+		for _, finding := range s.findings {
+			if finding.GetKind() == core.SettingsFailed {
+				notes = append(notes, "not applied: "+finding.GetText())
+			}
+		}
 		return notes, nil
 	}
 	if err := cluster.PublishSettings(ctx, s.present.Version, s.next); err != nil {
