@@ -53,6 +53,7 @@ func (h *History) Rebuild(spec *core.ClusterSpec) *Workload {
 	b.w = &Workload{
 		Start: h.start(), Zone: h.Zone, Dated: true, Outages: h.Outages, Reservations: h.Reservations, LeftOut: h.LeftOut, Gaps: h.Gaps,
 	}
+	b.dateEarlierRecords()
 	for _, group := range b.groups(b.lives()) {
 		b.addRequest(group)
 	}
@@ -60,6 +61,17 @@ func (h *History) Rebuild(spec *core.ClusterSpec) *Workload {
 		h.addEarlierUsage(b.w, spec)
 	}
 	return b.w
+}
+
+// dateEarlierRecords lets the jobs from before the start whose records have no times run from their submission. Otherwise
+// all of them would be pending at the start.
+func (b *rebuilder) dateEarlierRecords() {
+	for _, r := range b.Records {
+		if r.Ran && r.Started.IsZero() && r.Ended.IsZero() && r.Submit.Before(b.w.Start) {
+			r.Started = r.Submit
+			b.w.Gaps.Add("they were submitted before the start and have no start time, so they count as started at once", 1)
+		}
+	}
 }
 
 // compareStarts puts an attempt that has not started last.

@@ -144,7 +144,7 @@ func TestRebuildLeavesOutWhatLiesOutsideThePeriod(t *testing.T) {
 	for _, run := range h.Rebuild(nil).Jobs() {
 		got = append(got, run.ID)
 	}
-	expect(t, "the jobs", got, []core.JobID{2, 3, 4, 5, 6})
+	expect(t, "the jobs", got, []core.JobID{2, 3, 5, 6})
 }
 
 func TestRebuildGroupsTheRecordsOfOneSubmission(t *testing.T) {

@@ -31,7 +31,7 @@ type simulation struct {
 	opens      time.Duration // Workload.Start
 
 	twins    twins          // for the exempt requests
-	change   *awaitedChange // nil: the warm-up is over, or under this side's specification
+	change   *awaitedChange // nil: the warm-up is over, or there is none
 	defaults map[cluster.Key]defaultsPair
 
 	arrivals arrivals
@@ -66,7 +66,7 @@ func Replay(ctx context.Context, workload *Workload, config Config) (*Replayed, 
 	if err != nil {
 		return nil, err
 	}
-	if err := s.warmUpUnderBaseline(); err != nil {
+	if err := s.beginWarmUp(); err != nil {
 		return nil, err
 	}
 	for s.unfinished() {

@@ -67,7 +67,7 @@ func TestEarlierUsageCombinesRecordsAndBills(t *testing.T) {
 		Record{ID: 2, Request: ann, Started: epoch, Ended: onDay(7), CPUs: 1},
 		Record{ID: 3, Request: ann, Started: epoch, Ended: onDay(14), CPUs: 4}, // the replay bills it
 		Record{ID: 4, Request: ann, Started: epoch, Elapsed: week, CPUs: 8},    // likewise
-		Record{ID: 5, Request: ann, Ran: true, State: core.JobCompleted, Elapsed: week, CPUs: 16},
+		Record{ID: 5, Request: ann, Submit: onDay(7), Ran: true, State: core.JobCompleted, Elapsed: week, CPUs: 16},
 		Record{ID: 6, Request: bob, Started: epoch, Ended: onDay(7), CPUs: 1, Partition: "big"},
 	)
 	explained := math.Round((2*0.5 + 4*1.5 + 8*0.5) * lastWeek)

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -10,37 +11,59 @@ import (
 // A changed specification takes effect at Workload.Start, as it would in a cluster: the jobs of before were submitted and
 // started under the baseline's. Otherwise the change could free the nodes of running jobs, which would look like a gain.
 
-// awaitedChange is this side's specification while the baseline's is in effect.
+// awaitedChange is this side's specification while that of the warm-up is in effect.
 type awaitedChange struct {
 	spec  core.ClusterSpec
 	twins twins
 }
 
-// warmUpUnderBaseline puts the baseline's specification into effect, if there are earlier jobs. It does not if the change
-// removes what one of them uses, since a cluster would refuse that change.
-func (s *simulation) warmUpUnderBaseline() error {
-	x := s.workload.exemptions
-	if x == nil || x.given == nil || x.given == s.config.Spec || s.opens == 0 {
+// beginWarmUp puts the specification for the earlier jobs into effect, if there are any. That is the baseline's, unless the
+// change removes what one of them uses, since a cluster would refuse that change. It has no budgets: their automation
+// first runs at the start, and until then they would keep the recorded jobs from starting.
+func (s *simulation) beginWarmUp() error {
+	if s.opens == 0 || s.config.Spec == nil {
 		return nil
 	}
 	change := &awaitedChange{twins: s.twins}
 	change.spec, _ = s.store.View().Spec()
-	notes := s.account.notes
-	s.account.notes = Tally{}
-	baseline, err := s.specification(x.given)
-	s.account.notes = notes // those of this side
-	if err != nil {
-		return err
+	earlier := change.spec
+	if x := s.workload.exemptions; x != nil && x.given != nil && x.given != s.config.Spec {
+		notes := s.account.notes
+		s.account.notes = Tally{}
+		baseline, err := s.specification(x.given)
+		s.account.notes = notes // those of this side
+		if err != nil {
+			return err
+		}
+		if s.strandsEarlierJobs(cluster.New(&baseline)) {
+			s.useTwins(change.twins)
+		} else {
+			earlier = baseline
+		}
 	}
-	if s.strandsEarlierJobs(cluster.New(&baseline)) {
-		s.useTwins(change.twins)
-		return nil
-	}
-	baseline.Plugins, s.change = change.spec.Plugins, change
-	if err := s.replaceSpec(baseline); err != nil {
-		return fmt.Errorf("apply the baseline's specification: %w", err)
+	earlier.Plugins, s.change = change.spec.Plugins, change
+	if err := s.replaceSpec(withoutBudgets(earlier)); err != nil {
+		return fmt.Errorf("apply the specification of before the start: %w", err)
 	}
 	return nil
+}
+
+func withoutBudgets(spec core.ClusterSpec) core.ClusterSpec {
+	spec.QOS, spec.Accounts, spec.Users = slices.Clone(spec.QOS), slices.Clone(spec.Accounts), slices.Clone(spec.Users)
+	for i := range spec.QOS {
+		spec.QOS[i].Limits.Budget = ""
+	}
+	for i := range spec.Accounts {
+		spec.Accounts[i].Limits.Budget = ""
+	}
+	for i := range spec.Users {
+		memberships := slices.Clone(spec.Users[i].Accounts)
+		for k := range memberships {
+			memberships[k].Limits.Budget = ""
+		}
+		spec.Users[i].Accounts = memberships
+	}
+	return spec
 }
 
 // strandsEarlierJobs reports whether the state's rules lack the partition, account or QOS of a job from before the start.

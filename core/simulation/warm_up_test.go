@@ -56,3 +56,24 @@ func TestAttemptAfterTheStartKeepsTheDefaultsOfItsSubmission(t *testing.T) {
 	got := replay(t, w, siteOf(t, mainPartition(`time_limit = "30m"`)))
 	expect(t, "the fates", fatesOf(got.Outcomes), []Fate{FateFinished, FateFinished})
 }
+
+func TestBudgetDoesNotKeepAJobOfTheStartFromItsNodes(t *testing.T) {
+	running := testJob{account: "lab", cpus: 8, submit: -2 * hour, started: -hour, nodes: "n[1-2]", run: 3 * hour, background: true}
+	site := siteOf(t, block(`account "other"`)+block(`account "lab"`, limits(`budget_minutes = "cpu=1000000"`)))
+	got := replay(t, workloadOf(running, testJob{account: "other"}), site)
+	expect(t, "the wait behind it", got.Waits[1], 2*hour)
+}
+
+func TestEarlierJobsWithoutStartTimesAreNotPendingAtTheStart(t *testing.T) {
+	h := historyOf(
+		Record{ID: 1, Ran: true, State: core.JobCompleted, Elapsed: hour},
+		Record{ID: 2, Ran: true, State: core.JobCompleted, Elapsed: week},
+		Record{ID: 3, Ran: true, State: core.JobCompleted, Elapsed: hour, Submit: onDay(2)},
+	)
+	h.Since = onDay(1)
+	measured := map[core.JobID]bool{}
+	for _, run := range h.Rebuild(nil).Jobs() {
+		measured[run.ID] = !run.Background
+	}
+	expect(t, "the jobs whose waits count", measured, map[core.JobID]bool{2: false, 3: true})
+}
