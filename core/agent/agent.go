@@ -189,6 +189,9 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.logger.Warn("node runs with reduced functionality", "reason", lack)
 	}
 	a.publishContainerSettings()
+	if err := a.spool.PublishHooks(a.cfg.Hooks.message()); err != nil {
+		a.logger.Error("hooks not written: running jobs keep the epilog of their start", "error", err)
+	}
 	if a.cfg.StartSocket != nil {
 		stop, err := a.cfg.StartSocket()
 		if err != nil {

@@ -97,6 +97,26 @@ func TestFailingEpilogDrainsTheNodeAndKeepsTheJobsEnd(t *testing.T) {
 	}
 }
 
+func TestRunningJobGetsTheEpilogOfARestartedAgent(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	withEpilog := func(program string) func(*Agent) {
+		return func(a *Agent) { a.cfg.Hooks = Hooks{Epilog: hook(t, program), Timeout: timeout} }
+	}
+	n, s := connected(t, withEpilog("exit 1"))
+	s.launch(testJob(t, 1), script("echo $$ >"+dir+"/pid; until [ -e "+dir+"/go ]; do sleep 0.05; done"))
+	pidIn(t, dir+"/pid")
+	n.stop()
+	s = startNode(t, n.cfg.SpoolDir, withEpilog("echo new >"+dir+"/ran")).accept()
+	s.welcome()
+	if err := os.WriteFile(dir+"/go", nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if report := s.report(); report.Drain != "" || readFile(t, dir+"/ran") != "new\n" {
+		t.Errorf("the old epilog has run: %+v", report)
+	}
+}
+
 func TestFailingTaskPrologFailsItsJobAlone(t *testing.T) {
 	t.Parallel()
 	s := hooked(t, Hooks{TaskProlog: hook(t, "exit 1")})

@@ -1,6 +1,7 @@
 package shim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -34,7 +35,7 @@ func (j *job) runHook(moment, path string, c command) (output string, err error)
 	}()
 	c.path, c.argv = path, []string{path}
 	c.environment = append(slices.Clip(c.environment), hook.Moment(moment)...)
-	limit := j.order.GetHooks().GetTimeout().AsDuration()
+	limit := j.hooks().GetTimeout().AsDuration()
 	start, run := j.calls.Within(limit), j.calls.Within(limit)
 	if c.directory != "/" || moment == hook.TaskProlog { // it starts in the job's directory
 		start = j.untilStopped().Within(limit)
@@ -108,7 +109,7 @@ func (j *job) runNodeHooks(moment, list string, more []string) error {
 	if err != nil {
 		return fmt.Errorf("%s on %s: %w", hookName(moment), j.node, err)
 	}
-	if j.order.GetHooks().GetSerial() {
+	if j.hooks().GetSerial() {
 		lock, err := lockHooks(j.spool.Dir())
 		if err != nil {
 			return fmt.Errorf("%s on %s: %w", hookName(moment), j.node, err)
@@ -158,9 +159,14 @@ func (j *job) runProlog() error {
 	return j.runNodeHooks(hook.Prolog, list, nil)
 }
 
-// runEpilog cleans up after the job, and drains the node if that fails.
+// hooks returns those of the job's start until its epilog begins.
+func (j *job) hooks() *wire.Hooks { return cmp.Or(j.hooksAtEnd, j.order.GetHooks()) }
+
+// runEpilog cleans up after the job, and drains the node if that fails. It runs the node's present epilog, so that a
+// change or a rollback also reaches running jobs.
 func (j *job) runEpilog(report *core.JobReport) {
-	list := j.order.GetHooks().GetEpilog()
+	j.hooksAtEnd = j.spool.Hooks()
+	list := j.hooks().GetEpilog()
 	if list == "" {
 		return
 	}

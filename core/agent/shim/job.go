@@ -48,6 +48,8 @@ type job struct {
 	mounts   *mountns.Namespace // set before the first process starts; nil: the node's
 	outputs  *net.UnixListener  // see serveOutput
 
+	hooksAtEnd *wire.Hooks // only the goroutine that runs the hooks; nil: those of the order
+
 	exited  func(core.JobReport, *wire.JobExit) // reports the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
 	derived atomic.Uint32                       // the highest wait status of its steps

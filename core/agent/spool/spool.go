@@ -15,6 +15,7 @@
 //	api/agent.sock       the API socket for jobs
 //	links/               direct links: the agent's key and port, and JOB.ATTEMPT for each job with its peers
 //	containers.json      the containers block of the configuration, for jobs
+//	hooks                the present hooks, for the epilogs of running jobs
 //	id                   distinguishes this spool from a recreated one
 //	cluster              the cluster that all of the above belongs to
 //	former/CLUSTER-N/    jobs, scripts and output of a cluster that the node has left
