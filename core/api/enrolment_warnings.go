@@ -72,7 +72,11 @@ func (r *refusedEnrolments) byCause() map[string][]string {
 
 // noteEnrolment records a result for the status. Without a valid token, anyone can claim any name, so only known ones count.
 func (s *Server) noteEnrolment(name string, hasToken bool, result error) {
-	isKnown := s.config.View().AgentCertificate(name) != nil
+	view := s.config.View()
+	host, _, _ := strings.Cut(name, ".") // a machine tries its full name first
+	isKnown := slices.ContainsFunc([]string{name, host}, func(name string) bool {
+		return view.AgentCertificate(name) != nil || view.Node(name) != nil
+	})
 	if (!hasToken && !isKnown) || core.ValidateNodeName(name) != nil {
 		return
 	}

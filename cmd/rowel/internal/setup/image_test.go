@@ -50,6 +50,24 @@ func TestDisklessNodeEnrolsAtEveryBootWithTheSharedSettings(t *testing.T) {
 	s.awaitWarning("for d4 has expired")
 }
 
+func TestStatusNamesAKnownNodeThatBootsWithARevokedToken(t *testing.T) {
+	s := newSite(t, 1, nil)
+	first, node := s.controllers[0], s.bootFrom("d1", "d[1-2]")
+	node.edit("# name =", "name =")
+	node.start(agentUnit)
+	s.eventually("d1 registers", func() bool { return first.rowel("node", "show", "d1").code == 0 })
+	node.stop(agentUnit, syscall.SIGTERM)
+	must(t, os.RemoveAll(filepath.Join(node.root, "spool")))
+	for line := range strings.Lines(first.ok("token", "list")) {
+		if strings.Contains(line, "d[1-2]") {
+			first.ok("token", "revoke", strings.Fields(line)[0])
+		}
+	}
+	node.edit(`name = "d1"`, `name = "d1.example.org"`)
+	node.start(agentUnit)
+	s.awaitWarning("enrolment refused for d1.example.org: the join token has expired, was revoked")
+}
+
 func TestTokenOfAnImageCoversOnlyComputeNodes(t *testing.T) {
 	s := newSite(t, 1, nil)
 	first, later := s.controllers[0], s.bootFrom("login1", "d1,login1")

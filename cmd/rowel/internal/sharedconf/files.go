@@ -59,6 +59,14 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 // slurmsMailProgram is in every import without MailProg, also at sites that send no mail. A failed mail has its own warning.
 const slurmsMailProgram = "/bin/mail"
 
+// failsJobs reports whether the shared settings name an unusable file that every job needs.
+func failsJobs(c *config.Config, daemon config.Daemon) bool {
+	return slices.ContainsFunc(UnusableFiles(c, daemon), func(file UnusableFile) bool {
+		isForEveryJob := strings.HasPrefix(file.Key, "hooks.") || file.Key == "agent.tmp_dir"
+		return isForEveryJob && c.Setting(file.Key).File == SourceName
+	})
+}
+
 // NewlyMissing describes the files that only the second of two valid documents names, and that this controller cannot use.
 func NewlyMissing(present, next string) []string {
 	missingIn := func(document string) []string {

@@ -164,7 +164,7 @@ func (f *Follower) consider(v *Version) {
 }
 
 // checkStart returns why the daemon must not restart with a version. The file may have been edited since the start.
-// A daemon that runs no version has nothing to lose, and so accepts missing files.
+// A daemon that runs no version has nothing to lose, and so accepts missing files, unless they would fail its jobs.
 func (f *Follower) checkStart(v *Version) error {
 	known, hasGood := f.missing, f.running.Load() != nil
 	return f.withFiles(func() error {
@@ -183,7 +183,7 @@ func (f *Follower) checkStart(v *Version) error {
 			return err
 		}
 		missing := slices.DeleteFunc(missingFiles(next, f.daemon), func(file string) bool { return slices.Contains(known, file) })
-		if hasGood && len(missing) > 0 {
+		if len(missing) > 0 && (hasGood || failsJobs(next, f.daemon)) {
 			return fmt.Errorf("it cannot use %s", strings.Join(missing, ", "))
 		}
 		return nil

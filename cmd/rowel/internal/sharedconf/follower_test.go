@@ -87,7 +87,7 @@ func TestAgentKeepsItsLastGoodVersion(t *testing.T) {
 
 func TestAgentReplacesACorruptCopyAndReportsItsOwnKeys(t *testing.T) {
 	n := newTestNode(t, `log { level = "error" }`)
-	n.versions = []string{"log { level = \"warn\" }\nhooks { epilog = \"/absent\" }"}
+	n.versions = []string{"log { level = \"warn\" }\ncommand \"c\" { argv = [\"/absent\"] }"}
 	n.wantRun("error", "")
 	if err := os.WriteFile(Path(n.local, config.AgentDaemon), []byte("{"), 0o644); err != nil {
 		t.Fatal(err)
@@ -95,6 +95,23 @@ func TestAgentReplacesACorruptCopyAndReportsItsOwnKeys(t *testing.T) {
 	r := n.wantRun("error", "")
 	if fmt.Sprint(r.GetRunning(), r.GetOverrides(), len(r.GetMissing())) != "1 [log.level] 1" {
 		t.Errorf("it reports %v", r)
+	}
+}
+
+func TestNewAgentAcceptsNoVersionThatWouldFailItsJobs(t *testing.T) {
+	n := newTestNode(t, "")
+	n.versions = []string{`hooks { task_prolog = "/absent" }`}
+	f := Open(n.local, config.AgentDaemon, func() (*config.Config, error) { return n.local, nil }, hclog.NewNullLogger())
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	restarts := f.CatchUp(ctx, func(ctx context.Context, q *wire.SyncSettingsRequest) (*wire.SyncSettingsResponse, error) {
+		if strings.Contains(q.GetReport().GetFailure(), "/absent") { // it waits, and has said why
+			cancel()
+		}
+		return n.sync(ctx, q)
+	})
+	if restarts || ctx.Err() == nil {
+		t.Errorf("it goes on with %v", f.Report())
 	}
 }
 
