@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -17,7 +18,8 @@ const staleAfter = time.Hour
 
 // batch is what one look at the state has found of the jobs that ask for mail.
 type batch struct {
-	index uint64 // of their last change
+	index uint64    // of their last change
+	until time.Time // of the state that it has seen
 	found time.Time
 	news  []news // may be empty: another controller can have drawn the line between two batches elsewhere
 
@@ -40,20 +42,29 @@ func (b *backlog) collect(view func() *state.View, now time.Time) {
 	defer b.mu.Unlock()
 	before := b.seen
 	b.seen = view()
-	if before == nil {
-		return
+	since := b.seen.MailProgress().Index
+	if before != nil {
+		since = before.Index()
 	}
-	if index := lastChange(before, b.seen); index > 0 {
-		b.batches = append(b.batches, &batch{index: index, found: now, news: between(before, b.seen)})
+	if index := lastChange(since, b.seen); index > 0 {
+		b.batches = append(b.batches, &batch{index: index, until: b.seen.Time(), found: now, news: newsSince(before, b.seen)})
 	}
 	if !b.isLeading {
 		b.forgetSent(now)
 	}
 }
 
-// lastChange returns the index of the last change between two views to a job that asks for mail, or 0.
-func lastChange(before, now *state.View) (index uint64) {
-	for job := range now.JobsModifiedSince(before.Index()) {
+// newsSince is between, also for a controller that has just started and so has no earlier view.
+func newsSince(before, now *state.View) []news {
+	if before == nil {
+		return unsentAtStart(now)
+	}
+	return between(before, now)
+}
+
+// lastChange returns the index of the last change to a job that asks for mail, or 0 if there is none after since.
+func lastChange(since uint64, now *state.View) (index uint64) {
+	for job := range now.JobsModifiedSince(since) {
 		if job.Spec.On().MailOn != "" {
 			index = max(index, job.ModifyIndex)
 		}
@@ -68,7 +79,7 @@ func (b *backlog) forgetSent(now time.Time) {
 		return
 	}
 	b.batches = slices.DeleteFunc(b.batches, func(old *batch) bool {
-		return old.index <= b.seen.MailIndex() || now.Sub(old.found) > staleAfter
+		return old.index <= b.seen.MailProgress().Index || now.Sub(old.found) > staleAfter
 	})
 	room := mostQueued
 	for i, kept := range slices.Backward(b.batches) {
@@ -113,8 +124,8 @@ func (b *backlog) sent(of *batch) {
 	}
 }
 
-// dropFinished removes the first batches whose letters have all gone out. It returns the last one's index, or 0.
-func (b *backlog) dropFinished() (index uint64) {
+// dropFinished removes the first batches whose letters have all gone out. It returns how far they reach, if there are any.
+func (b *backlog) dropFinished() (progress core.RecordMail) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	finished := 0
@@ -122,8 +133,9 @@ func (b *backlog) dropFinished() (index uint64) {
 		if !next.isTaken || next.unsent > 0 {
 			break
 		}
-		finished, index = finished+1, next.index
+		finished++
+		progress = core.RecordMail{Index: next.index, Until: next.until}
 	}
 	b.batches = slices.Delete(b.batches, 0, finished)
-	return index
+	return progress
 }

@@ -45,6 +45,29 @@ func TestFollowerKeepsOnlyWhatTheLeaderHasNotSent(t *testing.T) {
 	}
 }
 
+func TestRestartedControllerFindsTheUnsentStartsAndEnds(t *testing.T) {
+	c := newCluster(t)
+	submit := func() core.JobID { return c.submit("ALL", func(*core.JobSpec) {}) }
+	cancel := func(id core.JobID) {
+		c.apply(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "ann"})
+	}
+	toldOf, running, pending := submit(), c.start(submit()), submit()
+	cancel(toldOf)
+	c.apply(core.RecordMail{Index: c.View().Index(), Until: c.now})
+	cancel(running) // it is completing, which is no news
+	cancel(pending)
+	started := c.start(submit())
+	indices, _ := core.NewIndexSet([]core.IndexRange{{First: 1, Last: 3, Step: 1}})
+	array := c.submit("ALL", func(s *core.JobSpec) { s.Array = &core.ArraySpec{Indices: indices} })
+	cancel(array)
+
+	var b backlog
+	b.collect(c.View, c.now)
+	if got := jobsOf(b.batches); !slices.Equal(got, []core.JobID{pending, started, array}) {
+		t.Errorf("it finds the news of %v, want that of %d, %d and %d", got, pending, started, array)
+	}
+}
+
 func TestFollowerKeepsTheLatestNewsUpToABound(t *testing.T) {
 	c := newCluster(t)
 	b := backlog{seen: c.View()}
@@ -61,11 +84,11 @@ func TestProgressStopsAtAnUnsentLetter(t *testing.T) {
 	b := backlog{batches: []*batch{{index: 1}, {index: 2, news: make([]news, 1)}, {index: 3, news: make([]news, 1)}}}
 	taken := b.take()
 	b.sent(taken[2])
-	if index := b.dropFinished(); index != 1 {
+	if index := b.dropFinished().Index; index != 1 {
 		t.Errorf("with the second unsent, the progress is %d", index)
 	}
 	b.sent(taken[1])
-	if index := b.dropFinished(); index != 3 || len(b.take()) > 0 {
+	if index := b.dropFinished().Index; index != 3 || len(b.take()) > 0 {
 		t.Errorf("in the end it is %d", index)
 	}
 }

@@ -134,7 +134,10 @@ func endOf(job *core.Job) event {
 
 // ofArray tells when the first element of an array started and when the last one was over.
 func ofArray(before, now *state.View, job *core.Job) []news {
-	was, is := progressOf(before, job.ArrayID), progressOf(now, job.ArrayID)
+	return ofProgress(progressOf(before, job.ArrayID), progressOf(now, job.ArrayID), job)
+}
+
+func ofProgress(was, is progress, job *core.Job) []news {
 	var all []news
 	if is.begun != nil && was.begun == nil && wants(job, began) {
 		all = append(all, news{event: began, job: is.begun, array: &is})

@@ -1,6 +1,7 @@
 package mail
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,7 +105,7 @@ func (o *Office) Run(ctx context.Context) error {
 
 // follow queues a letter for each piece of news until ctx is done.
 func (o *Office) follow(ctx context.Context, letters chan<- letter) {
-	last, unrecorded := time.Now(), uint64(0)
+	last, unrecorded := time.Now(), core.RecordMail{}
 	for retry.Tick(ctx, o.every) {
 		watchdog.Busy(ctx)
 		now, dropped := time.Now(), 0
@@ -119,9 +120,9 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 		last = now
 		watchdog.Idle(ctx)
 
-		unrecorded = max(unrecorded, o.backlog.dropFinished())
-		if unrecorded > 0 && o.record(ctx, unrecorded) == nil { // else the next look repeats it
-			unrecorded = 0
+		unrecorded = cmp.Or(o.backlog.dropFinished(), unrecorded)
+		if unrecorded.Index > 0 && o.record(ctx, unrecorded) == nil { // else the next look repeats it
+			unrecorded = core.RecordMail{}
 		}
 	}
 }
@@ -144,13 +145,13 @@ func (o *Office) queue(letters chan<- letter, all []news, of *batch, now time.Ti
 	return dropped
 }
 
-func (o *Office) record(ctx context.Context, index uint64) error {
+func (o *Office) record(ctx context.Context, progress core.RecordMail) error {
 	if o.Record == nil || !o.view().Has(feature.MailProgress) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
-	return o.Record(ctx, core.RecordMail{Index: index})
+	return o.Record(ctx, progress)
 }
 
 func (o *Office) carry(ctx context.Context, letters <-chan letter) {

@@ -59,7 +59,7 @@ func (e *entry) apply(command core.Command) core.Result {
 		}
 		e.Settings = &next
 	case core.RecordMail:
-		e.MailIndex = min(c.Index, e.Index)
+		e.Mail = core.RecordMail{Index: min(c.Index, e.Index), Until: db.Earlier(c.Until, e.At)}
 	case core.AnnounceMember:
 		return e.Nodes.AnnounceMember(c.Member)
 	case core.ReplaceSpec:

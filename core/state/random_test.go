@@ -57,7 +57,7 @@ func (r *random) command(t testing.TB, v *View) core.Command {
 	}
 	if r.plugins && r.IntN(50) == 0 {
 		if r.IntN(4) == 0 {
-			return core.RecordMail{Index: v.Index()}
+			return core.RecordMail{Index: v.Index(), Until: v.Time()}
 		}
 		seen := v.SharedSettings().Version + uint64(r.IntN(4)/3)
 		return core.PublishSettings{Seen: seen, ID: fmt.Sprint(r.Int()), Text: pick(r, nodeNames), Rollback: r.IntN(3) == 0, By: "root"}

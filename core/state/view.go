@@ -150,8 +150,8 @@ func (v *View) Rebuild() core.Rebuild { return v.state.Rebuild }
 // Backups returns the outcomes of the scheduled backups.
 func (v *View) Backups() core.BackupStatus { return v.state.Backup }
 
-// MailIndex returns the log index up to which the mail about jobs has been sent; see core.RecordMail.
-func (v *View) MailIndex() uint64 { return v.state.MailIndex }
+// MailProgress returns how far the mail about jobs has been sent, or the zero value if that is unknown.
+func (v *View) MailProgress() core.RecordMail { return v.state.Mail }
 
 // SharedSettings returns the settings that the daemons share, or the zero value if none were published.
 func (v *View) SharedSettings() core.SharedSettings { return v.state.SharedSettings() }

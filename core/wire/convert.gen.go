@@ -2881,11 +2881,15 @@ func decodeRecordEvents(v *core.RecordEvents, m *RecordEvents) (err error) {
 	return nil
 }
 
-func decodeRecordMail(v *core.RecordMail, m *RecordMail) {
+func decodeRecordMail(v *core.RecordMail, m *RecordMail) (err error) {
 	if m == nil {
 		m = new(RecordMail)
 	}
 	v.Index = m.Index
+	if v.Until, err = ToTime(m.Until); err != nil {
+		return err
+	}
+	return nil
 }
 
 func decodeRecordSteps(v *core.RecordSteps, m *RecordSteps) (err error) {
@@ -5143,6 +5147,7 @@ func encodeRecordEvents(m *RecordEvents, v *core.RecordEvents) {
 
 func encodeRecordMail(m *RecordMail, v *core.RecordMail) {
 	m.Index = v.Index
+	m.Until = FromTime(v.Until)
 }
 
 func encodeRecordSteps(m *RecordSteps, v *core.RecordSteps) (err error) {
@@ -6283,7 +6288,9 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		command = v
 	case *Command_RecordMail:
 		var v core.RecordMail
-		decodeRecordMail(&v, m.RecordMail)
+		if err = decodeRecordMail(&v, m.RecordMail); err != nil {
+			return nil, err
+		}
 		command = v
 	case *Command_RecordSteps:
 		var v core.RecordSteps

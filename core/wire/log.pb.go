@@ -4932,6 +4932,7 @@ func (x *Forget) GetHistoryIndex() uint64 {
 type RecordMail struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Until         *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4971,6 +4972,13 @@ func (x *RecordMail) GetIndex() uint64 {
 		return x.Index
 	}
 	return 0
+}
+
+func (x *RecordMail) GetUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Until
+	}
+	return nil
 }
 
 type AnnounceMember struct {
@@ -6191,24 +6199,25 @@ func (*SnapshotRecord_JobTable) isSnapshotRecord_Kind() {}
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Version        uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Index          uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                     // of the last entry in the state
-	TimeUnixNano   int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of that entry
-	NextJob        uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
-	PluginsSeeded  bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
-	RestoredIndex  uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"`   // of the entry that last replaced the state; 0: none
-	Restores       uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
-	Skipped        []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
-	SavedUnixNano  int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
-	UpgradedFrom   uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
-	Rebuild        *Rebuild               `protobuf:"bytes,26,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
-	Backup         *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
-	ImportLease    *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
-	SharedSettings *SharedSettings        `protobuf:"bytes,29,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
-	MailIndex      uint64                 `protobuf:"varint,30,opt,name=mail_index,json=mailIndex,proto3" json:"mail_index,omitempty"` // see RecordMail
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Version           uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Index             uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`                                     // of the last entry in the state
+	TimeUnixNano      int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"` // of that entry
+	NextJob           uint64                 `protobuf:"varint,4,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
+	PluginsSeeded     bool                   `protobuf:"varint,20,opt,name=plugins_seeded,json=pluginsSeeded,proto3" json:"plugins_seeded,omitempty"`
+	RestoredIndex     uint64                 `protobuf:"varint,21,opt,name=restored_index,json=restoredIndex,proto3" json:"restored_index,omitempty"`   // of the entry that last replaced the state; 0: none
+	Restores          uint32                 `protobuf:"varint,22,opt,name=restores,proto3" json:"restores,omitempty"`                                  // number of restores so far
+	Skipped           []*IDRange             `protobuf:"bytes,23,rep,name=skipped,proto3" json:"skipped,omitempty"`                                     // by first_job_id
+	SavedUnixNano     int64                  `protobuf:"varint,24,opt,name=saved_unix_nano,json=savedUnixNano,proto3" json:"saved_unix_nano,omitempty"` // the time of the snapshot that was restored last; 0: none, or below feature level 7
+	UpgradedFrom      uint32                 `protobuf:"varint,25,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`      // the feature level before it rose to 8 or higher; 0: the cluster was founded later
+	Rebuild           *Rebuild               `protobuf:"bytes,26,opt,name=rebuild,proto3" json:"rebuild,omitempty"`
+	Backup            *BackupStatus          `protobuf:"bytes,27,opt,name=backup,proto3" json:"backup,omitempty"`
+	ImportLease       *ImportLease           `protobuf:"bytes,28,opt,name=import_lease,json=importLease,proto3" json:"import_lease,omitempty"`
+	SharedSettings    *SharedSettings        `protobuf:"bytes,29,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
+	MailIndex         uint64                 `protobuf:"varint,30,opt,name=mail_index,json=mailIndex,proto3" json:"mail_index,omitempty"` // see RecordMail, like the next
+	MailUntilUnixNano int64                  `protobuf:"varint,31,opt,name=mail_until_unix_nano,json=mailUntilUnixNano,proto3" json:"mail_until_unix_nano,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
@@ -6342,6 +6351,13 @@ func (x *SnapshotHeader) GetSharedSettings() *SharedSettings {
 func (x *SnapshotHeader) GetMailIndex() uint64 {
 	if x != nil {
 		return x.MailIndex
+	}
+	return 0
+}
+
+func (x *SnapshotHeader) GetMailUntilUnixNano() int64 {
+	if x != nil {
+		return x.MailUntilUnixNano
 	}
 	return 0
 }
@@ -7585,10 +7601,11 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"l\n" +
 	"\x06Forget\x12=\n" +
 	"\fended_before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\vendedBefore\x12#\n" +
-	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"\"\n" +
+	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"T\n" +
 	"\n" +
 	"RecordMail\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\":\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x120\n" +
+	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\":\n" +
 	"\x0eAnnounceMember\x12(\n" +
 	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\xc5\x01\n" +
 	"\fRestoreState\x12\x16\n" +
@@ -7681,7 +7698,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xde\x04\n" +
+	"\x04kind\"\x8f\x05\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -7698,7 +7715,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fimport_lease\x18\x1c \x01(\v2\x15.rowel.v1.ImportLeaseR\vimportLease\x12A\n" +
 	"\x0fshared_settings\x18\x1d \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\x12\x1d\n" +
 	"\n" +
-	"mail_index\x18\x1e \x01(\x04R\tmailIndex\"\xcb\x01\n" +
+	"mail_index\x18\x1e \x01(\x04R\tmailIndex\x12/\n" +
+	"\x14mail_until_unix_nano\x18\x1f \x01(\x03R\x11mailUntilUnixNano\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -8066,64 +8084,65 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	109, // 136: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
 	53,  // 137: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
 	109, // 138: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	121, // 139: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	109, // 140: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	109, // 141: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	109, // 142: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	109, // 143: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	109, // 144: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	66,  // 145: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	121, // 146: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	67,  // 147: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	71,  // 148: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	122, // 149: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	123, // 150: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	123, // 151: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	72,  // 152: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	74,  // 153: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	124, // 154: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	125, // 155: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	126, // 156: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	127, // 157: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	128, // 158: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	102, // 159: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	100, // 160: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 161: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	129, // 162: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	130, // 163: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	131, // 164: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	70,  // 165: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	68,  // 166: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	104, // 167: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	69,  // 168: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	132, // 169: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	133, // 170: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	134, // 171: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	135, // 172: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	77,  // 173: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	136, // 174: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	137, // 175: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	134, // 176: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 177: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	136, // 178: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 179: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	75,  // 180: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 181: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	60,  // 182: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	62,  // 183: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 184: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	138, // 185: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	103, // 186: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	139, // 187: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	106, // 188: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	73,  // 189: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	140, // 190: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	141, // 191: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	192, // [192:192] is the sub-list for method output_type
-	192, // [192:192] is the sub-list for method input_type
-	192, // [192:192] is the sub-list for extension type_name
-	192, // [192:192] is the sub-list for extension extendee
-	0,   // [0:192] is the sub-list for field type_name
+	109, // 139: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
+	121, // 140: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	109, // 141: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	109, // 142: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	109, // 143: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	109, // 144: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	109, // 145: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	66,  // 146: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	121, // 147: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	67,  // 148: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	71,  // 149: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	122, // 150: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	123, // 151: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	123, // 152: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	72,  // 153: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	74,  // 154: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	124, // 155: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	125, // 156: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	126, // 157: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	127, // 158: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	128, // 159: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	102, // 160: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	100, // 161: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 162: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	129, // 163: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	130, // 164: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	131, // 165: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	70,  // 166: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	68,  // 167: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	104, // 168: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	69,  // 169: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	132, // 170: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	133, // 171: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	134, // 172: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	135, // 173: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	77,  // 174: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	136, // 175: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	137, // 176: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	134, // 177: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 178: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	136, // 179: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 180: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	75,  // 181: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 182: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	60,  // 183: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	62,  // 184: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 185: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	138, // 186: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	103, // 187: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	139, // 188: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	106, // 189: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	73,  // 190: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	140, // 191: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	141, // 192: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	193, // [193:193] is the sub-list for method output_type
+	193, // [193:193] is the sub-list for method input_type
+	193, // [193:193] is the sub-list for extension type_name
+	193, // [193:193] is the sub-list for extension extendee
+	0,   // [0:193] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

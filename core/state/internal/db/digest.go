@@ -104,8 +104,8 @@ func (v *State) Digest() core.Digest {
 			b = binary.LittleEndian.AppendUint64(b, xxhash.Sum64String(text))
 		}
 	}
-	if v.MailIndex > 0 {
-		b = binary.LittleEndian.AppendUint64(b, v.MailIndex)
+	if v.Mail.Index > 0 {
+		b = fmt.Appendf(b, "%d %d", v.Mail.Index, UnixNano(v.Mail.Until))
 	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))

@@ -70,7 +70,7 @@ type Head struct {
 	ImportLease core.ImportLease
 	Settings    *core.SharedSettings // nil: none were published; replaced, never modified
 
-	MailIndex uint64 // see core.RecordMail
+	Mail core.RecordMail // the last one
 
 	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
 }

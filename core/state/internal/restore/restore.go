@@ -67,8 +67,8 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	since := sinceSave{now: e, history: past, savedAt: saved.At, foreign: c.Foreign}
 	since.known = e.Has(feature.RestoredResults) && !c.Foreign && saved.Index < e.Index
 	next.Backup, next.Rebuild = e.Backup, rebuildAfter(e, c, saved.At)
-	next.MailIndex = e.MailIndex // an index of this log
-	next.Settings = e.Settings   // they name programs that run as root, and any admin can restore
+	next.Mail = core.RecordMail{} // the saved jobs have had their mail
+	next.Settings = e.Settings    // they name programs that run as root, and any admin can restore
 	since.recovers = c.Foreign && c.ClusterID != "" && !c.Rerun
 	next.mergePresent(&since)
 	replayed := len(next.Events)

@@ -170,7 +170,8 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.NextJob, b.Skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
-	b.UpgradedFrom, b.MailIndex = h.GetUpgradedFrom(), h.GetMailIndex()
+	b.UpgradedFrom = h.GetUpgradedFrom()
+	b.Mail = core.RecordMail{Index: h.GetMailIndex(), Until: db.FromUnixNano(h.GetMailUntilUnixNano())}
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())
 	backup, badBackup := wire.ToBackupStatus(h.GetBackup())
 	lease, badLease := wire.ToImportLease(h.GetImportLease())

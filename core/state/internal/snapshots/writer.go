@@ -65,7 +65,8 @@ func (w *writer) writeRecords(v *db.State, version uint32) {
 		Version: version, Index: v.Index, TimeUnixNano: db.UnixNano(v.At), NextJob: uint64(v.NextJob), PluginsSeeded: v.Seeded,
 		RestoredIndex: v.Restored, Restores: v.Restores, Skipped: wire.FromIDRanges(v.SkippedIDs()), SavedUnixNano: db.UnixNano(v.SavedAt),
 		UpgradedFrom: v.UpgradedFrom, Rebuild: wire.FromRebuild(v.Rebuild), Backup: wire.FromBackupStatus(v.Backup),
-		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings, MailIndex: v.MailIndex,
+		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings,
+		MailIndex: v.Mail.Index, MailUntilUnixNano: db.UnixNano(v.Mail.Until),
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {
