@@ -17,6 +17,8 @@ type budgetKey struct{ holder, resource string }
 
 // dueBudgets holds the budgets that an automation has yet to see. A site can have more than fit in one request.
 type dueBudgets struct {
+	drawn drawnBudgets
+
 	rules *cluster.Rules // of the last request
 	keys  map[budgetKey]bool
 }
@@ -80,13 +82,36 @@ func (d *dueBudgets) list(view *state.View, slot string, now time.Time) (list []
 		return nil
 	}
 	for job := range view.Allocated() {
-		for _, a := range rules.BudgetsOf(job.Spec) {
+		for _, a := range d.drawn.of(rules, job.Spec) {
 			if row, listed := rows[budgetKey{a.Holder, a.Resource}]; listed {
 				list[row].Reserved = min(list[row].Reserved+reservedBy(rules, job, a, now), 1<<60)
 			}
 		}
 	}
 	return list
+}
+
+// drawnBudgets caches cluster.Rules.BudgetsOf, which each call of an automation needs for every running job.
+type drawnBudgets struct {
+	rules *cluster.Rules
+	byKey map[cluster.Key][]*core.Allowance
+}
+
+// maxDrawnKeys bounds the cache.
+const maxDrawnKeys = 100_000
+
+// of returns allowances that the caller must not change.
+func (d *drawnBudgets) of(rules *cluster.Rules, job *core.JobSpec) []*core.Allowance {
+	if rules != d.rules || len(d.byKey) >= maxDrawnKeys {
+		d.rules, d.byKey = rules, map[cluster.Key][]*core.Allowance{}
+	}
+	key := cluster.KeyOf(job)
+	budgets, known := d.byKey[key]
+	if !known {
+		budgets = rules.BudgetsOf(job)
+		d.byKey[key] = budgets
+	}
+	return budgets
 }
 
 // reservedBy returns what a running job counts for in a budget. One that has reserved nothing counts for its past.
