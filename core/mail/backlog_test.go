@@ -68,6 +68,22 @@ func TestRestartedControllerFindsTheUnsentStartsAndEnds(t *testing.T) {
 	}
 }
 
+func TestRestartedControllerFindsTheMailOfARequeuedAttempt(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("ALL", func(*core.JobSpec) {})
+	c.apply(core.RecordMail{Index: c.View().Index(), Until: c.now})
+	c.start(id)
+	c.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobFailed, ExitCode: 3}}})
+	c.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: id}}}, By: "ann", Finished: true})
+	var events []event
+	for _, n := range unsentAtStart(c.View()) {
+		events = append(events, n.event)
+	}
+	if !slices.Equal(events, []event{began, failed, requeued}) {
+		t.Errorf("it finds %v", events)
+	}
+}
+
 func TestFollowerKeepsTheLatestNewsUpToABound(t *testing.T) {
 	c := newCluster(t)
 	b := backlog{seen: c.View()}
