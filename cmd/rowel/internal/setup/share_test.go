@@ -300,8 +300,16 @@ func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T
 	if r := reconfigure(down); r.code != 0 || first.ok("sinfo", "-h", "-o", "%t") != "idle\n" {
 		t.Errorf("an unchanged line has drained n1 again: %v", r)
 	}
-	if r := reconfigure("MailProg=/no/mail\nPartitionName=new"); r.code == 0 || first.ok("sinfo", "-h", "-o", "%R") != "main\n" {
-		t.Errorf("a file with a missing program was applied: %v", r)
+	for _, line := range []string{"MailProg=/no/mail", "PrologSlurmctld=/no/prolog", "JobCompType=jobcomp/script JobCompLoc=/no/script"} {
+		if r := reconfigure(line + "\nPartitionName=new"); r.code == 0 || first.ok("sinfo", "-h", "-o", "%R") != "main\n" {
+			t.Errorf("%s was applied: %v", line, r)
+		}
+	}
+	hook := "PrologSlurmctld=" + s.script("controller")
+	reconfigure(hook)
+	s.awaitDifferences()
+	if r := reconfigure(hook); r.code != 0 || s.lastHook() != "controller" {
+		t.Errorf("the controller's prolog has not run: %v", r)
 	}
 }
 

@@ -52,8 +52,19 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 	}
 	for _, command := range c.Commands {
 		check("command."+command.Name, unix.X_OK, command.Argv[0])
+		if isWrapped := len(command.Argv) > 2 && command.Argv[0] == "/usr/bin/env" && command.Argv[1] == "rowel"; isWrapped {
+			check("command."+command.Name, unix.X_OK, wrappedPrograms(command.Argv[2:])...)
+		}
 	}
 	return unusable
+}
+
+// wrappedPrograms returns the site's programs among the arguments with which an import has rowel run them.
+func wrappedPrograms(arguments []string) []string {
+	if arguments[0] == "slurmctld-hook" || arguments[0] == "jobcomp" {
+		return arguments[1:]
+	}
+	return nil
 }
 
 // slurmsMailProgram is in every import without MailProg, also at sites that send no mail. A failed mail has its own warning.

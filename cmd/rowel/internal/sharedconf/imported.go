@@ -16,7 +16,7 @@ const SlurmConfKey = "reconfigure.slurm_conf"
 // importedKeys are those that slurm.conf decides. An import's files may have others, which a person has added or which
 // come from pyxis. They stay outside of the imported block, where no reconfiguration removes them.
 var importedKeys = strings.Fields(`jobs.retention health.down_after health.reboot_timeout mail.program reconfigure.slurm_conf
-	command.suspend command.resume command.resume-fail command.health command.reboot
+	command.suspend command.resume command.resume-fail command.health command.reboot command.prolog command.epilog command.export
 	agent.cpus agent.memory agent.gres agent.reserved_cpus agent.reserved_memory agent.gpu_vendor agent.gpu_links agent.labels
 	agent.private_dirs agent.private_base_dir agent.control_groups agent.isolate_gpus agent.imex_channels
 	agent.kill_wait agent.unkillable_timeout
