@@ -65,3 +65,9 @@ func FuzzHostFunctions(f *testing.F) {
 		}
 	})
 }
+
+func TestFeatureNeedsNoTopology(t *testing.T) {
+	if got, err := functionsOf(&Topology{}).Expand("feature{fast}"); got != "a2,b1" || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}

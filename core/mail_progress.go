@@ -6,7 +6,7 @@ import "time"
 // sends only the rest. Feature level 9. Result: nil.
 type RecordMail struct {
 	Index uint64
-	Until time.Time // that of the log at Index, or a little later: the mail about earlier starts and ends is sent
+	Until time.Time // that of the log at Index, or a little later: the mail about earlier starts is sent
 }
 
 func (RecordMail) command() {}

@@ -28,10 +28,12 @@ type cluster struct {
 	*state.Store
 	t   *testing.T
 	now time.Time
+
+	applied func(before *state.View) // is called after each command; may be nil
 }
 
 func newCluster(t *testing.T) *cluster {
-	c := &cluster{state.New(), t, noon}
+	c := &cluster{Store: state.New(), t: t, now: noon}
 	c.apply(core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 99}})
 	return c
 }
@@ -43,6 +45,9 @@ func (c *cluster) apply(command core.Command) core.Result {
 		c.t.Fatal(err)
 	}
 	c.now = c.now.Add(time.Minute)
+	if c.applied != nil {
+		defer c.applied(c.View())
+	}
 	results, err := c.Apply(c.View().Index()+1, c.now, [][]byte{data})
 	if err != nil {
 		c.t.Fatal(err)

@@ -15,10 +15,10 @@ func unsentAtStart(view *state.View) (all []news) {
 	if sent.Index == 0 {
 		return nil
 	}
-	isUnsent := func(at time.Time) bool { return at.After(sent.Until) && view.Time().Sub(at) < staleAfter }
+	g := gap{sent: sent, now: view.Time()}
 	for attempt := range view.AttemptsEndedSince(sent.Index) {
-		if isByElement(attempt) && isUnsent(attempt.EndedAt) {
-			all = append(all, ofEndedAttempt(attempt, isUnsent)...)
+		if isByElement(attempt) && g.isFresh(attempt.EndedAt) {
+			all = append(all, g.ofEndedAttempt(attempt)...)
 		}
 	}
 	arrays := map[core.JobID]bool{}
@@ -26,13 +26,30 @@ func unsentAtStart(view *state.View) (all []news) {
 		switch {
 		case job.Spec.On().MailOn == "":
 		case isByElement(job):
-			all = append(all, ofJob(earlierRecord(job, isUnsent), job)...)
+			all = append(all, ofJob(g.earlierRecord(job), job)...)
 		case !arrays[job.ArrayID]:
 			arrays[job.ArrayID] = true
-			all = append(all, ofProgress(earlierProgress(view, job.ArrayID, isUnsent), progressOf(view, job.ArrayID), job)...)
+			all = append(all, ofProgress(g.earlierProgress(view, job.ArrayID), progressOf(view, job.ArrayID), job)...)
 		}
 	}
 	return all
+}
+
+// gap is the time whose mail is unsent.
+type gap struct {
+	sent core.RecordMail
+	now  time.Time
+}
+
+func (g gap) isFresh(at time.Time) bool { return g.now.Sub(at) < staleAfter }
+
+func (g gap) hasStart(job *core.Job) bool {
+	return job.StartedAt.After(g.sent.Until) && g.isFresh(job.StartedAt)
+}
+
+// hasEnd goes by the index, because an end can be dated before the entry that records it.
+func (g gap) hasEnd(job *core.Job) bool {
+	return job.State.Terminal() && job.ModifyIndex > g.sent.Index && g.isFresh(job.EndedAt)
 }
 
 // isByElement reports whether a job gets its own mail, and not that of its array.
@@ -41,8 +58,8 @@ func isByElement(job *core.Job) bool {
 }
 
 // ofEndedAttempt returns the news of an attempt whose job was queued again.
-func ofEndedAttempt(attempt *core.Job, isUnsent func(time.Time) bool) (all []news) {
-	if isUnsent(attempt.StartedAt) && wants(attempt, began) {
+func (g gap) ofEndedAttempt(attempt *core.Job) (all []news) {
+	if g.hasStart(attempt) && wants(attempt, began) {
 		all = append(all, news{event: began, job: attempt})
 	}
 	hasExited := attempt.State == core.JobCompleted || attempt.State == core.JobFailed
@@ -56,25 +73,25 @@ func ofEndedAttempt(attempt *core.Job, isUnsent func(time.Time) bool) (all []new
 }
 
 // earlierRecord returns a job as it was before its unsent start and end, and before a dependency became invalid.
-func earlierRecord(job *core.Job, isUnsent func(time.Time) bool) *core.Job {
+func (g gap) earlierRecord(job *core.Job) *core.Job {
 	was := *job
 	if job.State == core.JobPending {
 		was.Awaits = nil
 	}
-	if job.State.Terminal() && isUnsent(job.EndedAt) {
+	if g.hasEnd(job) {
 		was.State = core.JobRunning
 	}
-	if job.Attempt > 0 && job.State != core.JobPending && isUnsent(job.StartedAt) {
+	if job.Attempt > 0 && job.State != core.JobPending && g.hasStart(job) {
 		was.State, was.Attempt = core.JobPending, job.Attempt-1
 	}
 	return &was
 }
 
 // earlierProgress is earlierRecord for an array.
-func earlierProgress(view *state.View, array core.JobID, isUnsent func(time.Time) bool) progress {
+func (g gap) earlierProgress(view *state.View, array core.JobID) progress {
 	was := progress{over: true}
 	for job := range view.ArrayJobs(array) {
-		earlier := earlierRecord(job, isUnsent)
+		earlier := g.earlierRecord(job)
 		if earlier.Attempt > 0 {
 			was.begun = job
 		}

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -103,5 +104,71 @@ func TestFindingsNameEachMachineThatDiffers(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", name, got, c.want)
 			}
 		})
+	}
+}
+
+func TestDaemonGetsOnlyAVersionThatItHasNotSeen(t *testing.T) {
+	settings := core.SharedSettings{ID: "new", Version: 2, Text: "now", Earlier: []string{"before"}}
+	behind := &wire.SettingsReport{Seen: "old"}
+	if got := Unseen(settings, behind); got.GetText() != "now" || len(got.GetEarlier()) > 0 {
+		t.Errorf("one that is behind gets %v", got)
+	}
+	for name, got := range map[string]*wire.SharedSettings{
+		"current":     Unseen(settings, &wire.SettingsReport{Seen: "new"}),
+		"unfollowed":  Unseen(settings, nil),
+		"unpublished": Unseen(core.SharedSettings{}, behind),
+	} {
+		if got != nil {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestOnlyTheSettledReportOfItsHolderEndsATurn(t *testing.T) {
+	var table Table
+	members := voters("", "", "")
+	table.TakeTurn("b", "new", false, members)
+	table.Note(controller("b"), &wire.SettingsReport{Seen: "new", Pending: true})
+	table.Note(Daemon{Name: "b"}, &wire.SettingsReport{Seen: "new"})
+	table.Note(controller("a"), &wire.SettingsReport{Seen: "new"})
+	if table.TakeTurn("c", "new", false, members) {
+		t.Error("two controllers restart at once")
+	}
+}
+
+func TestNonVoterNeitherWaitsForTheQuorumNorCountsForIt(t *testing.T) {
+	members := voters("", "", "unreachable", "")
+	members[3].Voter = false
+	if new(Table).TakeTurn("b", "new", false, members) || !new(Table).TakeTurn("d", "new", false, members) {
+		t.Error("the voter may restart, or the other may not")
+	}
+}
+
+func TestFindingsSayWhichDaemonsDifferAndWhy(t *testing.T) {
+	var table Table
+	var machines []Machine
+	for daemon, report := range map[Daemon]*wire.SettingsReport{
+		{Name: "n1"}:    {Seen: "new", Failure: "no epilog"},
+		{Name: "n2"}:    {Seen: "new", Failure: "no epilog"},
+		{Name: "n3"}:    {Seen: "new", Pending: true},
+		controller("a"): {Seen: "new", Pending: true},
+	} {
+		table.Note(daemon, report)
+		machines = append(machines, Machine{Daemon: daemon, IsUp: true})
+	}
+	var got []string
+	for _, f := range table.Findings(core.SharedSettings{ID: "new", Version: 2}, machines, voters("", "", "")) {
+		got = append(got, f.GetText())
+	}
+	want := []string{
+		`the agent on n[1-2] cannot apply version 2 of the shared settings: no epilog; repair that, or run "rowel config rollback"`,
+		"the agent on n3 has not applied version 2 of the shared settings yet",
+		"the controller on a has not applied version 2 of the shared settings yet",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+	if unpublished := table.Findings(core.SharedSettings{}, machines, nil); len(unpublished) > 0 {
+		t.Errorf("without settings: %v", unpublished)
 	}
 }
