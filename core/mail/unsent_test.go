@@ -105,12 +105,12 @@ func TestRestartFindsAnInvalidDependency(t *testing.T) {
 }
 
 // A job's end can be dated before the entry that ends it, as after an epilog or a late report.
-func TestRestartFindsAnEndThatIsDatedBeforeTheProgress(t *testing.T) {
-	c := newCluster(t)
-	id := c.start(c.submit("END", func(*core.JobSpec) {}))
-	c.apply(core.RecordMail{Index: c.View().Index(), Until: c.now.Add(time.Minute)})
-	c.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobCompleted, Ran: time.Second}}})
-	if got := describe(unsentAtStart(c.View())); !slices.Equal(got, []string{"1 END"}) {
-		t.Errorf("it finds %q", got)
+func TestEndIsUnsentByItsIndexWhateverItsDate(t *testing.T) {
+	g := gap{sent: core.RecordMail{Index: 5, Until: noon}, now: noon.Add(time.Minute)}
+	for index, want := range map[uint64]bool{5: false, 6: true} {
+		job := &core.Job{State: core.JobCompleted, EndedAt: noon.Add(-time.Minute), ModifyIndex: index}
+		if got := g.hasEnd(job); got != want {
+			t.Errorf("at index %d: got %v", index, got)
+		}
 	}
 }
