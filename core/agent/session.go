@@ -141,8 +141,9 @@ func (a *Agent) hello() *wire.AgentHello {
 		Cluster: a.cluster.Load(),
 		Steps:   a.relay.support(),
 
-		LooksUpUsers: true,
-		Obstacles:    a.obstacles.message(),
+		AnswersTrials: true,
+		LooksUpUsers:  true,
+		Obstacles:     a.obstacles.message(),
 
 		SharedSettings: a.settingsReport(),
 
@@ -337,6 +338,8 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		go c.answer(ctx, kind.StepQuery)
 	case *wire.ControllerMessage_Call:
 		go c.answerCall(ctx, wire.ToCommandCall(kind.Call))
+	case *wire.ControllerMessage_Trial:
+		go c.answerTrial(ctx, kind.Trial)
 	case *wire.ControllerMessage_LookUp:
 		go a.obstacles.answer(kind.LookUp)
 	case *wire.ControllerMessage_Ack:

@@ -8,6 +8,8 @@ type SharedSettings interface {
 	Started()
 	// Offer takes a version that the last report had not seen. It does not block.
 	Offer(*wire.SharedSettings)
+	// Lacks describes the files that a text newly names, and that the agent cannot use. It may block for seconds.
+	Lacks(text string) string
 	// Report is for each hello and heartbeat. It does not block, and its result does not change.
 	Report() *wire.SettingsReport
 }

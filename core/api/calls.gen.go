@@ -32,6 +32,8 @@ var callRules = map[string]callRule{
 	wireconnect.CertificateServiceListRevokedProcedure:      {action: "list revoked certificates", role: core.RoleOperator},
 	wireconnect.SettingsServiceGetProcedure:                 {action: "read the shared settings", role: core.RoleAdmin, recovery: true},
 	wireconnect.SettingsServicePublishProcedure:             {action: "change the shared settings", role: core.RoleAdmin, controllerRoot: true},
+	wireconnect.SettingsServiceTryProcedure:                 {action: "try shared settings", role: core.RoleAdmin, controllerRoot: true},
+	wireconnect.SettingsServiceTryHereProcedure:             {action: "try shared settings", controllers: true},
 	wireconnect.SettingsServiceSyncProcedure:                {action: "report a daemon's own settings", role: core.RoleAdmin, controllerRoot: true, agents: true},
 	wireconnect.SpecServiceGetProcedure:                     {action: "read the specification", role: core.RoleViewer},
 	wireconnect.SpecServiceReplaceProcedure:                 {action: "change the specification", role: core.RoleAdmin},
@@ -273,6 +275,14 @@ func (s settingsService) Get(ctx context.Context, request *connect.Request[wire.
 
 func (s settingsService) Publish(ctx context.Context, request *connect.Request[wire.PublishSettingsRequest]) (*connect.Response[wire.PublishSettingsResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.SettingsServiceClient.Publish, s.publish)
+}
+
+func (s settingsService) Try(ctx context.Context, request *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.SettingsServiceClient.Try, s.try)
+}
+
+func (s settingsService) TryHere(ctx context.Context, request *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsHereResponse], error) {
+	return respond(s.tryHere(ctx, request.Msg))
 }
 
 type specService struct{ server *Server }

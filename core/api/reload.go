@@ -118,11 +118,20 @@ func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wi
 }
 
 func (s *Server) slurmConfPeer(member *wire.MemberStatus) (wireconnect.SlurmConfServiceClient, error) {
+	peer, err := s.peerConn(member)
+	if err != nil {
+		return nil, err
+	}
+	return peer.SlurmConfService(), nil
+}
+
+// peerConn returns a connection to another controller, in this one's name.
+func (s *Server) peerConn(member *wire.MemberStatus) (*rpc.Conn, error) {
 	link, err := s.peers.To(rpc.Peer{Name: member.GetName(), Address: member.GetApiAddress()}, s.config.Credentials)
 	if err != nil {
 		return nil, err
 	}
-	return link.(*rpc.Conn).SlurmConfService(), nil
+	return link.(*rpc.Conn), nil
 }
 
 // getSlurmConf describes this controller's copy of slurm.conf.

@@ -128,6 +128,11 @@ type Config struct {
 	Reload func() ([]string, error)
 	// SlurmConf returns what applies slurm.conf after Reload. It and its result may be nil.
 	SlurmConf func() SlurmConf
+	// LacksFiles describes the files that a text of shared settings newly names, and that this controller cannot use.
+	// It may be nil.
+	LacksFiles func(text string) string
+	// TryOnNodes is dispatch.Dispatch.TryOnNodes; nil: no node answers.
+	TryOnNodes func(ctx context.Context, nodes []string, trial *wire.Trial) map[string]core.CommandOutcome
 	// LiveJobs serves LiveJobService; nil: no job can be reached.
 	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.

@@ -48,6 +48,9 @@ type Controller struct {
 	// Settled closes once the controller runs the shared settings that it is going to keep; nil: it follows none. Until then
 	// it deletes no history, and at first it does no work as a leader. Set it before Run.
 	Settled <-chan struct{}
+	// LacksFiles describes the files that a text of shared settings newly names, and that this controller cannot use;
+	// nil: it follows none. Set it before Run.
+	LacksFiles func(text string) string
 
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)

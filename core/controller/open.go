@@ -226,6 +226,8 @@ func (c *Controller) openComponents(context.Context) error {
 		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
 		Reload:          func() ([]string, error) { return bounded.Call(context.Background(), configFile, c.Reload) },
 		SlurmConf:       func() api.SlurmConf { return c.SlurmConf },
+		LacksFiles:      c.lacksFiles,
+		TryOnNodes:      c.dispatch.TryOnNodes,
 		LiveJobs:        c.dispatch,
 		AgentSettings:   c.dispatch.AgentSettings,
 		ResetStatistics: c.resetStatistics,

@@ -51,3 +51,10 @@ func settingsDifferences(c *Controller) map[string]float64 {
 	}
 	return values
 }
+
+func (c *Controller) lacksFiles(text string) string {
+	if c.LacksFiles == nil {
+		return ""
+	}
+	return c.LacksFiles(text)
+}

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"crypto/rand"
 	"slices"
 	"sync"
 
@@ -11,8 +12,9 @@ import (
 
 // commandCalls matches the outcomes that one agent sends with the calls that wait for them.
 type commandCalls struct {
-	defined []string // the agent's commands; set before others see the session
-	waiting sync.Map // call ID to chan core.CommandOutcome
+	defined       []string // the agent's commands; set before others see the session
+	answersTrials bool     // likewise
+	waiting       sync.Map // call ID to chan core.CommandOutcome
 }
 
 func (c *commandCalls) finish(outcome core.CommandOutcome) {
@@ -45,15 +47,49 @@ func (d *Dispatch) RunOnNode(ctx context.Context, call *core.CommandCall) (core.
 		return core.CommandOutcome{}, core.Errorf(core.NotFound,
 			"undefined command %s: add a command block to the configuration of node %s", call.Command, call.Nodes)
 	}
+	return s.awaitOutcome(ctx, call.ID, &wire.ControllerMessage{Kind: &wire.ControllerMessage_Call{Call: wire.FromCommandCall(call)}})
+}
+
+// awaitOutcome sends a message, and returns the outcome with an ID.
+func (s *session) awaitOutcome(ctx context.Context, id string, message *wire.ControllerMessage) (core.CommandOutcome, error) {
 	answer := make(chan core.CommandOutcome, 1)
-	s.calls.waiting.Store(call.ID, answer)
-	defer s.calls.waiting.Delete(call.ID)
-	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Call{Call: wire.FromCommandCall(call)}})
+	s.calls.waiting.Store(id, answer)
+	defer s.calls.waiting.Delete(id)
+	s.push(message)
 	select {
 	case outcome := <-answer:
 		return outcome, nil
 	case <-s.done:
 	case <-ctx.Done():
 	}
-	return core.CommandOutcome{}, core.Errorf(core.Unknown, "connection to node %s lost, outcome unknown", call.Nodes)
+	return core.CommandOutcome{}, core.Errorf(core.Unknown, "connection to node %s lost, outcome unknown", s.node)
+}
+
+// TryOnNodes asks the agents of nodes what a change would do, until ctx is done. The result lacks the nodes that are
+// not connected, whose agents are too old, or that have not answered.
+func (d *Dispatch) TryOnNodes(ctx context.Context, nodes []string, trial *wire.Trial) map[string]core.CommandOutcome {
+	t := d.current()
+	if t == nil {
+		return nil
+	}
+	trial = &wire.Trial{Id: rand.Text(), Change: trial.GetChange()}
+	message := &wire.ControllerMessage{Kind: &wire.ControllerMessage_Trial{Trial: trial}}
+	outcomes := map[string]core.CommandOutcome{}
+	var mu sync.Mutex // guards outcomes
+	var asking sync.WaitGroup
+	for _, node := range nodes {
+		s := t.session(node)
+		if s == nil || !s.welcomed.Load() || !s.calls.answersTrials {
+			continue
+		}
+		asking.Go(func() {
+			if outcome, err := s.awaitOutcome(ctx, trial.GetId(), message); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				outcomes[node] = outcome
+			}
+		})
+	}
+	asking.Wait()
+	return outcomes
 }

@@ -108,6 +108,7 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 // readCapabilities notes which messages the agent understands, and how it is configured.
 func (s *session) readCapabilities(hello *wire.AgentHello) {
 	s.calls.defined = hello.GetCommands()
+	s.calls.answersTrials = hello.GetAnswersTrials()
 	s.queries.supported = hello.GetStepQueries()
 	s.readsForOthers = hello.GetReadsForOthers()
 	s.looksUpUsers = hello.GetLooksUpUsers()

@@ -344,7 +344,7 @@ type AgentMessage_StepAnswer struct {
 }
 
 type AgentMessage_Outcome struct {
-	Outcome *CommandOutcome `protobuf:"bytes,110,opt,name=outcome,proto3,oneof"` // answers a CommandCall
+	Outcome *CommandOutcome `protobuf:"bytes,110,opt,name=outcome,proto3,oneof"` // answers a CommandCall or a Trial
 }
 
 type AgentMessage_Recalled struct {
@@ -388,6 +388,7 @@ type AgentHello struct {
 	Obstacles         *LaunchObstacles       `protobuf:"bytes,142,opt,name=obstacles,proto3" json:"obstacles,omitempty"`
 	LooksUpUsers      bool                   `protobuf:"varint,143,opt,name=looks_up_users,json=looksUpUsers,proto3" json:"looks_up_users,omitempty"`    // the agent answers ControllerMessage.look_up
 	SharedSettings    *SettingsReport        `protobuf:"bytes,144,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"` // not set: the agent does not follow them
+	AnswersTrials     bool                   `protobuf:"varint,145,opt,name=answers_trials,json=answersTrials,proto3" json:"answers_trials,omitempty"`   // the agent answers ControllerMessage.trial
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -553,6 +554,13 @@ func (x *AgentHello) GetSharedSettings() *SettingsReport {
 		return x.SharedSettings
 	}
 	return nil
+}
+
+func (x *AgentHello) GetAnswersTrials() bool {
+	if x != nil {
+		return x.AnswersTrials
+	}
+	return false
 }
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
@@ -1204,6 +1212,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_Recall
 	//	*ControllerMessage_LookUp
 	//	*ControllerMessage_SharedSettings
+	//	*ControllerMessage_Trial
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1435,6 +1444,15 @@ func (x *ControllerMessage) GetSharedSettings() *SharedSettings {
 	return nil
 }
 
+func (x *ControllerMessage) GetTrial() *Trial {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Trial); ok {
+			return x.Trial
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1523,6 +1541,10 @@ type ControllerMessage_SharedSettings struct {
 	SharedSettings *SharedSettings `protobuf:"bytes,143,opt,name=shared_settings,json=sharedSettings,proto3,oneof"` // after a heartbeat whose report has not seen this version
 }
 
+type ControllerMessage_Trial struct {
+	Trial *Trial `protobuf:"bytes,144,opt,name=trial,proto3,oneof"`
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1565,6 +1587,83 @@ func (*ControllerMessage_LookUp) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_SharedSettings) isControllerMessage_Kind() {}
 
+func (*ControllerMessage_Trial) isControllerMessage_Kind() {}
+
+// Asks what a change would do on the node, before it is made. A CommandOutcome with the same ID answers.
+type Trial struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Types that are valid to be assigned to Change:
+	//
+	//	*Trial_SharedSettings
+	Change        isTrial_Change `protobuf_oneof:"change"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Trial) Reset() {
+	*x = Trial{}
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Trial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Trial) ProtoMessage() {}
+
+func (x *Trial) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Trial.ProtoReflect.Descriptor instead.
+func (*Trial) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Trial) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Trial) GetChange() isTrial_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *Trial) GetSharedSettings() string {
+	if x != nil {
+		if x, ok := x.Change.(*Trial_SharedSettings); ok {
+			return x.SharedSettings
+		}
+	}
+	return ""
+}
+
+type isTrial_Change interface {
+	isTrial_Change()
+}
+
+type Trial_SharedSettings struct {
+	SharedSettings string `protobuf:"bytes,2,opt,name=shared_settings,json=sharedSettings,proto3,oneof"` // the outcome's error lists the new files that the agent cannot use
+}
+
+func (*Trial_SharedSettings) isTrial_Change() {}
+
 type ControllerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Addresses     []string               `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"` // of the API
@@ -1574,7 +1673,7 @@ type ControllerList struct {
 
 func (x *ControllerList) Reset() {
 	*x = ControllerList{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1586,7 +1685,7 @@ func (x *ControllerList) String() string {
 func (*ControllerList) ProtoMessage() {}
 
 func (x *ControllerList) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1599,7 +1698,7 @@ func (x *ControllerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerList.ProtoReflect.Descriptor instead.
 func (*ControllerList) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ControllerList) GetAddresses() []string {
@@ -1623,7 +1722,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1734,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1747,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1706,7 +1805,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1817,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1830,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1774,7 +1873,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +1885,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +1898,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1841,7 +1940,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1952,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1965,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1899,7 +1998,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2010,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2023,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -1996,7 +2095,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2107,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2120,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -2073,7 +2172,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2085,7 +2184,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2098,7 +2197,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -2194,7 +2293,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2305,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +2318,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -2277,7 +2376,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2388,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2401,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -2343,7 +2442,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2355,7 +2454,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2467,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -2390,7 +2489,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2501,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2514,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -2452,7 +2551,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2563,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2477,7 +2576,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -2519,7 +2618,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2630,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2643,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2577,7 +2676,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2688,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2701,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2663,7 +2762,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2774,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2787,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2712,7 +2811,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2823,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2737,7 +2836,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2791,7 +2890,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2902,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +2915,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
 }
 
 type Recalled struct {
@@ -2828,7 +2927,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2840,7 +2939,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2853,7 +2952,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Recalled) GetResults() []*KeptResult {
@@ -2874,7 +2973,7 @@ type KeptResult struct {
 
 func (x *KeptResult) Reset() {
 	*x = KeptResult{}
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +2985,7 @@ func (x *KeptResult) String() string {
 func (*KeptResult) ProtoMessage() {}
 
 func (x *KeptResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +2998,7 @@ func (x *KeptResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResult.ProtoReflect.Descriptor instead.
 func (*KeptResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *KeptResult) GetJob() *Job {
@@ -2932,7 +3031,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aoutcome\x18n \x01(\v2\x18.rowel.v1.CommandOutcomeH\x00R\aoutcome\x121\n" +
 	"\brecalled\x18\x8d\x01 \x01(\v2\x12.rowel.v1.RecalledH\x00R\brecalled\x123\n" +
 	"\asent_at\x18\x14 \x01(\v2\x1a.google.protobuf.TimestampR\x06sentAtB\x06\n" +
-	"\x04kind\"\xbf\x06\n" +
+	"\x04kind\"\xe7\x06\n" +
 	"\n" +
 	"AgentHello\x12*\n" +
 	"\x04node\x18\x01 \x01(\v2\x16.rowel.v1.RegisterNodeR\x04node\x12.\n" +
@@ -2955,7 +3054,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\bcommands\x18n \x03(\tR\bcommands\x128\n" +
 	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
 	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\x12B\n" +
-	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\"a\n" +
+	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\x12&\n" +
+	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"a\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
@@ -3007,7 +3107,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xc8\b\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xf2\b\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -3036,8 +3136,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vcontrollers\x18\x8c\x01 \x01(\v2\x18.rowel.v1.ControllerListH\x00R\vcontrollers\x12+\n" +
 	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recall\x12-\n" +
 	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUp\x12D\n" +
-	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettingsB\x06\n" +
-	"\x04kind\".\n" +
+	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettings\x12(\n" +
+	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trialB\x06\n" +
+	"\x04kind\"L\n" +
+	"\x05Trial\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12)\n" +
+	"\x0fshared_settings\x18\x02 \x01(\tH\x00R\x0esharedSettingsB\b\n" +
+	"\x06change\".\n" +
 	"\x0eControllerList\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"\x8c\x02\n" +
 	"\aWelcome\x12\x16\n" +
@@ -3180,7 +3285,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 32)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 33)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -3197,48 +3302,49 @@ var (
 		(*JobReports)(nil),            // 12: rowel.v1.JobReports
 		(*JobExit)(nil),               // 13: rowel.v1.JobExit
 		(*ControllerMessage)(nil),     // 14: rowel.v1.ControllerMessage
-		(*ControllerList)(nil),        // 15: rowel.v1.ControllerList
-		(*Welcome)(nil),               // 16: rowel.v1.Welcome
-		(*Checks)(nil),                // 17: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 18: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 19: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 20: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 21: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 22: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 23: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 24: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 25: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 26: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 27: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 28: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 29: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 30: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 31: rowel.v1.OutputChunk
-		(*Recall)(nil),                // 32: rowel.v1.Recall
-		(*Recalled)(nil),              // 33: rowel.v1.Recalled
-		(*KeptResult)(nil),            // 34: rowel.v1.KeptResult
-		(*StepTransit)(nil),           // 35: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 36: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 37: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 38: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 39: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 40: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 41: rowel.v1.StepSupport
-		(*SettingsReport)(nil),        // 42: rowel.v1.SettingsReport
-		(*CheckReport)(nil),           // 43: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 45: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 46: rowel.v1.JobReport
-		(*StepReport)(nil),            // 47: rowel.v1.StepReport
-		(*StepJob)(nil),               // 48: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 49: rowel.v1.StepQuery
-		(*Job)(nil),                   // 50: rowel.v1.Job
-		(*CommandCall)(nil),           // 51: rowel.v1.CommandCall
-		(*SharedSettings)(nil),        // 52: rowel.v1.SharedSettings
-		(*Activation)(nil),            // 53: rowel.v1.Activation
-		(*Payload)(nil),               // 54: rowel.v1.Payload
-		(*StepDefaults)(nil),          // 55: rowel.v1.StepDefaults
-		(*StepRange)(nil),             // 56: rowel.v1.StepRange
+		(*Trial)(nil),                 // 15: rowel.v1.Trial
+		(*ControllerList)(nil),        // 16: rowel.v1.ControllerList
+		(*Welcome)(nil),               // 17: rowel.v1.Welcome
+		(*Checks)(nil),                // 18: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 19: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 20: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 21: rowel.v1.Launch
+		(*LaunchComponent)(nil),       // 22: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 23: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 24: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 25: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 26: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 27: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 28: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 29: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 30: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 31: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 32: rowel.v1.OutputChunk
+		(*Recall)(nil),                // 33: rowel.v1.Recall
+		(*Recalled)(nil),              // 34: rowel.v1.Recalled
+		(*KeptResult)(nil),            // 35: rowel.v1.KeptResult
+		(*StepTransit)(nil),           // 36: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 37: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 38: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 39: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 40: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 41: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 42: rowel.v1.StepSupport
+		(*SettingsReport)(nil),        // 43: rowel.v1.SettingsReport
+		(*CheckReport)(nil),           // 44: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 46: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 47: rowel.v1.JobReport
+		(*StepReport)(nil),            // 48: rowel.v1.StepReport
+		(*StepJob)(nil),               // 49: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 50: rowel.v1.StepQuery
+		(*Job)(nil),                   // 51: rowel.v1.Job
+		(*CommandCall)(nil),           // 52: rowel.v1.CommandCall
+		(*SharedSettings)(nil),        // 53: rowel.v1.SharedSettings
+		(*Activation)(nil),            // 54: rowel.v1.Activation
+		(*Payload)(nil),               // 55: rowel.v1.Payload
+		(*StepDefaults)(nil),          // 56: rowel.v1.StepDefaults
+		(*StepRange)(nil),             // 57: rowel.v1.StepRange
 	}
 )
 
@@ -3246,89 +3352,90 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	12, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	31, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	35, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	36, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	37, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	33, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
-	38, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	39, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	32, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	36, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	37, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	38, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	34, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	39, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	40, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	25, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	40, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	41, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	26, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	41, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	42, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
 	8,  // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
-	42, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
-	38, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	43, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	43, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
+	39, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	44, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	10, // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
 	8,  // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	42, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
+	43, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
 	9,  // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
 	9,  // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
-	44, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	45, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	11, // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	45, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	46, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	47, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	46, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	46, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	47, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	48, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	47, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	13, // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
 	6,  // 32: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	16, // 33: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	20, // 34: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	23, // 35: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	28, // 36: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	29, // 37: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	30, // 38: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	26, // 39: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	27, // 40: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	35, // 41: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	48, // 42: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	17, // 43: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	19, // 44: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	49, // 45: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	24, // 46: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	50, // 47: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	22, // 48: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	51, // 49: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	15, // 50: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	32, // 51: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	17, // 33: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	21, // 34: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	24, // 35: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	29, // 36: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	30, // 37: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	31, // 38: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	27, // 39: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	28, // 40: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	36, // 41: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	49, // 42: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	18, // 43: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	20, // 44: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	50, // 45: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	25, // 46: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	51, // 47: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	23, // 48: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	52, // 49: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	16, // 50: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	33, // 51: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
 	9,  // 52: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	52, // 53: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
-	5,  // 54: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	17, // 55: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	52, // 56: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
-	18, // 57: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	18, // 58: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	53, // 59: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	38, // 60: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	38, // 61: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	50, // 62: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	54, // 63: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	22, // 64: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	21, // 65: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	50, // 66: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	55, // 67: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,  // 68: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 69: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 70: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 71: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 72: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	56, // 73: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	50, // 74: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 75: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	34, // 76: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	50, // 77: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	46, // 78: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 79: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 80: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	80, // [80:81] is the sub-list for method output_type
-	79, // [79:80] is the sub-list for method input_type
-	79, // [79:79] is the sub-list for extension type_name
-	79, // [79:79] is the sub-list for extension extendee
-	0,  // [0:79] is the sub-list for field type_name
+	53, // 53: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	15, // 54: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
+	5,  // 55: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	18, // 56: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	53, // 57: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	19, // 58: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	19, // 59: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	54, // 60: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	39, // 61: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	39, // 62: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	51, // 63: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	55, // 64: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	23, // 65: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	22, // 66: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	51, // 67: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	56, // 68: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,  // 69: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 70: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 71: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 72: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 73: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	57, // 74: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	51, // 75: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 76: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	35, // 77: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	51, // 78: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	47, // 79: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 80: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 81: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	81, // [81:82] is the sub-list for method output_type
+	80, // [80:81] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3377,6 +3484,10 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_Recall)(nil),
 		(*ControllerMessage_LookUp)(nil),
 		(*ControllerMessage_SharedSettings)(nil),
+		(*ControllerMessage_Trial)(nil),
+	}
+	file_core_wire_agent_proto_msgTypes[12].OneofWrappers = []any{
+		(*Trial_SharedSettings)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3384,7 +3495,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -547,6 +547,138 @@ func (x *PublishSettingsResponse) GetVersion() uint64 {
 	return 0
 }
 
+type TrySettingsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrySettingsRequest) Reset() {
+	*x = TrySettingsRequest{}
+	mi := &file_core_wire_settings_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrySettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrySettingsRequest) ProtoMessage() {}
+
+func (x *TrySettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_settings_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrySettingsRequest.ProtoReflect.Descriptor instead.
+func (*TrySettingsRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_settings_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TrySettingsRequest) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+type TrySettingsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Findings      []*SettingsFinding     `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"` // of the kind missing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrySettingsResponse) Reset() {
+	*x = TrySettingsResponse{}
+	mi := &file_core_wire_settings_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrySettingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrySettingsResponse) ProtoMessage() {}
+
+func (x *TrySettingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_settings_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrySettingsResponse.ProtoReflect.Descriptor instead.
+func (*TrySettingsResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_settings_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *TrySettingsResponse) GetFindings() []*SettingsFinding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+type TrySettingsHereResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Missing       string                 `protobuf:"bytes,1,opt,name=missing,proto3" json:"missing,omitempty"` // the files, comma-separated
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrySettingsHereResponse) Reset() {
+	*x = TrySettingsHereResponse{}
+	mi := &file_core_wire_settings_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrySettingsHereResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrySettingsHereResponse) ProtoMessage() {}
+
+func (x *TrySettingsHereResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_settings_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrySettingsHereResponse.ProtoReflect.Descriptor instead.
+func (*TrySettingsHereResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_settings_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *TrySettingsHereResponse) GetMissing() string {
+	if x != nil {
+		return x.Missing
+	}
+	return ""
+}
+
 type SyncSettingsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`              // of the machine
@@ -560,7 +692,7 @@ type SyncSettingsRequest struct {
 
 func (x *SyncSettingsRequest) Reset() {
 	*x = SyncSettingsRequest{}
-	mi := &file_core_wire_settings_proto_msgTypes[8]
+	mi := &file_core_wire_settings_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +704,7 @@ func (x *SyncSettingsRequest) String() string {
 func (*SyncSettingsRequest) ProtoMessage() {}
 
 func (x *SyncSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_settings_proto_msgTypes[8]
+	mi := &file_core_wire_settings_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +717,7 @@ func (x *SyncSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SyncSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_settings_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_settings_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SyncSettingsRequest) GetName() string {
@@ -633,7 +765,7 @@ type SyncSettingsResponse struct {
 
 func (x *SyncSettingsResponse) Reset() {
 	*x = SyncSettingsResponse{}
-	mi := &file_core_wire_settings_proto_msgTypes[9]
+	mi := &file_core_wire_settings_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +777,7 @@ func (x *SyncSettingsResponse) String() string {
 func (*SyncSettingsResponse) ProtoMessage() {}
 
 func (x *SyncSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_settings_proto_msgTypes[9]
+	mi := &file_core_wire_settings_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +790,7 @@ func (x *SyncSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SyncSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_settings_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_settings_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SyncSettingsResponse) GetSettings() *SharedSettings {
@@ -719,7 +851,13 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1a\n" +
 	"\brollback\x18\x03 \x01(\bR\brollback\"3\n" +
 	"\x17PublishSettingsResponse\x12\x18\n" +
-	"\aversion\x18\x01 \x01(\x04R\aversion\"\xbc\x01\n" +
+	"\aversion\x18\x01 \x01(\x04R\aversion\"(\n" +
+	"\x12TrySettingsRequest\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\"L\n" +
+	"\x13TrySettingsResponse\x125\n" +
+	"\bfindings\x18\x01 \x03(\v2\x19.rowel.v1.SettingsFindingR\bfindings\"3\n" +
+	"\x17TrySettingsHereResponse\x12\x18\n" +
+	"\amissing\x18\x01 \x01(\tR\amissing\"\xbc\x01\n" +
 	"\x13SyncSettingsRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -730,10 +868,12 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\tforwarded\x18\x05 \x01(\bR\tforwarded\"f\n" +
 	"\x14SyncSettingsResponse\x124\n" +
 	"\bsettings\x18\x01 \x01(\v2\x18.rowel.v1.SharedSettingsR\bsettings\x12\x18\n" +
-	"\arestart\x18\x02 \x01(\bR\arestart2\xec\x01\n" +
+	"\arestart\x18\x02 \x01(\bR\arestart2\xfc\x02\n" +
 	"\x0fSettingsService\x12B\n" +
 	"\x03Get\x12\x1c.rowel.v1.GetSettingsRequest\x1a\x1d.rowel.v1.GetSettingsResponse\x12N\n" +
-	"\aPublish\x12 .rowel.v1.PublishSettingsRequest\x1a!.rowel.v1.PublishSettingsResponse\x12E\n" +
+	"\aPublish\x12 .rowel.v1.PublishSettingsRequest\x1a!.rowel.v1.PublishSettingsResponse\x12B\n" +
+	"\x03Try\x12\x1c.rowel.v1.TrySettingsRequest\x1a\x1d.rowel.v1.TrySettingsResponse\x12J\n" +
+	"\aTryHere\x12\x1c.rowel.v1.TrySettingsRequest\x1a!.rowel.v1.TrySettingsHereResponse\x12E\n" +
 	"\x04Sync\x12\x1d.rowel.v1.SyncSettingsRequest\x1a\x1e.rowel.v1.SyncSettingsResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
@@ -749,7 +889,7 @@ func file_core_wire_settings_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_settings_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+	file_core_wire_settings_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 	file_core_wire_settings_proto_goTypes  = []any{
 		(*SharedSettings)(nil),          // 0: rowel.v1.SharedSettings
 		(*PublishSettings)(nil),         // 1: rowel.v1.PublishSettings
@@ -759,31 +899,39 @@ var (
 		(*GetSettingsResponse)(nil),     // 5: rowel.v1.GetSettingsResponse
 		(*PublishSettingsRequest)(nil),  // 6: rowel.v1.PublishSettingsRequest
 		(*PublishSettingsResponse)(nil), // 7: rowel.v1.PublishSettingsResponse
-		(*SyncSettingsRequest)(nil),     // 8: rowel.v1.SyncSettingsRequest
-		(*SyncSettingsResponse)(nil),    // 9: rowel.v1.SyncSettingsResponse
-		nil,                             // 10: rowel.v1.SettingsReport.OwnEntry
-		(*timestamppb.Timestamp)(nil),   // 11: google.protobuf.Timestamp
+		(*TrySettingsRequest)(nil),      // 8: rowel.v1.TrySettingsRequest
+		(*TrySettingsResponse)(nil),     // 9: rowel.v1.TrySettingsResponse
+		(*TrySettingsHereResponse)(nil), // 10: rowel.v1.TrySettingsHereResponse
+		(*SyncSettingsRequest)(nil),     // 11: rowel.v1.SyncSettingsRequest
+		(*SyncSettingsResponse)(nil),    // 12: rowel.v1.SyncSettingsResponse
+		nil,                             // 13: rowel.v1.SettingsReport.OwnEntry
+		(*timestamppb.Timestamp)(nil),   // 14: google.protobuf.Timestamp
 	}
 )
 
 var file_core_wire_settings_proto_depIdxs = []int32{
-	11, // 0: rowel.v1.SharedSettings.at:type_name -> google.protobuf.Timestamp
-	10, // 1: rowel.v1.SettingsReport.own:type_name -> rowel.v1.SettingsReport.OwnEntry
+	14, // 0: rowel.v1.SharedSettings.at:type_name -> google.protobuf.Timestamp
+	13, // 1: rowel.v1.SettingsReport.own:type_name -> rowel.v1.SettingsReport.OwnEntry
 	0,  // 2: rowel.v1.GetSettingsResponse.settings:type_name -> rowel.v1.SharedSettings
 	3,  // 3: rowel.v1.GetSettingsResponse.findings:type_name -> rowel.v1.SettingsFinding
-	2,  // 4: rowel.v1.SyncSettingsRequest.report:type_name -> rowel.v1.SettingsReport
-	0,  // 5: rowel.v1.SyncSettingsResponse.settings:type_name -> rowel.v1.SharedSettings
-	4,  // 6: rowel.v1.SettingsService.Get:input_type -> rowel.v1.GetSettingsRequest
-	6,  // 7: rowel.v1.SettingsService.Publish:input_type -> rowel.v1.PublishSettingsRequest
-	8,  // 8: rowel.v1.SettingsService.Sync:input_type -> rowel.v1.SyncSettingsRequest
-	5,  // 9: rowel.v1.SettingsService.Get:output_type -> rowel.v1.GetSettingsResponse
-	7,  // 10: rowel.v1.SettingsService.Publish:output_type -> rowel.v1.PublishSettingsResponse
-	9,  // 11: rowel.v1.SettingsService.Sync:output_type -> rowel.v1.SyncSettingsResponse
-	9,  // [9:12] is the sub-list for method output_type
-	6,  // [6:9] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	3,  // 4: rowel.v1.TrySettingsResponse.findings:type_name -> rowel.v1.SettingsFinding
+	2,  // 5: rowel.v1.SyncSettingsRequest.report:type_name -> rowel.v1.SettingsReport
+	0,  // 6: rowel.v1.SyncSettingsResponse.settings:type_name -> rowel.v1.SharedSettings
+	4,  // 7: rowel.v1.SettingsService.Get:input_type -> rowel.v1.GetSettingsRequest
+	6,  // 8: rowel.v1.SettingsService.Publish:input_type -> rowel.v1.PublishSettingsRequest
+	8,  // 9: rowel.v1.SettingsService.Try:input_type -> rowel.v1.TrySettingsRequest
+	8,  // 10: rowel.v1.SettingsService.TryHere:input_type -> rowel.v1.TrySettingsRequest
+	11, // 11: rowel.v1.SettingsService.Sync:input_type -> rowel.v1.SyncSettingsRequest
+	5,  // 12: rowel.v1.SettingsService.Get:output_type -> rowel.v1.GetSettingsResponse
+	7,  // 13: rowel.v1.SettingsService.Publish:output_type -> rowel.v1.PublishSettingsResponse
+	9,  // 14: rowel.v1.SettingsService.Try:output_type -> rowel.v1.TrySettingsResponse
+	10, // 15: rowel.v1.SettingsService.TryHere:output_type -> rowel.v1.TrySettingsHereResponse
+	12, // 16: rowel.v1.SettingsService.Sync:output_type -> rowel.v1.SyncSettingsResponse
+	12, // [12:17] is the sub-list for method output_type
+	7,  // [7:12] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_settings_proto_init() }
@@ -797,7 +945,7 @@ func file_core_wire_settings_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_settings_proto_rawDesc), len(file_core_wire_settings_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

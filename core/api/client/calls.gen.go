@@ -226,6 +226,14 @@ func callSettingsPublish(ctx context.Context, c *Client, request *wire.PublishSe
 	return response, err
 }
 
+func callSettingsTry(ctx context.Context, c *Client, request *wire.TrySettingsRequest) (response *wire.TrySettingsResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.SettingsServiceTryProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.SettingsService().Try(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
 func callSettingsSync(ctx context.Context, c *Client, request *wire.SyncSettingsRequest) (response *wire.SyncSettingsResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.SettingsServiceSyncProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.SettingsService().Sync(ctx, connect.NewRequest(request)))

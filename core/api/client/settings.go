@@ -34,6 +34,12 @@ func (c *Client) publishSettings(ctx context.Context, q *wire.PublishSettingsReq
 	return ifUnimplemented(err, core.Refuse(core.Conflict, "feature_level_too_low", "sharing settings"))
 }
 
+// TrySettings returns the running daemons that lack a file which a text newly names. It requires what PublishSettings does.
+func (c *Client) TrySettings(ctx context.Context, text string) ([]*wire.SettingsFinding, error) {
+	response, err := callSettingsTry(ctx, c, &wire.TrySettingsRequest{Text: text})
+	return response.GetFindings(), err
+}
+
 // SyncSettings sends a daemon's report. An older cluster has nothing to answer.
 func (c *Client) SyncSettings(ctx context.Context, q *wire.SyncSettingsRequest) (*wire.SyncSettingsResponse, error) {
 	response, err := callSettingsSync(ctx, c, q)

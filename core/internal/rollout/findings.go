@@ -37,17 +37,39 @@ func (t *Table) Findings(settings core.SharedSettings, machines []Machine, membe
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	hosts := map[difference][]string{}
+	hosts := groups{}
 	for _, m := range machines {
 		for kind, detail := range t.differencesOf(m, settings.ID, members) {
-			d := difference{kind: kind, isController: m.IsController, detail: fmt.Sprintf("%.*s", maxDetail, detail)}
-			hosts[d] = append(hosts[d], m.Name)
+			hosts.add(m.Daemon, kind, detail)
 		}
 	}
+	return hosts.findings(settings.Version)
+}
+
+// Lacking groups the daemons by the files that they cannot use. It leaves out those that lack none.
+func Lacking(files map[Daemon]string) []*wire.SettingsFinding {
+	hosts := groups{}
+	for daemon, missing := range files {
+		if missing != "" {
+			hosts.add(daemon, core.SettingsMissing, missing)
+		}
+	}
+	return hosts.findings(0)
+}
+
+// groups has the names of the machines with each difference.
+type groups map[difference][]string
+
+func (g groups) add(daemon Daemon, kind, detail string) {
+	d := difference{kind: kind, isController: daemon.IsController, detail: fmt.Sprintf("%.*s", maxDetail, detail)}
+	g[d] = append(g[d], daemon.Name)
+}
+
+func (g groups) findings(version uint64) []*wire.SettingsFinding {
 	var findings []*wire.SettingsFinding
-	for d, names := range hosts {
+	for d, names := range g {
 		list := core.FoldHosts(slices.SortedFunc(slices.Values(names), core.CompareHosts))
-		findings = append(findings, &wire.SettingsFinding{Kind: d.kind, Hosts: list, Text: d.sentence(list, settings.Version)})
+		findings = append(findings, &wire.SettingsFinding{Kind: d.kind, Hosts: list, Text: d.sentence(list, version)})
 	}
 	slices.SortFunc(findings, func(a, b *wire.SettingsFinding) int {
 		return cmp.Or(strings.Compare(a.GetKind(), b.GetKind()), strings.Compare(a.GetText(), b.GetText()))

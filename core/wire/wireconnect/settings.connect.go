@@ -39,6 +39,10 @@ const (
 	SettingsServiceGetProcedure = "/rowel.v1.SettingsService/Get"
 	// SettingsServicePublishProcedure is the fully-qualified name of the SettingsService's Publish RPC.
 	SettingsServicePublishProcedure = "/rowel.v1.SettingsService/Publish"
+	// SettingsServiceTryProcedure is the fully-qualified name of the SettingsService's Try RPC.
+	SettingsServiceTryProcedure = "/rowel.v1.SettingsService/Try"
+	// SettingsServiceTryHereProcedure is the fully-qualified name of the SettingsService's TryHere RPC.
+	SettingsServiceTryHereProcedure = "/rowel.v1.SettingsService/TryHere"
 	// SettingsServiceSyncProcedure is the fully-qualified name of the SettingsService's Sync RPC.
 	SettingsServiceSyncProcedure = "/rowel.v1.SettingsService/Sync"
 )
@@ -49,6 +53,10 @@ type SettingsServiceClient interface {
 	Get(context.Context, *connect.Request[wire.GetSettingsRequest]) (*connect.Response[wire.GetSettingsResponse], error)
 	// Publish stores the next version.
 	Publish(context.Context, *connect.Request[wire.PublishSettingsRequest]) (*connect.Response[wire.PublishSettingsResponse], error)
+	// Try returns the running daemons that lack a file which a text newly names. It leaves out drained nodes.
+	Try(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsResponse], error)
+	// TryHere is Try for the controller that gets the call.
+	TryHere(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsHereResponse], error)
 	// Sync takes a daemon's report, and gives it the version that it has not seen. A registered node uses its stream instead.
 	Sync(context.Context, *connect.Request[wire.SyncSettingsRequest]) (*connect.Response[wire.SyncSettingsResponse], error)
 }
@@ -76,6 +84,18 @@ func NewSettingsServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 			connect.WithSchema(settingsServiceMethods.ByName("Publish")),
 			connect.WithClientOptions(opts...),
 		),
+		try: connect.NewClient[wire.TrySettingsRequest, wire.TrySettingsResponse](
+			httpClient,
+			baseURL+SettingsServiceTryProcedure,
+			connect.WithSchema(settingsServiceMethods.ByName("Try")),
+			connect.WithClientOptions(opts...),
+		),
+		tryHere: connect.NewClient[wire.TrySettingsRequest, wire.TrySettingsHereResponse](
+			httpClient,
+			baseURL+SettingsServiceTryHereProcedure,
+			connect.WithSchema(settingsServiceMethods.ByName("TryHere")),
+			connect.WithClientOptions(opts...),
+		),
 		sync: connect.NewClient[wire.SyncSettingsRequest, wire.SyncSettingsResponse](
 			httpClient,
 			baseURL+SettingsServiceSyncProcedure,
@@ -89,6 +109,8 @@ func NewSettingsServiceClient(httpClient connect.HTTPClient, baseURL string, opt
 type settingsServiceClient struct {
 	get     *connect.Client[wire.GetSettingsRequest, wire.GetSettingsResponse]
 	publish *connect.Client[wire.PublishSettingsRequest, wire.PublishSettingsResponse]
+	try     *connect.Client[wire.TrySettingsRequest, wire.TrySettingsResponse]
+	tryHere *connect.Client[wire.TrySettingsRequest, wire.TrySettingsHereResponse]
 	sync    *connect.Client[wire.SyncSettingsRequest, wire.SyncSettingsResponse]
 }
 
@@ -102,6 +124,16 @@ func (c *settingsServiceClient) Publish(ctx context.Context, req *connect.Reques
 	return c.publish.CallUnary(ctx, req)
 }
 
+// Try calls rowel.v1.SettingsService.Try.
+func (c *settingsServiceClient) Try(ctx context.Context, req *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsResponse], error) {
+	return c.try.CallUnary(ctx, req)
+}
+
+// TryHere calls rowel.v1.SettingsService.TryHere.
+func (c *settingsServiceClient) TryHere(ctx context.Context, req *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsHereResponse], error) {
+	return c.tryHere.CallUnary(ctx, req)
+}
+
 // Sync calls rowel.v1.SettingsService.Sync.
 func (c *settingsServiceClient) Sync(ctx context.Context, req *connect.Request[wire.SyncSettingsRequest]) (*connect.Response[wire.SyncSettingsResponse], error) {
 	return c.sync.CallUnary(ctx, req)
@@ -113,6 +145,10 @@ type SettingsServiceHandler interface {
 	Get(context.Context, *connect.Request[wire.GetSettingsRequest]) (*connect.Response[wire.GetSettingsResponse], error)
 	// Publish stores the next version.
 	Publish(context.Context, *connect.Request[wire.PublishSettingsRequest]) (*connect.Response[wire.PublishSettingsResponse], error)
+	// Try returns the running daemons that lack a file which a text newly names. It leaves out drained nodes.
+	Try(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsResponse], error)
+	// TryHere is Try for the controller that gets the call.
+	TryHere(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsHereResponse], error)
 	// Sync takes a daemon's report, and gives it the version that it has not seen. A registered node uses its stream instead.
 	Sync(context.Context, *connect.Request[wire.SyncSettingsRequest]) (*connect.Response[wire.SyncSettingsResponse], error)
 }
@@ -136,6 +172,18 @@ func NewSettingsServiceHandler(svc SettingsServiceHandler, opts ...connect.Handl
 		connect.WithSchema(settingsServiceMethods.ByName("Publish")),
 		connect.WithHandlerOptions(opts...),
 	)
+	settingsServiceTryHandler := connect.NewUnaryHandler(
+		SettingsServiceTryProcedure,
+		svc.Try,
+		connect.WithSchema(settingsServiceMethods.ByName("Try")),
+		connect.WithHandlerOptions(opts...),
+	)
+	settingsServiceTryHereHandler := connect.NewUnaryHandler(
+		SettingsServiceTryHereProcedure,
+		svc.TryHere,
+		connect.WithSchema(settingsServiceMethods.ByName("TryHere")),
+		connect.WithHandlerOptions(opts...),
+	)
 	settingsServiceSyncHandler := connect.NewUnaryHandler(
 		SettingsServiceSyncProcedure,
 		svc.Sync,
@@ -148,6 +196,10 @@ func NewSettingsServiceHandler(svc SettingsServiceHandler, opts ...connect.Handl
 			settingsServiceGetHandler.ServeHTTP(w, r)
 		case SettingsServicePublishProcedure:
 			settingsServicePublishHandler.ServeHTTP(w, r)
+		case SettingsServiceTryProcedure:
+			settingsServiceTryHandler.ServeHTTP(w, r)
+		case SettingsServiceTryHereProcedure:
+			settingsServiceTryHereHandler.ServeHTTP(w, r)
 		case SettingsServiceSyncProcedure:
 			settingsServiceSyncHandler.ServeHTTP(w, r)
 		default:
@@ -165,6 +217,14 @@ func (UnimplementedSettingsServiceHandler) Get(context.Context, *connect.Request
 
 func (UnimplementedSettingsServiceHandler) Publish(context.Context, *connect.Request[wire.PublishSettingsRequest]) (*connect.Response[wire.PublishSettingsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SettingsService.Publish is not implemented"))
+}
+
+func (UnimplementedSettingsServiceHandler) Try(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SettingsService.Try is not implemented"))
+}
+
+func (UnimplementedSettingsServiceHandler) TryHere(context.Context, *connect.Request[wire.TrySettingsRequest]) (*connect.Response[wire.TrySettingsHereResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.SettingsService.TryHere is not implemented"))
 }
 
 func (UnimplementedSettingsServiceHandler) Sync(context.Context, *connect.Request[wire.SyncSettingsRequest]) (*connect.Response[wire.SyncSettingsResponse], error) {

@@ -134,6 +134,7 @@ func runReplica(
 			return err
 		}
 		replica.Settled = follower.Settled()
+		replica.LacksFiles = follower.Lacks
 		follower.Started()
 	}
 	return startError(settings.serve(ctx, sync, sharedconf.ControllerInterval, replica.Run)) // plugins.policy is compiled after the start

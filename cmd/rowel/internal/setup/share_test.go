@@ -300,7 +300,7 @@ func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T
 	if r := reconfigure(down); r.code != 0 || first.ok("sinfo", "-h", "-o", "%t") != "idle\n" {
 		t.Errorf("an unchanged line has drained n1 again: %v", r)
 	}
-	for _, line := range []string{"MailProg=/no/mail", "PrologSlurmctld=/no/prolog", "JobCompType=jobcomp/script JobCompLoc=/no/script"} {
+	for _, line := range []string{"MailProg=/no/mail", "Epilog=/no/epilog", "PrologSlurmctld=/no/prolog", "JobCompType=jobcomp/script JobCompLoc=/no/script"} {
 		if r := reconfigure(line + "\nPartitionName=new"); r.code == 0 || first.ok("sinfo", "-h", "-o", "%R") != "main\n" {
 			t.Errorf("%s was applied: %v", line, r)
 		}
@@ -310,6 +310,10 @@ func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T
 	s.awaitDifferences()
 	if r := reconfigure(hook); r.code != 0 || s.lastHook() != "controller" {
 		t.Errorf("the controller's prolog has not run: %v", r)
+	}
+	first.ok("node", "drain", "--reason=repair", "n1")
+	if r := reconfigure("Epilog=/no/epilog"); r.code != 0 {
+		t.Errorf("a drained node has prevented the change: %v", r)
 	}
 }
 

@@ -78,17 +78,23 @@ func failsJobs(c *config.Config, daemon config.Daemon) bool {
 	})
 }
 
-// NewlyMissing describes the files that only the second of two valid documents names, and that this controller cannot use.
-func NewlyMissing(present, next string) []string {
-	missingIn := func(document string) []string {
-		shared, err := config.ParseShared(SourceName, []byte(document))
-		if err != nil {
-			return nil
-		}
-		return missingFiles(shared.For(config.ControllerDaemon, ""), config.ControllerDaemon)
+// Lacks describes the files that the daemon cannot use, and that a text names but the running version does not. A text
+// that is invalid here, or a file system that hangs, gives none: the report has these once the version is published.
+func (f *Follower) Lacks(text string) string {
+	next, err := (&Version{Text: text}).apply(f.local, f.daemon)
+	if err != nil {
+		return ""
 	}
-	known := missingIn(present)
-	return slices.DeleteFunc(missingIn(next), func(file string) bool { return slices.Contains(known, file) })
+	found := make(chan []string, 1)
+	err = abandonIfHung(&f.triesFile, func() error {
+		known := missingFiles(f.Config, f.daemon)
+		found <- slices.DeleteFunc(missingFiles(next, f.daemon), func(file string) bool { return slices.Contains(known, file) })
+		return nil
+	})
+	if err != nil {
+		return ""
+	}
+	return strings.Join(<-found, ", ")
 }
 
 // missingFiles describes the unusable files of the keys that a daemon takes from the shared settings.

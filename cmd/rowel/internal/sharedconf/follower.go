@@ -41,9 +41,10 @@ type Follower struct {
 	missing  []string // see missingFiles
 	resized  bool     // this start is the first with other hardware keys
 
-	running  atomic.Pointer[Version]
-	report   atomic.Pointer[wire.SettingsReport]
-	usesFile atomic.Bool // a call of withFiles has not returned
+	running   atomic.Pointer[Version]
+	report    atomic.Pointer[wire.SettingsReport]
+	usesFile  atomic.Bool // a call of withFiles has not returned
+	triesFile atomic.Bool // likewise, of Lacks
 
 	offers           chan *wire.SharedSettings
 	started, settled chan struct{}
@@ -213,15 +214,17 @@ func (f *Follower) save(next Stored) error {
 
 var errFilesHang = errors.New("a file system does not answer")
 
-// withFiles abandons a call that hangs. There is at most one such call.
-func (f *Follower) withFiles(call func() error) error {
-	if !f.usesFile.CompareAndSwap(false, true) {
+func (f *Follower) withFiles(call func() error) error { return abandonIfHung(&f.usesFile, call) }
+
+// abandonIfHung gives up a call that hangs. There is at most one such call for each flag.
+func abandonIfHung(isBusy *atomic.Bool, call func() error) error {
+	if !isBusy.CompareAndSwap(false, true) {
 		return errFilesHang
 	}
 	done := make(chan error, 1)
 	go func() {
 		err := call()
-		f.usesFile.Store(false)
+		isBusy.Store(false)
 		done <- err
 	}()
 	select {

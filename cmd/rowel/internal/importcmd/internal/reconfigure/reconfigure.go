@@ -204,7 +204,11 @@ func (s *Source) replace(ctx context.Context, run *move.Run, p *pass) (err error
 			if err := p.read(ours); err != nil {
 				return nil, err
 			}
-			return p.plan(ours, installed)
+			next, err := p.plan(ours, installed)
+			if err != nil {
+				return nil, err
+			}
+			return next, p.shared.try(ctx, run.Rowel)
 		})
 		if err == nil || !p.retire(core.MessageOf(err)) {
 			return err

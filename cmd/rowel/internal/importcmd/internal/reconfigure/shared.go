@@ -14,6 +14,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+// maxLacking bounds the groups of machines in one error.
+const maxLacking = 5
+
 // sharing is what a reconfiguration does to the shared settings.
 type sharing struct {
 	present  core.SharedSettings
@@ -55,11 +58,24 @@ func (s *sharing) plan(result *slurmimport.Result) error {
 	if len(s.next) > core.MaxSharedSettingsBytes {
 		return core.Refuse(core.Invalid, "settings_too_large", len(s.next), core.MaxSharedSettingsBytes)
 	}
-	if missing := sharedconf.NewlyMissing(s.present.Text, s.next); len(missing) > 0 { // the controllers would refuse the version
-		return core.Errorf(core.Invalid, "this controller cannot use %s: install it on all controllers, and repeat", strings.Join(missing, ", "))
-	}
 	s.shadowed = imported.Shadowed(present)
 	return nil
+}
+
+// try refuses a next text that a running daemon would refuse, so that the specification does not change alone.
+func (s *sharing) try(ctx context.Context, cluster *client.Client) error {
+	if !s.isUsed() || s.next == s.present.Text {
+		return nil
+	}
+	findings, err := cluster.TrySettings(ctx, s.next)
+	if err != nil || len(findings) == 0 {
+		return err
+	}
+	var lacking []string
+	for _, finding := range findings[:min(len(findings), maxLacking)] {
+		lacking = append(lacking, finding.GetText())
+	}
+	return core.Errorf(core.Invalid, "%s: install the files, or drain a node that cannot have them, and repeat", strings.Join(lacking, "; "))
 }
 
 // publish stores the next text if it is new, and returns notes. The controllers restart only seconds later.
