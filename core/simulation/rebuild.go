@@ -46,6 +46,7 @@ type life struct {
 // Rebuild returns the workload that the history has recorded. spec says how jobs are billed, for the earlier usage; nil:
 // there is none. It sorts the records, and the workload takes over Gaps.
 func (h *History) Rebuild(spec *core.ClusterSpec) *Workload {
+	h.deriveStarts()
 	slices.SortStableFunc(h.Records, func(a, b *Record) int {
 		return cmp.Or(a.Submit.Compare(b.Submit), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Index, b.Index), compareStarts(a, b))
 	})
@@ -61,6 +62,19 @@ func (h *History) Rebuild(spec *core.ClusterSpec) *Workload {
 		h.addEarlierUsage(b.w, spec)
 	}
 	return b.w
+}
+
+// deriveStarts completes the records of an export that has End and Elapsed, but no Start.
+func (h *History) deriveStarts() {
+	for _, r := range h.Records {
+		if !r.Ran || !r.Started.IsZero() || r.Ended.IsZero() {
+			continue
+		}
+		r.Started = r.Ended.Add(-r.Elapsed)
+		if r.Started.Before(r.Submit) {
+			r.Started = r.Submit
+		}
+	}
 }
 
 // dateEarlierRecords lets the jobs from before the start whose records have no times run from their submission. Otherwise

@@ -152,7 +152,7 @@ func (s *simulation) advance(ctx context.Context, to time.Duration) error {
 	s.now = s.epoch.Add(to)
 	s.timers.advance(to)
 	if s.change != nil && to >= s.opens {
-		if err := s.applyChange(); err != nil {
+		if err := s.applyChange(ctx); err != nil {
 			return err
 		}
 	}
@@ -203,6 +203,10 @@ func (s *simulation) schedule(ctx context.Context) error {
 // Propose implements scheduler.Proposer.
 func (s *simulation) Propose(_ context.Context, command core.Command) (core.Result, error) {
 	plan, planned := command.(core.ApplyPlan)
+	if planned && s.change != nil && s.change.isPlacing {
+		plan.Plan = s.onlyEarlierStarts(plan.Plan)
+		command = plan
+	}
 	if plan.Plan.Waits = nil; planned && plan.Plan.Empty() {
 		return core.Planned{}, nil
 	}

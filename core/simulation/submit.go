@@ -227,6 +227,9 @@ func (s *simulation) startAsRecorded(a *arrival, element int) error {
 		return nil
 	}
 	s.account.notes.Add("they ran at the start, but their nodes are unknown or taken, so the policy places them first", 1)
+	if s.change != nil {
+		s.change.misplaced = true
+	}
 	first := core.JobChanges{Priority: new(uint32(cluster.TopPriority))}
 	_, err = s.apply(core.UpdateJobs{JobSelection: a.refOf(&a.request.Runs[element]), Changes: first, By: "simulation"})
 	return err

@@ -1,6 +1,8 @@
 package simulation
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -15,6 +17,9 @@ import (
 type awaitedChange struct {
 	spec  core.ClusterSpec
 	twins twins
+
+	misplaced bool // a job ran at the start, and could not be given its recorded nodes
+	isPlacing bool // the scheduler runs for such jobs alone
 }
 
 // beginWarmUp puts the specification for the earlier jobs into effect, if there are any. That is the baseline's, unless the
@@ -85,9 +90,25 @@ func (s *simulation) strandsEarlierJobs(baseline *cluster.Rules) bool {
 	return false
 }
 
-// applyChange ends the warm-up.
-func (s *simulation) applyChange() error {
+// onlyEarlierStarts reduces a plan to the starts of the jobs that ran at the start.
+func (s *simulation) onlyEarlierStarts(plan core.Plan) core.Plan {
+	starts := slices.DeleteFunc(slices.Clone(plan.Starts), func(start core.Start) bool {
+		record := s.store.View().Job(start.Job)
+		of := s.arrivalOf(cmp.Or(record.HetLeader(), record.ArrayID, record.ID))
+		return of == nil || !slices.ContainsFunc(of.request.Runs, func(run Execution) bool { return s.ranAtStart(&run) })
+	})
+	return core.Plan{Policy: plan.Policy, Cycle: plan.Cycle, Starts: starts}
+}
+
+// applyChange ends the warm-up. The jobs that ran then and have no nodes yet get them first, so that no change judges them.
+func (s *simulation) applyChange(ctx context.Context) error {
 	change := s.change
+	if change.misplaced {
+		change.isPlacing = true
+		if _, err := s.sched.Cycle(ctx); err != nil {
+			return err
+		}
+	}
 	s.change = nil
 	s.useTwins(change.twins)
 	clear(s.defaults)

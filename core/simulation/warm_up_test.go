@@ -29,6 +29,22 @@ func TestChangeLeavesTheJobsOfTheStartRunning(t *testing.T) {
 	}
 }
 
+func TestChangeLeavesAJobOfTheStartRunningWhoseNodesAreUnknown(t *testing.T) {
+	running := testJob{cpus: 8, submit: -2 * hour, started: -hour, run: 10 * hour, limit: day, background: true}
+	queued := testJob{cpus: 8, submit: -hour, run: hour, limit: hour}
+	w := exempted(t, workloadOf(running, queued, testJob{limit: hour}), siteOf(t, mainPartition("")))
+	got := replay(t, w, siteOf(t, mainPartition(`max_time = "4h"`)))
+	expect(t, "its fate", got.Outcomes[0].Fate, FateFinished)
+	expect(t, "the wait behind it", got.Waits[1], 10*hour)
+}
+
+func TestStartFollowsFromTheEndAndTheRunTime(t *testing.T) {
+	h := historyOf(Record{ID: 1, Ran: true, State: core.JobCompleted, Elapsed: hour, Ended: onDay(1)})
+	for _, run := range h.Rebuild(nil).Jobs() {
+		expect(t, "the start", run.Started, onDay(1).Add(-hour))
+	}
+}
+
 func TestChangeThatRemovesThePartitionOfARunningJobRefusesIt(t *testing.T) {
 	old := testJob{partition: "old", submit: -2 * hour, started: -hour, nodes: "n2", run: day}
 	w := exempted(t, workloadOf(old, testJob{}), siteOf(t, mainPartition("")+block(`partition "old"`)))

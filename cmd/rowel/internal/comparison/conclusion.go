@@ -64,10 +64,16 @@ func (f *Fidelity) sentence() string {
 	return text
 }
 
-// Missing returns the most jobs that a run of the baseline has not started.
+func (f Fates) unstarted() int { return f.Refused + f.Cancelled + f.Waiting }
+
+// Missing returns the most jobs that ran in the record, and that a run of the baseline has not started.
 func (r *Report) Missing() (jobs int) {
-	for _, run := range r.All.Simulated.Runs {
-		jobs = max(jobs, run.Refused+run.Cancelled+run.Waiting)
+	for i, run := range r.All.Simulated.Runs {
+		missing := run.unstarted()
+		if i < len(r.neverRan) {
+			missing -= r.neverRan[i].unstarted()
+		}
+		jobs = max(jobs, missing)
 	}
 	return jobs
 }
@@ -124,6 +130,13 @@ func (r *Report) findings(withSummary bool) (sentences []string) {
 	if r.Changed != "" && !r.Optional {
 		sentences = append(sentences, r.Verdict())
 	}
+	if r.Unfinished > 0 && !r.Optional {
+		sentences = append(sentences, fmt.Sprintf("That includes %s which had not ended in the record, with estimated run times.",
+			counted(r.Unfinished, "job")))
+	}
+	if r.Withdrawn != nil && !r.Optional {
+		sentences = append(sentences, r.Withdrawn.sentence())
+	}
 	if withSummary {
 		sentences = append(sentences, r.SettingsSentence(), r.AcceptanceSentence())
 	}
@@ -138,6 +151,31 @@ func (r *Report) findings(withSummary bool) (sentences []string) {
 			counted(exempt, "job")))
 	}
 	return sentences
+}
+
+func (w *Withdrawn) sentence() string {
+	var effects []string
+	if w.Started > 0 {
+		effects = append(effects, "starts "+counted(w.Started, "job"))
+	}
+	if w.Refused > 0 {
+		effects = append(effects, "refuses "+counted(w.Refused, "job"))
+	}
+	of := ""
+	if accounts := slices.DeleteFunc(slices.Clone(w.Accounts), func(name string) bool { return name == "" }); len(accounts) > 0 {
+		of = " (" + listed(accounts) + ")"
+	}
+	return fmt.Sprintf("The change also %s that users had cancelled in the queue%s. The figures leave out that gain or loss.",
+		enumerate(effects), of)
+}
+
+// listed names the first of some groups.
+func listed(names []string) string {
+	text := strings.Join(names[:min(len(names), namedGroups)], ", ")
+	if len(names) > namedGroups {
+		text += " and others"
+	}
+	return text
 }
 
 // ExemptJobs returns the total of Exempt.
@@ -221,11 +259,7 @@ func (r *Report) winnersAndLosers() string {
 		if len(names) == 0 {
 			continue
 		}
-		listed := strings.Join(names[:min(len(names), namedGroups)], ", ")
-		if len(names) > namedGroups {
-			listed += " and others"
-		}
-		parts = append(parts, fmt.Sprintf("%s %s (%s)", kind.words, counted(len(names), noun), listed))
+		parts = append(parts, fmt.Sprintf("%s %s (%s)", kind.words, counted(len(names), noun), listed(names)))
 	}
 	return "It " + cmp.Or(enumerate(parts), "changes nothing for any "+noun+" beyond chance") + "."
 }

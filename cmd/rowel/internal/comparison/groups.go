@@ -10,7 +10,7 @@ import (
 // Group is what some jobs get.
 type Group struct {
 	Name     string  `json:"name"`          // such as an account's; empty: the jobs have none
-	Jobs     int     `json:"jobs"`          // that ran to their end in the record
+	Jobs     int     `json:"jobs"`          // that ran to their end in the record, and others whose work differs between the sides
 	CPUHours float64 `json:"cpu_hours"`     // of those
 	Compared int     `json:"compared_jobs"` // those that start in every run of both sides
 

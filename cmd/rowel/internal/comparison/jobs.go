@@ -47,23 +47,73 @@ func (in *Input) jobs() iter.Seq[job] {
 	}
 }
 
-// harmedEarlierJobs returns the jobs that ran at the start, and lose work in some run of a comparison. That loss counts,
-// although their waits do not.
-func (in *Input) harmedEarlierJobs() (harmed []job) {
+// estimatedJobs yields those whose waits do not count: they ran at the start, or had not run to their end in the record.
+func (in *Input) estimatedJobs() iter.Seq[job] {
+	return func(yield func(job) bool) {
+		number := -1
+		for request, run := range in.Workload.Jobs() {
+			if number++; run.Background && !yield(job{request: request, run: run, number: number}) {
+				return
+			}
+		}
+	}
+}
+
+// affectedJobs returns the estimated jobs that gain or lose work in some run of a comparison. That work counts, although
+// their waits do not. It leaves out those that their users cancelled while pending, which no side can finish.
+func (in *Input) affectedJobs() (affected []job) {
 	if in.Changed == nil {
 		return nil
 	}
-	number, runs := -1, slices.Concat(in.Simulated.Runs, in.Changed.Runs)
-	for request, run := range in.Workload.Jobs() {
-		number++
-		j := job{request: request, run: run, number: number}
-		ranAtStart := !run.Started.IsZero() && run.Started.Before(in.Workload.Start)
-		loses := func(in *simulation.Replayed) bool { return !finishes(in, j) || lostCPUHours(in, j) > 0 }
-		if run.Background && ranAtStart && slices.ContainsFunc(runs, loses) {
-			harmed = append(harmed, j)
+	runs := slices.Concat(in.Simulated.Runs, in.Changed.Runs)
+	for j := range in.estimatedJobs() {
+		differs := func(run *simulation.Replayed) bool {
+			return run.Outcomes[j.number].Fate != runs[0].Outcomes[j.number].Fate || lostCPUHours(run, j) > 0
+		}
+		loses := func(run *simulation.Replayed) bool { return !finishes(run, j) }
+		if j.run.Cancel.IsZero() && (slices.ContainsFunc(runs, differs) || (in.ranAtStart(j) && slices.ContainsFunc(runs, loses))) {
+			affected = append(affected, j)
 		}
 	}
-	return harmed
+	return affected
+}
+
+func (in *Input) ranAtStart(j job) bool {
+	return !j.run.Started.IsZero() && j.run.Started.Before(in.Workload.Start)
+}
+
+// Withdrawn counts the jobs that their users cancelled while pending, and that the change treats otherwise in every run.
+type Withdrawn struct {
+	Started  int      `json:"started"`  // only under the change, until their cancellation
+	Refused  int      `json:"refused"`  // only under the change
+	Accounts []string `json:"accounts"` // of both
+}
+
+// withdrawnJobs returns nil if there are none.
+func (in *Input) withdrawnJobs() *Withdrawn {
+	var w Withdrawn
+	has := func(fates ...simulation.Fate) func(*simulation.Replayed, job) bool {
+		return func(run *simulation.Replayed, j job) bool { return slices.Contains(fates, run.Outcomes[j.number].Fate) }
+	}
+	ran, unstarted := has(simulation.FateKilled, simulation.FateFinished), has(simulation.FateCancelled, simulation.FateRefused)
+	accepted, refused := has(simulation.FateKilled, simulation.FateFinished, simulation.FateCancelled), has(simulation.FateRefused)
+	var cancelled []job
+	for j := range in.estimatedJobs() {
+		if !j.run.Cancel.IsZero() && in.Changed != nil {
+			cancelled = append(cancelled, j)
+		}
+	}
+	started := always(ran, always(unstarted, cancelled, &in.Simulated), in.Changed)
+	turnedAway := always(refused, always(accepted, cancelled, &in.Simulated), in.Changed)
+	for _, j := range slices.Concat(started, turnedAway) {
+		w.Accounts = append(w.Accounts, j.request.Parts[0].Spec.Account)
+	}
+	if len(w.Accounts) == 0 {
+		return nil
+	}
+	slices.Sort(w.Accounts)
+	w.Started, w.Refused, w.Accounts = len(started), len(turnedAway), slices.Compact(w.Accounts)
+	return &w
 }
 
 func (j job) recordedWait() (wait time.Duration, known bool) {

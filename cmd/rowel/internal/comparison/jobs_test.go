@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core/simulation"
@@ -85,6 +86,27 @@ func TestShorterWaitIsAGainUnlessTheJobEndsWorse(t *testing.T) {
 		r := compare(weekly("ann"), c.before, c.after)
 		expect(t, name+": gains and losses", []int{len(r.Gains), len(r.Losses)}, []int{c.gains, c.losses})
 	}
+}
+
+func TestWorkOfAJobThatHadNotEndedCountsIfTheSidesDiffer(t *testing.T) {
+	w := weekly("ann bob")
+	w.Requests[0].Runs[0].Started, w.Requests[0].Runs[0].Background = time.Time{}, true
+	expect(t, "the jobs without a difference", compare(w, "9 5", "7 3").All.Jobs, 1)
+
+	r := compare(w, "w 3, w 3, w 3", "1 5, 1 5, 1 5")
+	expect(t, "the users", []string{r.Users[0].Name, r.Users[0].Outcome, r.Users[1].Outcome}, []string{"ann", "gains", "loses"})
+	expect(t, "the unfinished and the missing jobs", []int{r.Unfinished, r.Missing()}, []int{1, 0})
+	expect(t, "the outcome of a refusal", compare(w, "1 3, 1 3", "r 3, r 3").Users[0].Outcome, "loses")
+}
+
+func TestJobThatItsUserHadCancelledIsNamedApart(t *testing.T) {
+	w := weekly("ann bob")
+	run := &w.Requests[0].Runs[0]
+	run.Started, run.Background, run.Cancel = time.Time{}, true, monday.Add(hour)
+	r := compare(w, "c 3, c 3", "1k 5, 1k 5")
+	expect(t, "the jobs", []int{r.All.Jobs, r.Withdrawn.Started, r.Withdrawn.Refused}, []int{1, 1, 0})
+	expect(t, "the refused ones", compare(w, "c 3, c 3", "r 3, r 3").Withdrawn.Refused, 1)
+	expect(t, "a difference by chance", compare(w, "c 3, 1k 3", "1k 3, 1k 3").Withdrawn, nil)
 }
 
 func TestLossOfAJobThatRanAtTheStartCountsButNotItsWait(t *testing.T) {

@@ -83,7 +83,12 @@ type Report struct {
 	RuleErrors        int `json:"rule_errors"`         // jobs for which a scheduling rule has failed in the baseline's first run
 	ChangedRuleErrors int `json:"changed_rule_errors"` // likewise under the change
 
-	UnknownDefaults    int `json:"unknown_defaults"`     // jobs that may have relied on a default which the change replaces
+	UnknownDefaults int        `json:"unknown_defaults"`          // jobs that may have relied on a default which the change replaces
+	Unfinished      int        `json:"unfinished_jobs,omitempty"` // that were pending or running at the end of the record, and count because the sides differ for them
+	Withdrawn       *Withdrawn `json:"withdrawn_jobs,omitempty"`  // absent if there are none
+
+	neverRan []Fates // of those of Unfinished that were pending, in each run of the baseline
+
 	SharingJobs        int `json:"sharing_jobs"`         // jobs that may share their CPUs in the baseline's first run
 	ChangedSharingJobs int `json:"changed_sharing_jobs"` // likewise under the change
 	MovedTimeouts      int `json:"moved_timeouts"`       // jobs that timed out in the record, and get another time limit from the change
@@ -144,7 +149,15 @@ func New(in *Input) *Report {
 		r.GuessedRanks = guessed
 	}
 	r.RuleErrors, r.SharingJobs = in.Simulated.Runs[0].RuleErrors, in.Simulated.Runs[0].SharingJobs
-	r.addGroups(in, slices.Concat(in.harmedEarlierJobs(), jobs))
+	affected := in.affectedJobs()
+	r.addGroups(in, slices.Concat(affected, jobs))
+	r.Withdrawn = in.withdrawnJobs()
+	unfinished := slices.DeleteFunc(affected, in.ranAtStart)
+	r.Unfinished = len(unfinished)
+	neverRan := slices.DeleteFunc(unfinished, func(j job) bool { return !j.run.Started.IsZero() })
+	for _, run := range in.Simulated.Runs {
+		r.neverRan = append(r.neverRan, fatesOf(run, neverRan))
+	}
 	r.Fidelity = fidelityOf(in, jobs)
 	if in.Paced != nil {
 		selected := in.selectFrom(jobs, &in.Simulated, in.Paced)
