@@ -16,7 +16,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	forget := &purger{
 		retention: c.config.Jobs.Retention,
 		view:      c.store.View,
-		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex()) },
+		history:   func() uint64 { return min(c.history.Index(), c.store.View().ConsumedIndex(), c.mail.KeepFrom()) },
 		paused:    c.api.Restoring,
 		proposer:  c.proposer(),
 		clock:     c.clocks.strict.Now,

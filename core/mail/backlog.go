@@ -92,6 +92,13 @@ func (b *backlog) forgetSent(now time.Time) {
 	}
 }
 
+// hasFresh reports whether mail may be unsent that a new leader would still send.
+func (b *backlog) hasFresh(now time.Time) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.batches) > 0 && now.Sub(b.batches[0].found) <= staleAfter
+}
+
 // setLeading begins or ends a term as the leader.
 func (b *backlog) setLeading(isLeading bool) {
 	b.mu.Lock()

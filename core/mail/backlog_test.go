@@ -2,6 +2,7 @@ package mail
 
 import (
 	"context"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -106,6 +107,21 @@ func TestProgressStopsAtAnUnsentLetter(t *testing.T) {
 	b.sent(taken[1])
 	if index := b.dropFinished().Index; index != 3 || len(b.take()) > 0 {
 		t.Errorf("in the end it is %d", index)
+	}
+}
+
+func TestJobsStayInTheStateWhileTheirMailIsUnsent(t *testing.T) {
+	c := newCluster(t)
+	o := New(Config{Program: "/bin/true"}, c.View, hclog.NewNullLogger())
+	for age, want := range map[time.Duration]uint64{time.Minute: c.View().MailProgress().Index, 2 * staleAfter: math.MaxUint64} {
+		o.backlog.batches = []*batch{{index: 9, found: time.Now().Add(-age)}}
+		if got := o.KeepFrom(); got != want {
+			t.Errorf("with mail that is %v old, jobs stay from index %d", age, got)
+		}
+	}
+	o.backlog.batches = nil
+	if got := o.KeepFrom(); got != math.MaxUint64 {
+		t.Errorf("without mail, jobs stay from index %d", got)
 	}
 }
 

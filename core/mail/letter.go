@@ -19,7 +19,6 @@ type letter struct {
 	job         *core.Job
 	final       bool // it tells of the end of the job
 
-	batch  *batch    // nil: it is of none
 	failed *core.Job // the attempt whose diagnosis precedes the body; nil: none
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os/exec"
 	"sync"
 	"sync/atomic"
@@ -23,8 +24,8 @@ import (
 
 const (
 	lookEvery  = time.Second
-	carriers   = 4   // programs at a time
-	mostQueued = 500 // letters that wait for one
+	carriers   = 4       // programs at a time
+	mostQueued = 100_000 // pieces of news that wait for one
 
 	recordTimeout = 5 * time.Second
 )
@@ -92,7 +93,7 @@ func (o *Office) Run(ctx context.Context) error {
 	o.backlog.collect(o.view, time.Now()) // still as a follower, which drops what the last leader has sent
 	o.backlog.setLeading(true)
 	defer o.backlog.setLeading(false)
-	letters := make(chan letter, mostQueued)
+	letters := make(chan *queued, mostQueued)
 	var group sync.WaitGroup
 	for range carriers {
 		group.Go(func() { o.carry(ctx, letters) })
@@ -103,9 +104,28 @@ func (o *Office) Run(ctx context.Context) error {
 	return nil
 }
 
-// follow queues a letter for each piece of news until ctx is done.
-func (o *Office) follow(ctx context.Context, letters chan<- letter) {
+// queued is news whose letter is written when its turn has come.
+type queued struct {
+	news
+	batch *batch // may be nil
+	found time.Time
+}
+
+// KeepFrom returns the log index after which finished jobs and attempts must stay in the state, because their mail is unsent.
+// A controller that restarts finds that mail there.
+func (o *Office) KeepFrom() uint64 {
+	if !o.backlog.hasFresh(time.Now()) || !o.view().Has(feature.MailProgress) {
+		return math.MaxUint64
+	}
+	return o.view().MailProgress().Index
+}
+
+// follow queues each piece of news until ctx is done.
+func (o *Office) follow(ctx context.Context, letters chan<- *queued) {
 	last, unrecorded := time.Now(), core.RecordMail{}
+	if view := o.view(); view.MailProgress().Index == 0 && !o.backlog.hasFresh(last) { // else a restart would lose the first mail
+		unrecorded = core.RecordMail{Index: view.Index(), Until: view.Time()}
+	}
 	for retry.Tick(ctx, o.every) {
 		watchdog.Busy(ctx)
 		now, dropped := time.Now(), 0
@@ -127,20 +147,13 @@ func (o *Office) follow(ctx context.Context, letters chan<- letter) {
 	}
 }
 
-// queue writes the letters of a batch, which may be nil, and returns how many have found no room.
-func (o *Office) queue(letters chan<- letter, all []news, of *batch, now time.Time) (dropped int) {
+// queue passes on the news of a batch, which may be nil, and returns how many pieces have found no room.
+func (o *Office) queue(letters chan<- *queued, all []news, of *batch, now time.Time) (dropped int) {
 	for _, n := range all {
-		l, err := write(n, o.config.Cluster, o.view().SlurmSettings(), now)
-		l.batch = of
-		switch {
-		case err != nil:
-			o.log.Debug("mail has no recipient", "job", n.job.DisplayID(), "error", err)
-		case chans.Offer(letters, l):
-			continue
-		default:
+		if !chans.Offer(letters, &queued{news: n, batch: of, found: now}) {
 			dropped++
+			o.backlog.sent(of)
 		}
-		o.backlog.sent(of)
 	}
 	return dropped
 }
@@ -154,16 +167,22 @@ func (o *Office) record(ctx context.Context, progress core.RecordMail) error {
 	return o.Record(ctx, progress)
 }
 
-func (o *Office) carry(ctx context.Context, letters <-chan letter) {
-	for l := range chans.Values(ctx, letters) {
-		err := o.sendWhenPossible(ctx, l)
+func (o *Office) carry(ctx context.Context, letters <-chan *queued) {
+	for next := range chans.Values(ctx, letters) {
+		l, err := write(next.news, o.config.Cluster, o.view().SlurmSettings(), next.found)
+		if err != nil {
+			o.log.Debug("mail has no recipient", "job", next.job.DisplayID(), "error", err)
+			o.backlog.sent(next.batch)
+			continue
+		}
+		err = o.sendWhenPossible(ctx, l)
 		if err != nil && ctx.Err() != nil {
 			return // the next leader sends it
 		}
 		if err != nil {
 			o.log.Warn("mail not sent", "program", o.config.Program, "error", err)
 		}
-		o.backlog.sent(l.batch)
+		o.backlog.sent(next.batch)
 	}
 }
 
