@@ -55,6 +55,11 @@ type AutomationEvent struct {
 	Faults *NodeFaults // of EventChecked
 }
 
+// AwaitsAnswer reports whether something waits until the event's automation has seen it.
+func (e *AutomationEvent) AwaitsAnswer() bool {
+	return e.Kind == EventEnding || e.Kind == EventChecked || e.Kind == EventTaskFailed
+}
+
 // The kinds of AutomationEvent. Package sdk/abi repeats and describes those that plugins see.
 const (
 	EventSubmitted = "submitted"
@@ -77,6 +82,7 @@ const (
 
 	EventUsageReset = "usage_reset"
 	EventChecked    = "checked"
+	EventTaskFailed = "task_failed"
 )
 
 // EventBatch holds consecutive events of one log entry.

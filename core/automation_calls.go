@@ -10,7 +10,7 @@ const (
 	RebootCommand = "reboot"
 	MailCommand   = "~mail"   // mails Stdin to the owner of Job
 	SignalCommand = "~signal" // sends Signal to Attempt of Job; Stdin is the scope
-	EndCommand    = "~end"    // waits for Wait; until then the end of Job is held open
+	EndCommand    = "~end"    // waits for Wait; until then the end of Job is held open, or its failed task awaits an answer
 	CheckCommand  = "~check"  // runs the health checks of Nodes, for at most Wait. Feature level 8
 )
 

@@ -18,6 +18,21 @@ type Routine struct {
 
 	Partitions string `json:"partitions,omitempty"` // only nodes of these comma-separated partitions; default: all
 	Select     string `json:"select,omitempty"`     // only nodes that also have these labels or features; default: all
+
+	// These require feature level 9.
+	Severity  string `json:"severity,omitempty"`  // "broken" or "closed": what a failure means; default: the check says
+	Probation bool   `json:"probation,omitempty"` // the check only warns about a node until it has passed there once
+}
+
+// The values of Routine.Severity.
+const (
+	SeverityBroken = "broken" // an automation may evict the node's jobs and reboot it
+	SeverityClosed = "closed" // the node only accepts no new jobs
+)
+
+// OnlyCloses reports whether a failure only closes a node, given the check's own word on that.
+func (r Routine) OnlyCloses(checkSays bool) bool {
+	return r.Severity == SeverityClosed || (r.Severity == "" && checkSays)
 }
 
 // The non-default values of Routine.When and Routine.On.
@@ -56,6 +71,8 @@ func (r Routine) Validate() error {
 		return Refuse(Invalid, "check_condition_invalid", r.When, CheckIdle)
 	case r.On != "" && r.On != CheckOnLeader:
 		return Refuse(Invalid, "check_location_invalid", r.On, CheckOnLeader)
+	case r.Severity != "" && r.Severity != SeverityBroken && r.Severity != SeverityClosed:
+		return Refuse(Invalid, "check_severity_invalid", r.Severity, SeverityBroken, SeverityClosed)
 	case r.When == CheckIdle && r.On == CheckOnLeader:
 		return Refuse(Invalid, "leader_check_needs_idle")
 	case r.MaxUnavailable != 0 && r.When != CheckIdle:
@@ -88,6 +105,7 @@ type CheckReport struct {
 	Index   uint64 // log index of the activation that ran
 	Verdict Verdict
 	Reason  string // why the node is unhealthy
+	Closed  bool   // the check does not find it broken
 	Fault   string // why the check itself failed or cannot run
 	InARow  uint32 // consecutive runs with this verdict
 	At      time.Time
@@ -100,7 +118,7 @@ type CheckReport struct {
 // CountFrom sets InARow from the previous report, which is the zero value if there is none.
 func (r *CheckReport) CountFrom(before CheckReport) {
 	r.InARow = 1
-	if before.Index == r.Index && before.Verdict == r.Verdict {
+	if before.Index == r.Index && before.Verdict == r.Verdict && before.Closed == r.Closed {
 		r.InARow = before.InARow + 1
 	}
 }
@@ -110,6 +128,7 @@ type Objection struct {
 	Check  string
 	Reason string
 	At     time.Time
+	Closed bool // the check does not find it broken; see Routine.OnlyCloses. Feature level 9
 }
 
 // Claim reserves an idle node for a health check.
@@ -129,6 +148,10 @@ type Judgement struct {
 	Verdict Verdict // fit: removes the check's objection
 	Reason  string  // why the node is unhealthy
 	Release bool    // ends the check's claim on the node
+
+	// These require feature level 9.
+	Closed bool // as in Objection
+	Passed bool // ends the check's probation on the node
 }
 
 // ClaimNodes claims the idle nodes of a list for a CheckIdle check, until the check holds
@@ -140,6 +163,11 @@ type ClaimNodes struct {
 
 func (JudgeNodes) command() {}
 func (ClaimNodes) command() {}
+
+// OnProbation reports whether the failures of an active check only warn about the node.
+func (n *Node) OnProbation(check *Activation) bool {
+	return check.Routine.Probation && !slices.Contains(n.PassedChecks, check.Name)
+}
 
 // Objection returns a health check's objection to the node, or nil.
 func (n *Node) Objection(check string) *Objection {

@@ -50,6 +50,9 @@ func (d *Diagnosis) Findings(job *Job, formatTime func(time.Time) string) (sente
 		add(true, "First failure: %s at %s.", d.First.Describe(), formatTime(d.First.At))
 	}
 	add(failure.Node != "", "The fault was that of node %s, not of the job: %s.", failure.Node, cmp.Or(strings.TrimSuffix(job.Message, "."), failure.Cause))
+	add(failure.Verdict != Message{}, "No node is blamed: %s.", strings.TrimSuffix(failure.Verdict.String(), "."))
+	wasUnchecked := job.State == JobFailed && d.First.Node != "" && failure.Node == "" && failure.Verdict == Message{}
+	add(wasUnchecked && job.Spec.On().HetOffset == 0, "No node is blamed: its nodes were not checked.")
 	add(failure.Waived, "This attempt is not billed.")
 	add(job.EndHeld(), "It has exited, and an automation decides about its end.")
 	for wait := range strings.Lines(d.Waits) {

@@ -19,8 +19,12 @@ type Failure struct {
 	// These are set for NODE_FAIL, and for the components of a heterogeneous job that end with such an attempt.
 	Node   string // the faulty one; empty: unknown
 	Cause  string // a health check's name, or a word such as CauseDown
-	Blamed bool   // the job has exited by itself, and an automation has blamed the node
+	Blamed bool   // an automation has blamed the node
 	Waived bool   // the attempt is not billed
+
+	// These are set from feature level 9.
+	Evicted bool    // the job was running when the node was blamed
+	Verdict Message // why no node is blamed; zero: its nodes were not checked
 }
 
 // The causes of a node's fault that are no health checks.
@@ -77,13 +81,18 @@ func (j *Job) SetFailure(f Failure) {
 	j.SetPause(pause)
 }
 
+// HasFailure reports whether a task of the attempt has failed, or its end is held open and no success.
+func (j *Job) HasFailure() bool {
+	return j.Failed().First.Node != "" || (j.EndHeld() && j.Result != JobCompleted)
+}
+
 // FirstFailure returns the task that failed first. Without one, a batch script that has failed stands for it.
 func (j *Job) FirstFailure() (first TaskFailure, known bool) {
 	failure := j.Failed()
 	if failure.First.Node != "" {
 		return failure.First, true
 	}
-	exited := j.State == JobFailed || j.State == JobOutOfMemory || failure.Blamed
+	exited := j.State == JobFailed || j.State == JobOutOfMemory || (failure.Blamed && !failure.Evicted)
 	ranScript := len(j.Placements) > 0 && !j.Interactive && j.Reason != ReasonJobLaunchFailure && j.Imported() == ""
 	if !exited || !ranScript {
 		return TaskFailure{}, false
@@ -107,7 +116,31 @@ type NodeFault struct {
 	Node   string
 	Cause  string // as in Failure
 	Reason string
+	Closed bool // the node is not known to be broken. Feature level 9
 }
+
+// FaultRecord counts the attempts that a node has cost for one cause.
+type FaultRecord struct {
+	Cause    string // as in Failure
+	Attempts uint32
+	LastJob  JobID
+	LastAt   time.Time
+}
+
+// MaxFaultRecords bounds Node.Faults.
+const MaxFaultRecords = 8
+
+// ReportFailures records that tasks of running jobs have failed. It ignores other attempts. Feature level 9. Result: nil.
+type ReportFailures struct{ Attempts []FailingAttempt }
+
+// FailingAttempt is one of which a step has just had its first failed task.
+type FailingAttempt struct {
+	Job     JobID
+	Attempt uint32
+	Failure *Failure // what its first node knows so far
+}
+
+func (ReportFailures) command() {}
 
 // MaxNodeFaults bounds NodeFaults.List.
 const MaxNodeFaults = 64

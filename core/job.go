@@ -137,6 +137,10 @@ type Pause struct {
 	Unbilled    bool // the present suspension costs nothing
 
 	Failure *Failure // nil: none; read it with Job.Failed
+
+	// Rerun is why an automation has had the job run again. This attempt then appends to its output, unless the job has
+	// --open-mode=truncate. Feature level 9.
+	Rerun Message
 }
 
 // NextAttempt holds the changes to a started job that take effect when it is requeued.

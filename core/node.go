@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // NodeState is a node's state as sinfo shows it. It is derived, never stored.
 type NodeState string
@@ -20,6 +23,21 @@ const LabelThreads = "threads_per_core"
 
 // LabelTmp is the label in which an agent reports the size of the file system of /tmp, in MiB.
 const LabelTmp = "tmp_mib"
+
+// The labels that an agent sets to 1 on a node with such hardware, so that health checks can select it.
+const (
+	LabelGPUs       = "has_gpus"
+	LabelInfiniBand = "has_infiniband"
+)
+
+// BuiltInCommandPrefix begins the names of the commands that an agent defines by itself, where they apply.
+const BuiltInCommandPrefix = "rowel-"
+
+// IsHardwareCommand reports whether a name is that of a built-in command which only nodes with some hardware have.
+func IsHardwareCommand(name string) bool {
+	tool, isBuiltIn := strings.CutPrefix(name, BuiltInCommandPrefix)
+	return isBuiltIn && (tool == "nvidia-smi" || tool == "nvlink" || tool == "amd-smi")
+}
 
 // Node is a machine that an agent has registered. A *Node from a View is shared and must not be changed.
 type Node struct {
@@ -60,6 +78,10 @@ type Node struct {
 	Claim      Claim
 	Power      Power
 	Notes      NodeNotes
+
+	// These are set from feature level 9.
+	PassedChecks []string      // the checks whose probation has ended here, sorted
+	Faults       []FaultRecord // the attempts that it has cost, the cause of the latest first
 
 	RegisteredAt time.Time
 	ChangedAt    time.Time // when Down, Drain or the presence of Objections last changed

@@ -22,9 +22,13 @@ type Check struct {
 	// required.
 	OnFailure string
 
-	// Judge returns "" for a healthy node. Otherwise it returns the reason: one sentence, with the measured
-	// values.
+	// Judge returns "" unless the node is broken. Otherwise it returns the reason: one sentence, with the measured
+	// values. An automation may evict the jobs of a broken node, and reboot it.
 	Judge func(node *abi.CheckRequest) (unfit string)
+
+	// Closes is like Judge for what only closes the node to new jobs, such as anything that a job can cause by ordinary
+	// use. It is called if Judge has found nothing. A check needs at least one of the two.
+	Closes func(node *abi.CheckRequest) (unfit string)
 
 	// Measure, if set, is called after Judge, and publishes numbers about the node and its jobs.
 	Measure func(node *abi.CheckRequest, values *abi.CheckValues)
@@ -36,9 +40,12 @@ func (c Check) configure() Configure { return c.Configure }
 func (c Check) work(request, out []byte) []byte {
 	out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"fit"`...)
 	node := decode(request, readCheckRequest)
-	if unfit := c.Judge(node); unfit != "" {
+	if unfit, closed := c.find(node); unfit != "" {
 		out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"unfit"`...)
 		out = json.AppendString(json.AppendField(out, "reason"), cut(unfit))
+		if closed {
+			out = append(json.AppendField(out, "closed"), "true"...)
+		}
 	}
 	if c.Measure != nil {
 		var values abi.CheckValues
@@ -46,6 +53,16 @@ func (c Check) work(request, out []byte) []byte {
 		out = appendCheckValues(out, &values)
 	}
 	return append(out, '}')
+}
+
+func (c Check) find(node *abi.CheckRequest) (unfit string, closed bool) {
+	if c.Judge != nil || c.Closes == nil {
+		unfit = c.Judge(node)
+	}
+	if unfit != "" || c.Closes == nil {
+		return unfit, false
+	}
+	return c.Closes(node), true
 }
 
 // cut keeps a sentence as short as the host takes it.

@@ -975,6 +975,8 @@ func readAutomationRequest(d *json.Decoder, v *abi.AutomationRequest) {
 			d.Array(func() { readBudget(d, appendZero(&v.Budgets)) })
 		case "reservations":
 			d.Array(func() { readReservationInfo(d, appendZero(&v.Reservations)) })
+		case "grants":
+			v.Grants = d.Texts()
 		}
 	})
 }
@@ -1140,6 +1142,8 @@ func readFacts(d *json.Decoder, v *abi.Facts) {
 			}
 		case "filesystems":
 			d.Array(func() { readFilesystem(d, appendZero(&v.Filesystems)) })
+		case "other_filesystems":
+			d.Array(func() { readFilesystem(d, appendZero(&v.OtherFilesystems)) })
 		case "labels":
 			if !d.Null() {
 				v.Labels = map[string]string{}
@@ -1423,6 +1427,8 @@ func readJobInfo(d *json.Decoder, v *abi.JobInfo) {
 				v.Blamed = d.Bool()
 			case "no_requeue":
 				v.NoRequeue = d.Bool()
+			case "end_held":
+				v.EndHeld = d.Bool()
 			}
 		})
 	})
@@ -1439,6 +1445,8 @@ func readNodeFault(d *json.Decoder, v *abi.NodeFault) {
 			v.Reason = d.Text()
 		case "in_service":
 			v.InService = d.Bool()
+		case "closed":
+			v.Closed = d.Bool()
 		}
 	})
 }
@@ -1488,6 +1496,8 @@ func readNodeInfo(d *json.Decoder, v *abi.NodeInfo) {
 			v.Failing = d.Texts()
 		case "check_seconds":
 			v.CheckSeconds = d.Int()
+		case "closed":
+			v.Closed = d.Texts()
 		case "values":
 			if !d.Null() {
 				v.Values = map[string]float64{}

@@ -124,7 +124,8 @@ func (in *Inventory) UnknownNames(schema string, c core.ActivatePlugin) (warning
 			warnings = append(warnings, fmt.Sprintf("%s: key %.80q %s", subject, cmp.Or(list.key, "*"), problem))
 		}
 	}
-	if selector := c.Routine.Select; selector != "" && !slices.ContainsFunc(in.Nodes, in.Rules.Scope(core.Routine{Select: selector})) {
+	needsNodes := c.Routine.Select != "" && !c.Routine.Probation // a standard check awaits the hardware that it suits
+	if selector := c.Routine.Select; needsNodes && !slices.ContainsFunc(in.Nodes, in.Rules.Scope(core.Routine{Select: selector})) {
 		warnings = append(warnings, fmt.Sprintf("%s: no node has the labels or features %.80q, so it runs nowhere", subject, selector))
 	}
 	return warnings

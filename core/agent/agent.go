@@ -58,6 +58,7 @@ type Agent struct {
 	registry *registry
 	outbox   *outbox
 	epilogs  epilogUpdates
+	failing  failingAttempts
 	records  *stepOutbox
 	relay    *relay
 	vitals   vitals
@@ -98,7 +99,7 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 		return nil, err
 	}
 	daemon := program.Daemon{Commands: dir.CommandsDir(), Socket: localsock.InSpool(dir.Dir())}
-	cfg.Commands = slices.Clone(cfg.Commands)
+	cfg.Commands = machine.withBuiltInCommands(cfg.Commands)
 	for i := range cfg.Commands {
 		cfg.Commands[i].Env = daemon.Env(cfg.Commands[i].Env)
 	}

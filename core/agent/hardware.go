@@ -44,6 +44,7 @@ type machine struct {
 	devices   *gpu.Inventory
 	imexMajor uint32 // of the channels' devices; 0: jobs get none
 	lacks     []string
+	vendors   []string // of the GPUs that were found
 
 	files        *sysfs.Root // used only during detection
 	hybrid       bool        // cores differ in their threads, and the scheduler counts one for each
@@ -64,6 +65,9 @@ func inspect(cfg Config) (*machine, error) {
 	}
 	if mib, known := tmpMiB(); known {
 		m.label(core.LabelTmp, mib)
+	}
+	if m.hasInfiniBand() {
+		m.label(core.LabelInfiniBand, 1)
 	}
 	if err := m.inspectIMEX(cfg.Mounts.IMEXChannels); err != nil {
 		return m, err
@@ -137,6 +141,12 @@ func (m *machine) inspectMemory() error {
 
 func (m *machine) inspectGPUs(offerNone bool) error {
 	found, warnings := gpu.Find(m.files, m.GPUVendor)
+	for _, g := range found {
+		m.vendors = append(m.vendors, g.Vendor)
+	}
+	if slices.Contains(m.vendors, gpu.NVIDIA) || slices.Contains(m.vendors, gpu.AMD) {
+		m.label(core.LabelGPUs, 1)
+	}
 	if !offerNone {
 		m.lacks = append(m.lacks, warnings...)
 	}

@@ -117,6 +117,10 @@ func (a *Agent) stepUpdates(j *job) func(*wire.ShimNews) {
 		if m := news.GetStep(); m != nil && m.GetJob() == uint64(j.attempt.Job) {
 			a.fromManager(m, uid)
 		}
+		if failure := news.GetFailing(); failure != nil {
+			a.failing.note(j.attempt, failure)
+			raise(a.outbox.wake)
+		}
 		if news.GetExited() != nil {
 			a.epilogs.begin(j.attempt, news)
 			raise(a.outbox.wake)

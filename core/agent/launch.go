@@ -294,6 +294,7 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 		a.survivors.suspect()
 	}
 	a.epilogs.end(attempt)
+	a.failing.end(attempt)
 	a.shares.release(attempt) // before the leader can give it to another
 	report.GPU, report.Counters.Joules = a.finalGPUUsage(attempt)
 	a.deliver(report)

@@ -164,6 +164,7 @@ func (c *session) sendLoop(ctx context.Context, interval time.Duration) error {
 	outbox.resend(time.Now()) // all that earlier streams may have lost
 	c.agent.records.resend(time.Now())
 	c.agent.epilogs.resend()
+	c.agent.failing.resend()
 	raise(outbox.wake)
 	heartbeat := time.NewTicker(interval)
 	defer heartbeat.Stop()
@@ -223,7 +224,19 @@ func (c *session) sendSteps() error {
 	return nil
 }
 
+// sendFailing reports the running jobs whose tasks have failed, if any is due.
+func (c *session) sendFailing() error {
+	due := c.agent.failing.take(time.Now())
+	if len(due) == 0 {
+		return nil
+	}
+	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Failing: due}}})
+}
+
 func (c *session) sendReports() error {
+	if err := c.sendFailing(); err != nil {
+		return err
+	}
 	news := c.agent.epilogs.take() // first, so that it follows the reports that were due before it
 	due := c.agent.outbox.take(time.Now())
 	steps, more := c.agent.records.takeFinal(due)
@@ -255,6 +268,9 @@ func (c *session) sendHeartbeat() error {
 	now := time.Now()
 	c.agent.outbox.resend(now.Add(-c.agent.timing.resend))
 	c.agent.records.resend(now.Add(-c.agent.timing.resend))
+	if err := c.sendFailing(); err != nil {
+		return err
+	}
 	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Heartbeat{Heartbeat: c.agent.heartbeat(now)}})
 }
 

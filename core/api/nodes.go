@@ -22,6 +22,12 @@ func (s nodeService) list(_ context.Context, q *wire.ListNodesRequest) (*wire.Li
 	if q.GetMostCpus() {
 		return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
 	}
+	if q.GetCheck() != "" {
+		return &wire.ListNodesResponse{Results: s.resultsOf(q.GetCheck())}, nil
+	}
+	if without := s.server.config.NodesWithoutCommand; q.GetWithoutCommand() != "" && without != nil {
+		return &wire.ListNodesResponse{WithoutCommand: core.FoldHosts(without(q.GetWithoutCommand()))}, nil
+	}
 	answer := &wire.ListNodesResponse{}
 	if q.GetOutages() {
 		for outage := range s.server.config.View().Outages() {
@@ -48,6 +54,30 @@ func (s nodeService) list(_ context.Context, q *wire.ListNodesRequest) (*wire.Li
 		answer.Certificates = append(answer.Certificates, wire.FromCertificateStatus(cert))
 	}
 	return answer, nil
+}
+
+// resultsOf returns the last result of a health check on each connected node in its scope.
+func (s nodeService) resultsOf(check string) (results []*wire.NodeResult) {
+	view := s.server.config.View()
+	slot := view.PluginSlot(core.PluginCheck, check)
+	if slot == nil || slot.Active == nil {
+		return nil
+	}
+	for node := range view.NodesInScope(slot.Active.Routine) {
+		if !s.server.connected(node) {
+			continue
+		}
+		result := &wire.NodeResult{Node: node.Name}
+		_, vitals, _ := s.server.config.Heard(node.Name)
+		for _, report := range vitals.Checks {
+			if report.Check == check {
+				report.Values = nil
+				result.Reports = wire.FromCheckReports([]core.CheckReport{report}, time.Now())
+			}
+		}
+		results = append(results, result)
+	}
+	return results
 }
 
 // mostCPUs returns the CPUs of each partition's largest node.
@@ -124,6 +154,7 @@ func (s nodeService) resume(ctx context.Context, id identity, q *wire.ResumeRequ
 			answer.Notes = append(answer.Notes, fmt.Sprintf("node %s does not accept jobs yet: %s", name, node.Why()))
 		}
 	}
+	answer.Notes = append(answer.Notes, s.server.refusedSettings(q.GetNames())...)
 	return answer, nil
 }
 

@@ -131,8 +131,10 @@ type Config struct {
 	// LacksFiles describes the files that a text of shared settings newly names, and that this controller cannot use.
 	// It may be nil.
 	LacksFiles func(text string) string
-	// TryOnNodes is dispatch.Dispatch.TryOnNodes; nil: no node answers.
-	TryOnNodes func(ctx context.Context, nodes []string, trial *wire.Trial) map[string]core.CommandOutcome
+	// TrySettings is dispatch.Dispatch.TrySettings; nil: no node answers.
+	TrySettings func(ctx context.Context, nodes []string, text string) map[string]core.CommandOutcome
+	// NodesWithoutCommand is dispatch.Dispatch.NodesWithoutCommand. It may be nil.
+	NodesWithoutCommand func(command string) []string
 	// LiveJobs serves LiveJobService; nil: no job can be reached.
 	LiveJobs LiveJobs
 	// TokenClock dates tokens, and SigningClock certificates; nil: the system's clock does.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -124,6 +125,18 @@ func (s *Server) SettingsFindings() []*wire.SettingsFinding {
 		}
 	}
 	return s.config.Rollout.Findings(settings, machines, members)
+}
+
+// refusedSettings returns the warnings about those of some nodes that run jobs with an earlier version.
+func (s *Server) refusedSettings(nodes []string) (warnings []string) {
+	for _, finding := range s.SettingsFindings() {
+		hosts, _ := core.ExpandHosts(finding.GetHosts()) // FoldHosts has made the list
+		isNamed := func(host string) bool { return slices.Contains(nodes, host) }
+		if finding.GetKind() == core.SettingsFailed && slices.ContainsFunc(hosts, isNamed) {
+			warnings = append(warnings, finding.GetText())
+		}
+	}
+	return warnings
 }
 
 func (s *Server) awaitsFirstReports() bool {

@@ -7,7 +7,6 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -33,9 +32,10 @@ func (s settingsService) try(ctx context.Context, _ identity, q *wire.TrySetting
 		}
 	}
 	lacked := map[rollout.Daemon]string{}
-	trial := &wire.Trial{Change: &wire.Trial_SharedSettings{SharedSettings: q.GetText()}}
-	for node, outcome := range s.server.tryOnNodes(ctx, nodes, trial) {
-		lacked[rollout.Daemon{Name: node}] = outcome.Error
+	if tryOnNodes := s.server.config.TrySettings; tryOnNodes != nil {
+		for node, outcome := range tryOnNodes(ctx, nodes, q.GetText()) {
+			lacked[rollout.Daemon{Name: node}] = outcome.Error
+		}
 	}
 
 	asking.Wait()
@@ -43,13 +43,6 @@ func (s settingsService) try(ctx context.Context, _ identity, q *wire.TrySetting
 		lacked[rollout.Daemon{Name: member.GetName(), IsController: true}] = ofMembers[i]
 	}
 	return &wire.TrySettingsResponse{Findings: rollout.Lacking(lacked)}, nil
-}
-
-func (s *Server) tryOnNodes(ctx context.Context, nodes []string, trial *wire.Trial) map[string]core.CommandOutcome {
-	if s.config.TryOnNodes == nil {
-		return nil
-	}
-	return s.config.TryOnNodes(ctx, nodes, trial)
 }
 
 // filesLackedBy returns none for a controller that is unreachable.

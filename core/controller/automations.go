@@ -30,7 +30,7 @@ func (c *Controller) openAutomations() {
 	c.automations.executor = &automation.Executor{
 		Signal: c.dispatch.Signal, Barrier: c.member.Barrier, Clock: c.clocks.cluster.Now,
 		RunOnNode: c.dispatch.RunOnNode, Mail: c.mail.Notify, View: c.store.View, Proposer: c.automations.supervisor, Logger: log,
-		Stopped: c.stoppedAutomations,
+		Stopped: c.stoppedAutomations, FailedRuns: c.health.FailedRuns, MayGetCommand: c.mayGetCommand,
 	}
 	c.automations.supervisor.Runs = c.automations.executor
 	c.automations.supervisor.PrepareAdmission = c.api.PrepareAdmission

@@ -51,6 +51,8 @@ type Controller struct {
 	// LacksFiles describes the files that a text of shared settings newly names, and that this controller cannot use;
 	// nil: it follows none. Set it before Run.
 	LacksFiles func(text string) string
+	// SettingsVersion returns the version of the shared settings that this controller runs; nil: it follows none. Set it before Run.
+	SettingsVersion func() uint64
 
 	// Exit ends the process when the core is dead. New sets os.Exit.
 	Exit func(code int)

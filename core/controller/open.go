@@ -166,7 +166,7 @@ func (c *Controller) openComponents(context.Context) error {
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		Loading: policies{registry: c.registry}, Gates: policies{registry: c.registry}, ClusterClock: c.member,
-		TimeZone: inputfile.LocalZoneRule(),
+		TimeZone: inputfile.LocalZoneRule(), Pauses: &pausedNodes{health: c.health},
 	}, view, c.proposer(), policies{c.registry, &c.observers}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{
@@ -223,14 +223,15 @@ func (c *Controller) openComponents(context.Context) error {
 		Answered:         c.timings.answered,
 		Logger:           c.log.Named("api"),
 
-		PeerTimeout:     2 * c.config.Raft.HeartbeatTimeout,
-		Reload:          func() ([]string, error) { return bounded.Call(context.Background(), configFile, c.Reload) },
-		SlurmConf:       func() api.SlurmConf { return c.SlurmConf },
-		LacksFiles:      c.lacksFiles,
-		TryOnNodes:      c.dispatch.TryOnNodes,
-		LiveJobs:        c.dispatch,
-		AgentSettings:   c.dispatch.AgentSettings,
-		ResetStatistics: c.resetStatistics,
+		PeerTimeout:         2 * c.config.Raft.HeartbeatTimeout,
+		Reload:              func() ([]string, error) { return bounded.Call(context.Background(), configFile, c.Reload) },
+		SlurmConf:           func() api.SlurmConf { return c.SlurmConf },
+		LacksFiles:          c.lacksFiles,
+		TrySettings:         c.dispatch.TrySettings,
+		NodesWithoutCommand: c.dispatch.NodesWithoutCommand,
+		LiveJobs:            c.dispatch,
+		AgentSettings:       c.dispatch.AgentSettings,
+		ResetStatistics:     c.resetStatistics,
 	})
 	c.mail = mail.New(mail.Config{
 		Program: c.config.Mail.Program, Timeout: c.config.Mail.Timeout, Cluster: c.config.Cluster,

@@ -52,6 +52,16 @@ func settingsDifferences(c *Controller) map[string]float64 {
 	return values
 }
 
+// mayGetCommand reports whether this controller has yet to apply the newest shared settings. A reconfiguration publishes
+// them a moment after it has activated the automation that needs their command.
+func (c *Controller) mayGetCommand(call *core.CommandCall) bool {
+	if c.SettingsVersion == nil {
+		return false
+	}
+	isRecent := c.clocks.cluster.Now().Sub(call.At) < settingsPatience
+	return isRecent || c.SettingsVersion() < c.store.View().SharedSettings().Version
+}
+
 func (c *Controller) lacksFiles(text string) string {
 	if c.LacksFiles == nil {
 		return ""

@@ -109,6 +109,7 @@ func (c *Controller) componentStatus(raft consensus.Status) *wire.StatusResponse
 		status.Warnings = append(status.Warnings, c.dispatch.Warnings()...)
 		avoided, _ := c.dispatch.AvoidedNodes().Warnings(c.store.View())
 		status.Warnings = append(status.Warnings, avoided...)
+		status.Warnings = append(status.Warnings, c.health.FailedRunWarnings()...)
 		if c.archive != nil && c.archive.Trouble() != "" {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}

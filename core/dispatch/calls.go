@@ -65,14 +65,14 @@ func (s *session) awaitOutcome(ctx context.Context, id string, message *wire.Con
 	return core.CommandOutcome{}, core.Errorf(core.Unknown, "connection to node %s lost, outcome unknown", s.node)
 }
 
-// TryOnNodes asks the agents of nodes what a change would do, until ctx is done. The result lacks the nodes that are
+// TrySettings asks the agents of nodes what a text of shared settings would do, until ctx is done. The result lacks the nodes that are
 // not connected, whose agents are too old, or that have not answered.
-func (d *Dispatch) TryOnNodes(ctx context.Context, nodes []string, trial *wire.Trial) map[string]core.CommandOutcome {
+func (d *Dispatch) TrySettings(ctx context.Context, nodes []string, text string) map[string]core.CommandOutcome {
 	t := d.current()
 	if t == nil {
 		return nil
 	}
-	trial = &wire.Trial{Id: rand.Text(), Change: trial.GetChange()}
+	trial := &wire.Trial{Id: rand.Text(), SharedSettings: text}
 	message := &wire.ControllerMessage{Kind: &wire.ControllerMessage_Trial{Trial: trial}}
 	outcomes := map[string]core.CommandOutcome{}
 	var mu sync.Mutex // guards outcomes
@@ -92,4 +92,18 @@ func (d *Dispatch) TryOnNodes(ctx context.Context, nodes []string, trial *wire.T
 	}
 	asking.Wait()
 	return outcomes
+}
+
+// NodesWithoutCommand returns the connected nodes whose agents do not define a command.
+func (d *Dispatch) NodesWithoutCommand(command string) (nodes []string) {
+	t := d.current()
+	if t == nil {
+		return nil
+	}
+	for node := range t.view().Nodes() {
+		if s := t.session(node.Name); s != nil && s.welcomed.Load() && !slices.Contains(s.calls.defined, command) {
+			nodes = append(nodes, node.Name)
+		}
+	}
+	return nodes
 }

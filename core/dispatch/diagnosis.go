@@ -59,6 +59,9 @@ var errEnough = errors.New("enough was read")
 // ReadExcerpt returns a job's output around an offset, or with 0 its end. Its errors are those of ReadOutput.
 func (d *Dispatch) ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (diagnose.Excerpt, error) {
 	var e diagnose.Excerpt
+	if job.QueuedAgain() && job.Spec.Output != "" && !job.Spec.On().Append && !keepsOutput(job, d.view().Payload(job.ID)) {
+		return e, nil // the next attempt overwrites it
+	}
 	ask := &wire.ReadOutput{Stream: stream, Offset: around - min(around, excerptBefore)}
 	if around == 0 {
 		ask.Tail = excerptBefore

@@ -65,6 +65,7 @@ const (
 	otherNodeFault                   // the session's node has failed a job whose script runs elsewhere; queued as jobEnd
 	lateResult                       // a job that was presumed lost has a result
 	nodeCleared                      // nothing is left of a job on one of its nodes
+	taskFailed                       // a task of a running job has failed
 )
 
 // batch returns the kind with which this one shares a command. The nodes of a wide job alternate between two.
@@ -161,7 +162,7 @@ func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 			return
 		case ctx.Err() != nil:
 			return
-		case core.KindOf(err) == core.Conflict && batch[0].kind == taskUsage: // a controller is too old to count it
+		case core.KindOf(err) == core.Conflict && (batch[0].kind == taskUsage || batch[0].kind == taskFailed): // a controller is too old
 			acknowledge(batch)
 			return
 		case core.KindOf(err) == core.Invalid, core.KindOf(err) == core.NotFound:
@@ -183,6 +184,13 @@ func commandOf(batch []queuedReport) core.Command {
 	case nodeDrain:
 		reason := first.report.Drain
 		return core.DrainNode{Name: first.from.node, Drain: reason != "", Reason: reason, By: "agent", Survivors: first.report.Survivors}
+	case taskFailed:
+		var command core.ReportFailures
+		for _, f := range batch {
+			failing := core.FailingAttempt{Job: f.report.Job, Attempt: f.report.Attempt, Failure: f.report.Failure}
+			command.Attempts = append(command.Attempts, failing)
+		}
+		return command
 	case taskUsage, nodeCleared:
 		var command core.ReportUsage
 		byJob := func(a, b queuedReport) int { return cmp.Compare(a.report.Job, b.report.Job) } // each series copies its job's placements

@@ -227,14 +227,16 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	}
 	r.track(s, job, launched)
 	s.attempts.setLimit(job, 0)
-	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: &wire.Launch{
+	launch := &wire.Launch{
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.term.steps.nodes.managed(view, job),
 		ThreadsPerCore: threadsPerCore(view, job),
 		CpusPerSocket:  cpusPerSocket(view, job),
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
-	}}})
+	}
+	keepEarlierOutput(launch, job, payload)
+	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: launch}})
 	r.sendTimeLimit(s, view, job)
 	r.term.steps.jobs.launched(job)
 	for _, on := range job.Placements[1:] {

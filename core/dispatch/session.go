@@ -253,6 +253,7 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		return nil
 	case *wire.AgentMessage_Reports:
 		s.takeSteps(kind.Reports.GetSteps())
+		s.takeFailing(kind.Reports.GetFailing())
 		s.takeExits(kind.Reports.GetExits(), kind.Reports.GetStatuses())
 		s.takeCleared(kind.Reports.GetCleared())
 		return s.takeReports(kind.Reports.GetReports())

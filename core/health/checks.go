@@ -9,6 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -29,7 +30,7 @@ func (m *Monitor) notice(view *state.View, node *core.Node, reports []core.Check
 		if slot == nil || slot.Active == nil || slot.Active.Index != r.Index || r.Check == core.ShadowSlot {
 			continue
 		}
-		if j, changes := judgeWord(node, slot.Active.Routine.WithDefaults(), r); changes && !m.waitsForLimit(node, j) {
+		if j, changes := judgeWord(view, node, slot.Active, r); changes && !m.waitsForLimit(node, j) {
 			chans.Notify(m.news)
 			return
 		}
@@ -39,21 +40,26 @@ func (m *Monitor) notice(view *state.View, node *core.Node, reports []core.Check
 // judgeWord returns what follows from the last word of a check about a node, and whether
 // anything does. A verdict counts once it was given often enough in a row, and a check keeps
 // a node to itself until then.
-func judgeWord(node *core.Node, routine core.Routine, r core.CheckReport) (core.Judgement, bool) {
-	j := core.Judgement{Node: node.Name, Check: r.Check}
-	objects := node.Objection(r.Check) != nil
+func judgeWord(view *state.View, node *core.Node, check *core.Activation, r core.CheckReport) (core.Judgement, bool) {
+	j, routine := core.Judgement{Node: node.Name, Check: r.Check}, check.Routine.WithDefaults()
+	objection, onlyWarns := node.Objection(r.Check), node.OnProbation(check)
+	objects, closed := objection != nil, r.Closed && view.Has(feature.Verdicts)
+	isNews := !objects || objection.Closed != closed
 	switch {
-	case r.Verdict == core.VerdictUnfit && !objects && r.InARow >= routine.FailAfter:
-		j.Verdict, j.Reason = core.VerdictUnfit, r.Reason
+	case r.Verdict == core.VerdictUnfit && isNews && r.InARow >= routine.FailAfter && !onlyWarns:
+		j.Verdict, j.Reason, j.Closed = core.VerdictUnfit, r.Reason, closed
 	case r.Verdict == core.VerdictFit && objects && r.InARow >= routine.RecoverAfter:
 		j.Verdict = core.VerdictFit
 	}
+	j.Passed = onlyWarns && r.Verdict == core.VerdictFit
 	if node.Claim.Check == r.Check && node.Claim.Index == r.Claim {
 		agrees := r.Verdict == "" || objects == (r.Verdict == core.VerdictUnfit)
-		j.Release = j.Verdict != "" || agrees
+		j.Release = j.Verdict != "" || agrees || onlyWarns
 	}
-	return j, j.Verdict != "" || j.Release
+	return j, hasEffect(j)
 }
+
+func hasEffect(j core.Judgement) bool { return j.Verdict != "" || j.Release || j.Passed }
 
 // followChecks proposes what follows from the words of checks, and nodes for those that want
 // idle ones.
@@ -94,10 +100,9 @@ func (m *Monitor) judgeChecks(view *state.View) []core.Judgement {
 	defer m.mu.Unlock()
 	var judgements []core.Judgement
 	for _, slot := range view.ActiveSlots(core.PluginCheck) {
-		routine := slot.Active.Routine.WithDefaults()
 		for node := range view.NodesInScope(slot.Active.Routine) {
 			if report, known := m.word(node, slot.Active); known {
-				if j, changes := judgeWord(node, routine, report); changes {
+				if j, changes := judgeWord(view, node, slot.Active, report); changes {
 					judgements = append(judgements, j)
 					continue
 				}
@@ -125,8 +130,8 @@ func (m *Monitor) word(node *core.Node, active *core.Activation) (core.CheckRepo
 	return core.CheckReport{}, false
 }
 
-// words returns the last words of the active checks about a node, in their order. The caller
-// holds mu.
+// words returns the last words of the active checks about a node, in their order and with the site's
+// severity. The caller holds mu.
 func (m *Monitor) words(view *state.View, name string) (reports []core.CheckReport) {
 	node := view.Node(name)
 	for _, slot := range view.ActiveSlots(core.PluginCheck) {
@@ -134,27 +139,11 @@ func (m *Monitor) words(view *state.View, name string) (reports []core.CheckRepo
 			continue
 		}
 		if report, known := m.word(node, slot.Active); known {
+			report.Closed = isUnfit(report) && slot.Active.Routine.OnlyCloses(report.Closed)
 			reports = append(reports, report)
 		}
 	}
 	return reports
-}
-
-// FailingChecks returns the active checks whose last run on a node has failed, whether or not that has drained it.
-func (m *Monitor) FailingChecks(node string) (checks []string) {
-	view := m.view()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	unfit := func(r core.CheckReport) bool { return r.Verdict == core.VerdictUnfit }
-	if b := m.beats[node]; b == nil || !slices.ContainsFunc(b.vitals.Checks, unfit) && !slices.ContainsFunc(b.examined, unfit) {
-		return nil // most nodes
-	}
-	for _, report := range m.words(view, node) {
-		if unfit(report) {
-			checks = append(checks, report.Check)
-		}
-	}
-	return checks
 }
 
 // Verdicts counts nodes by the last verdict of each active check that this controller has heard.

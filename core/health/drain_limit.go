@@ -19,10 +19,10 @@ func (m *Monitor) applyLimit(view *state.View, judgements []core.Judgement) (all
 	for _, j := range judgements {
 		if j.Verdict == core.VerdictUnfit && !added[j.Node] {
 			if added[j.Node] = drains.Add(view.Node(j.Node)); !added[j.Node] {
-				withheld[j.Node], j.Verdict, j.Reason = true, "", ""
+				withheld[j.Node], j.Verdict, j.Reason, j.Closed = true, "", "", false
 			}
 		}
-		if j.Verdict != "" || j.Release {
+		if hasEffect(j) {
 			allowed = append(allowed, j)
 		}
 	}

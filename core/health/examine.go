@@ -47,6 +47,7 @@ func (m *Monitor) examine(ctx context.Context, active *core.Activation, node *co
 	m.mu.Lock()
 	if b := m.beats[node.Name]; b != nil && b.agent == node.Agent {
 		b.examined = append(slices.DeleteFunc(slices.Clone(b.examined), func(r core.CheckReport) bool { return r.Check == report.Check }), report)
+		m.noteFailing(node.Name, b)
 	}
 	m.mu.Unlock()
 	m.notice(m.view(), node, []core.CheckReport{report})

@@ -104,6 +104,8 @@ type Monitor struct {
 	mu    sync.Mutex
 	beats map[string]*beat // by node; guarded by mu, the beats too
 
+	failing map[string]bool // the nodes whose beat has a failed run; guarded by mu
+
 	listening listening // guarded by mu; only Run changes it
 }
 
@@ -174,6 +176,7 @@ func (m *Monitor) Heard(node, agent string, vitals core.Vitals) {
 		b.facts = vitals.Facts
 	}
 	b.streak++
+	m.noteFailing(node, b)
 }
 
 // LastHeard returns when a node's agent was last heard by this controller, and what it said; false if it has not been heard since it registered or since this controller

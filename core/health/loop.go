@@ -69,6 +69,7 @@ func (m *Monitor) forgive() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.beats)
+	clear(m.failing)
 	now := m.clock()
 	m.listening = listening{since: now, checked: now}
 	from := now.Add(m.config.Reconnect)

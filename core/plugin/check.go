@@ -24,6 +24,7 @@ type Finding struct {
 	Standing Standing
 	Reason   string // one sentence; of an unfit node
 	Fault    error  // nil: the check's own verdict; else why its on_failure decided
+	Closed   bool   // an unfit node is only closed to new jobs
 	Denied   string // of an unfit node: why the host refused the check a file, if it did
 
 	Values *core.CheckValues // nil: it published none
@@ -32,7 +33,7 @@ type Finding struct {
 // Report returns the finding as the last word of an activation that was asked at began.
 func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
 	r := core.CheckReport{Check: a.Name, Index: a.Index, Reason: f.Reason, InARow: 1, At: time.Now(), Took: time.Since(began)}
-	r.Values = f.Values
+	r.Values, r.Closed = f.Values, f.Closed
 	switch f.Standing {
 	case StandingFit:
 		r.Verdict = core.VerdictFit
@@ -67,7 +68,7 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	case fault == nil && answer.Verdict == abi.VerdictFit:
 		return Finding{Standing: StandingFit, Values: values}, nil
 	case fault == nil:
-		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Denied: *p.denied.Load(), Values: values}, nil
+		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Closed: answer.Closed, Denied: *p.denied.Load(), Values: values}, nil
 	case p.OnFailure() == abi.OnFailureDrain:
 		return Finding{Standing: StandingUnfit, Reason: "the check itself failed: " + faultText(fault), Fault: fault}, nil
 	}

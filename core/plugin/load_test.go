@@ -15,7 +15,7 @@ import (
 func TestEmbeddedPolicyDescribesItself(t *testing.T) {
 	p := load(t, Embedded(), Limits{})
 	want := abi.Manifest{
-		ABI: 1, Kind: "policy", Name: "backfill", Version: "0.5.1",
+		ABI: 1, Kind: "policy", Name: "backfill", Version: "0.5.2",
 		Description: "Priority order, best fit, EASY backfill.", Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},
 	}
 	got := p.Manifest()

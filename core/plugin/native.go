@@ -29,7 +29,7 @@ func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
 	p := newPlugin("", limits, h.log.With("plugin", DefaultPolicy))
 	p.native = &nativePolicy{schedule: backfill.Schedule, running: make(chan struct{}, 1)}
 	p.manifest = abi.Manifest{ // a test compares it with the module's
-		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.5.1",
+		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.5.2",
 		Description:  "Priority order, best fit, EASY backfill.",
 		ConfigSchema: string(shippedSources()["plugins/policy/backfill/schema.json"]),
 		Inputs:       nativeInputs(),

@@ -17,7 +17,7 @@
 //
 // Start reading at Scheduler.runPass. A pipeline holds one policy's stages and their caches. Before its pass, the jobs
 // whose victims have exited start (preemptions.go). Afterwards, each partition whose jobs may share CPUs gets another
-// pass (oversubscribe.go). Starts wait for nodes that are powered down (power.go) or not connected (absent.go).
+// pass (oversubscribe.go). Starts wait for nodes that are powered down (power.go) or not connected or paused (absent.go).
 // The fallback policy gets a pass for the heterogeneous jobs that no active policy can schedule (components.go), on
 // the nodes that their own policies accept (probe.go).
 //

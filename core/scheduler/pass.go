@@ -167,7 +167,7 @@ func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, pl
 	keepWholeJobs(r.view, &plan)
 	err := s.awaitPower(ctx, q, &plan)
 	began := s.clock()
-	plan.Starts = s.absent.deferStarts(q, plan.Starts, began)
+	plan.Starts = s.absent.deferStarts(q, r.view, plan.Starts, began)
 	plan.Starts = s.dropAvoided(q, r.view, plan.Starts)
 	keepWholeJobs(r.view, &plan)
 	s.review(ctx, p, r.view, &plan)

@@ -194,7 +194,7 @@ func (s *Scheduler) startPreemptors(ctx context.Context, view *state.View, a ass
 		if !due(next) || !p.allows(next.Start) {
 			return due(next)
 		}
-		connected := s.absent.deferStarts(&p.queue, []core.Start{next.Start}, now)
+		connected := s.absent.deferStarts(&p.queue, view, []core.Start{next.Start}, now)
 		plan.Starts, plan.Policy = append(plan.Starts, connected...), cmp.Or(next.policy, plan.Policy)
 		return len(connected) > 0
 	})

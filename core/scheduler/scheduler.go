@@ -71,6 +71,12 @@ type Agents interface {
 	Connected(node *core.Node) bool
 }
 
+// Pauses knows the nodes that are in service, but under suspicion. It requires Config.Agents.
+type Pauses interface {
+	// Paused must not block. Only the goroutine in Run or Cycle calls it.
+	Paused(*state.View) map[string]bool
+}
+
 // ShareAgents is an Agents that knows whether the agents can run jobs with unequal shares. Others always can.
 type ShareAgents interface {
 	// TakeUnequalShares reports whether all can. Otherwise jobs get even shares.
@@ -116,6 +122,8 @@ type Config struct {
 
 	// Agents tells which nodes can be sent a job now. Nil: every node that is not down.
 	Agents Agents
+	// Pauses tells which nodes start no job for a moment. Nil: none.
+	Pauses Pauses
 
 	// Loads supplies abi.InputLoad. Nil: no node is measured.
 	Loads Loads
@@ -220,7 +228,7 @@ func New(
 		policies:  policies,
 		clock:     clock,
 		log:       log,
-		absent:    absentNodes{agents: config.Agents},
+		absent:    absentNodes{agents: config.Agents, pauses: config.Pauses},
 		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
 		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log, Continues: continues},
 		pipelines: map[Policy]*pipeline{},

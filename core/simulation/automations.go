@@ -30,10 +30,20 @@ func setsAllowances(a Automation) bool {
 	return slices.Contains(a.Manifest().Grants, abi.GrantActionPrefix+abi.ActionAllow)
 }
 
+// grantsOf returns the grants that an automation requests. One that drains nodes may also reboot them, which at a site is a
+// separate choice.
+func grantsOf(m abi.Manifest) []string {
+	const reboot = abi.GrantActionPrefix + abi.ActionReboot
+	if slices.Contains(m.Grants, abi.GrantActionPrefix+abi.ActionDrain) && !slices.Contains(m.Grants, reboot) {
+		return append(slices.Clip(m.Grants), reboot)
+	}
+	return m.Grants
+}
+
 func (o *operations) beginAutomations() error {
 	for _, a := range o.s.automations() {
 		m := a.Manifest()
-		activation, err := o.activate(core.Plugin{Name: m.Name, Version: m.Version, Kind: core.PluginAutomation, Grants: m.Grants})
+		activation, err := o.activate(core.Plugin{Name: m.Name, Version: m.Version, Kind: core.PluginAutomation, Grants: grantsOf(m)})
 		if err != nil {
 			return fmt.Errorf("activate automation %s: %w", m.Name, err)
 		}

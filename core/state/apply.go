@@ -25,6 +25,8 @@ func (e *entry) apply(command core.Command) core.Result {
 		return result(e.Plans.Apply(c.Plan))
 	case core.ReportJobs:
 		return result(e.Jobs.ReportJobs(c))
+	case core.ReportFailures:
+		e.Jobs.ReportFailures(c)
 	case core.ReportUsage:
 		e.Jobs.ReportUsage(c)
 	case core.RecordSteps:

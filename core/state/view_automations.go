@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -26,6 +27,16 @@ func (v *View) Granted(action string) bool { return outbox.Granted(v.state.Read(
 // CommandCalls yields the unfinished runs of named commands, oldest first.
 func (v *View) CommandCalls() iter.Seq[*core.CommandCall] {
 	return db.Calls.All(v.state.Read(), nil)
+}
+
+// Blamers returns the active automations that can blame nodes.
+func (v *View) Blamers() (names []string) {
+	for _, slot := range v.ActiveSlots(core.PluginAutomation) {
+		if slices.Contains(slot.Active.Grants, "action:"+core.ActionBlame) {
+			names = append(names, slot.Name)
+		}
+	}
+	return names
 }
 
 // CommandCall returns an unfinished run, or nil.

@@ -1057,6 +1057,7 @@ type JobReports struct {
 	Exits         []*JobReport           `protobuf:"bytes,3,rep,name=exits,proto3" json:"exits,omitempty"`       // the results of jobs whose epilog runs; not acknowledged
 	Cleared       []*RunningJob          `protobuf:"bytes,4,rep,name=cleared,proto3" json:"cleared,omitempty"`   // answers to Terminate.confirm
 	Statuses      []*JobExit             `protobuf:"bytes,5,rep,name=statuses,proto3" json:"statuses,omitempty"` // of the jobs in exits
+	Failing       []*FailingAttempt      `protobuf:"bytes,6,rep,name=failing,proto3" json:"failing,omitempty"`   // recorded before the reports; not acknowledged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1122,6 +1123,13 @@ func (x *JobReports) GetCleared() []*RunningJob {
 func (x *JobReports) GetStatuses() []*JobExit {
 	if x != nil {
 		return x.Statuses
+	}
+	return nil
+}
+
+func (x *JobReports) GetFailing() []*FailingAttempt {
+	if x != nil {
+		return x.Failing
 	}
 	return nil
 }
@@ -1591,14 +1599,11 @@ func (*ControllerMessage_Trial) isControllerMessage_Kind() {}
 
 // Asks what a change would do on the node, before it is made. A CommandOutcome with the same ID answers.
 type Trial struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Types that are valid to be assigned to Change:
-	//
-	//	*Trial_SharedSettings
-	Change        isTrial_Change `protobuf_oneof:"change"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Id             string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	SharedSettings string                 `protobuf:"bytes,2,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"` // the outcome's error lists the new files that the agent cannot use
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Trial) Reset() {
@@ -1638,31 +1643,12 @@ func (x *Trial) GetId() string {
 	return ""
 }
 
-func (x *Trial) GetChange() isTrial_Change {
-	if x != nil {
-		return x.Change
-	}
-	return nil
-}
-
 func (x *Trial) GetSharedSettings() string {
 	if x != nil {
-		if x, ok := x.Change.(*Trial_SharedSettings); ok {
-			return x.SharedSettings
-		}
+		return x.SharedSettings
 	}
 	return ""
 }
-
-type isTrial_Change interface {
-	isTrial_Change()
-}
-
-type Trial_SharedSettings struct {
-	SharedSettings string `protobuf:"bytes,2,opt,name=shared_settings,json=sharedSettings,proto3,oneof"` // the outcome's error lists the new files that the agent cannot use
-}
-
-func (*Trial_SharedSettings) isTrial_Change() {}
 
 type ControllerList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1992,6 +1978,7 @@ type Launch struct {
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
 	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"`                                        // of a heterogeneous job: all, in order
 	CpusPerSocket  []uint32               `protobuf:"varint,300,rep,packed,name=cpus_per_socket,json=cpusPerSocket,proto3" json:"cpus_per_socket,omitempty"` // of the job's nodes, in their order; none: each share fits in one socket
+	Notice         string                 `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`                                                // a line for the job's error stream, before its script starts
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2080,6 +2067,13 @@ func (x *Launch) GetCpusPerSocket() []uint32 {
 		return x.CpusPerSocket
 	}
 	return nil
+}
+
+func (x *Launch) GetNotice() string {
+	if x != nil {
+		return x.Notice
+	}
+	return ""
 }
 
 // One component of a heterogeneous job. The fields are those of Launch.
@@ -3096,14 +3090,15 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12)\n" +
 	"\x10cpu_milliseconds\x18\x03 \x01(\x03R\x0fcpuMilliseconds\x12!\n" +
 	"\fmemory_bytes\x18\x04 \x01(\x04R\vmemoryBytes\x12$\n" +
-	"\x03gpu\x18\x05 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xf1\x01\n" +
+	"\x03gpu\x18\x05 \x01(\v2\x12.rowel.v1.GpuUsageR\x03gpu\"\xa5\x02\n" +
 	"\n" +
 	"JobReports\x12-\n" +
 	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\x12*\n" +
 	"\x05steps\x18\x02 \x03(\v2\x14.rowel.v1.StepReportR\x05steps\x12)\n" +
 	"\x05exits\x18\x03 \x03(\v2\x13.rowel.v1.JobReportR\x05exits\x12.\n" +
 	"\acleared\x18\x04 \x03(\v2\x14.rowel.v1.RunningJobR\acleared\x12-\n" +
-	"\bstatuses\x18\x05 \x03(\v2\x11.rowel.v1.JobExitR\bstatuses\"p\n" +
+	"\bstatuses\x18\x05 \x03(\v2\x11.rowel.v1.JobExitR\bstatuses\x122\n" +
+	"\afailing\x18\x06 \x03(\v2\x18.rowel.v1.FailingAttemptR\afailing\"p\n" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
@@ -3138,11 +3133,10 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUp\x12D\n" +
 	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettings\x12(\n" +
 	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trialB\x06\n" +
-	"\x04kind\"L\n" +
+	"\x04kind\"@\n" +
 	"\x05Trial\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\x12)\n" +
-	"\x0fshared_settings\x18\x02 \x01(\tH\x00R\x0esharedSettingsB\b\n" +
-	"\x06change\".\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
+	"\x0fshared_settings\x18\x02 \x01(\tR\x0esharedSettings\".\n" +
 	"\x0eControllerList\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"\x8c\x02\n" +
 	"\aWelcome\x12\x16\n" +
@@ -3169,7 +3163,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xd6\x02\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xee\x02\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -3180,7 +3174,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
 	"components\x12'\n" +
-	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\"\xa3\x01\n" +
+	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\x12\x16\n" +
+	"\x06notice\x18\b \x01(\tR\x06notice\"\xa3\x01\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
@@ -3336,15 +3331,16 @@ var (
 		(*GpuUsage)(nil),              // 46: rowel.v1.GpuUsage
 		(*JobReport)(nil),             // 47: rowel.v1.JobReport
 		(*StepReport)(nil),            // 48: rowel.v1.StepReport
-		(*StepJob)(nil),               // 49: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 50: rowel.v1.StepQuery
-		(*Job)(nil),                   // 51: rowel.v1.Job
-		(*CommandCall)(nil),           // 52: rowel.v1.CommandCall
-		(*SharedSettings)(nil),        // 53: rowel.v1.SharedSettings
-		(*Activation)(nil),            // 54: rowel.v1.Activation
-		(*Payload)(nil),               // 55: rowel.v1.Payload
-		(*StepDefaults)(nil),          // 56: rowel.v1.StepDefaults
-		(*StepRange)(nil),             // 57: rowel.v1.StepRange
+		(*FailingAttempt)(nil),        // 49: rowel.v1.FailingAttempt
+		(*StepJob)(nil),               // 50: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 51: rowel.v1.StepQuery
+		(*Job)(nil),                   // 52: rowel.v1.Job
+		(*CommandCall)(nil),           // 53: rowel.v1.CommandCall
+		(*SharedSettings)(nil),        // 54: rowel.v1.SharedSettings
+		(*Activation)(nil),            // 55: rowel.v1.Activation
+		(*Payload)(nil),               // 56: rowel.v1.Payload
+		(*StepDefaults)(nil),          // 57: rowel.v1.StepDefaults
+		(*StepRange)(nil),             // 58: rowel.v1.StepRange
 	}
 )
 
@@ -3381,61 +3377,62 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	47, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	13, // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	6,  // 32: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	17, // 33: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	21, // 34: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	24, // 35: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	29, // 36: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	30, // 37: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	31, // 38: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	27, // 39: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	28, // 40: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	36, // 41: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	49, // 42: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	18, // 43: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	20, // 44: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	50, // 45: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	25, // 46: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	51, // 47: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	23, // 48: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	52, // 49: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	16, // 50: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	33, // 51: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
-	9,  // 52: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	53, // 53: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
-	15, // 54: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
-	5,  // 55: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	18, // 56: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	53, // 57: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
-	19, // 58: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	19, // 59: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	54, // 60: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	39, // 61: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	39, // 62: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	51, // 63: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	55, // 64: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	23, // 65: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	22, // 66: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	51, // 67: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	56, // 68: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,  // 69: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 70: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 71: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 72: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 73: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	57, // 74: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	51, // 75: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 76: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	35, // 77: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	51, // 78: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	47, // 79: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 80: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 81: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	81, // [81:82] is the sub-list for method output_type
-	80, // [80:81] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	49, // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
+	6,  // 33: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	17, // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	21, // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	24, // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	29, // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	30, // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	31, // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	27, // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	28, // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	36, // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	50, // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	18, // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	20, // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	51, // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	25, // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	52, // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	23, // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	53, // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	16, // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	33, // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	9,  // 53: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
+	54, // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	15, // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
+	5,  // 56: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	18, // 57: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	54, // 58: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	19, // 59: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	19, // 60: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	55, // 61: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	39, // 62: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	39, // 63: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	52, // 64: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	56, // 65: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	23, // 66: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	22, // 67: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	52, // 68: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	57, // 69: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,  // 70: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 71: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 72: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 73: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 74: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	58, // 75: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	52, // 76: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 77: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	35, // 78: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	52, // 79: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	47, // 80: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	3,  // 81: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 82: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	82, // [82:83] is the sub-list for method output_type
+	81, // [81:82] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3485,9 +3482,6 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_LookUp)(nil),
 		(*ControllerMessage_SharedSettings)(nil),
 		(*ControllerMessage_Trial)(nil),
-	}
-	file_core_wire_agent_proto_msgTypes[12].OneofWrappers = []any{
-		(*Trial_SharedSettings)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -3657,6 +3657,8 @@ type ListNodesRequest struct {
 	WithoutCertificates bool                   `protobuf:"varint,20,opt,name=without_certificates,json=withoutCertificates,proto3" json:"without_certificates,omitempty"` // leaves the certificates out of the response
 	MostCpus            bool                   `protobuf:"varint,21,opt,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty"`                                  // answer with most_cpus instead of nodes
 	Outages             bool                   `protobuf:"varint,22,opt,name=outages,proto3" json:"outages,omitempty"`                                                    // answer with outages instead of nodes
+	Check               string                 `protobuf:"bytes,23,opt,name=check,proto3" json:"check,omitempty"`                                                         // in place of the nodes: the last results of this health check
+	WithoutCommand      string                 `protobuf:"bytes,24,opt,name=without_command,json=withoutCommand,proto3" json:"without_command,omitempty"`                 // in place of the nodes: those whose agents do not define this command
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -3733,15 +3735,31 @@ func (x *ListNodesRequest) GetOutages() bool {
 	return false
 }
 
+func (x *ListNodesRequest) GetCheck() string {
+	if x != nil {
+		return x.Check
+	}
+	return ""
+}
+
+func (x *ListNodesRequest) GetWithoutCommand() string {
+	if x != nil {
+		return x.WithoutCommand
+	}
+	return ""
+}
+
 type ListNodesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                                                   // by name
-	Loads         map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                         // by name, for the nodes that have sent this leader a heartbeat
-	Certificates  []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                                                    // of all agents, including those of login nodes, by name
-	MostCpus      map[string]uint32      `protobuf:"bytes,21,rep,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the CPUs of each partition's largest node
-	Outages       []*Outage              `protobuf:"bytes,22,rep,name=outages,proto3" json:"outages,omitempty"`                                                                                              // finished ones in the order of their ends, then those that last
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Nodes          []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`                                                                                                   // by name
+	Loads          map[string]*NodeLoad   `protobuf:"bytes,2,rep,name=loads,proto3" json:"loads,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                         // by name, for the nodes that have sent this leader a heartbeat
+	Certificates   []*CertificateStatus   `protobuf:"bytes,20,rep,name=certificates,proto3" json:"certificates,omitempty"`                                                                                    // of all agents, including those of login nodes, by name
+	MostCpus       map[string]uint32      `protobuf:"bytes,21,rep,name=most_cpus,json=mostCpus,proto3" json:"most_cpus,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the CPUs of each partition's largest node
+	Outages        []*Outage              `protobuf:"bytes,22,rep,name=outages,proto3" json:"outages,omitempty"`                                                                                              // finished ones in the order of their ends, then those that last
+	Results        []*NodeResult          `protobuf:"bytes,23,rep,name=results,proto3" json:"results,omitempty"`                                                                                              // of the connected nodes in the scope of the check
+	WithoutCommand string                 `protobuf:"bytes,24,opt,name=without_command,json=withoutCommand,proto3" json:"without_command,omitempty"`                                                          // a host list
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListNodesResponse) Reset() {
@@ -3809,6 +3827,72 @@ func (x *ListNodesResponse) GetOutages() []*Outage {
 	return nil
 }
 
+func (x *ListNodesResponse) GetResults() []*NodeResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetWithoutCommand() string {
+	if x != nil {
+		return x.WithoutCommand
+	}
+	return ""
+}
+
+type NodeResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Reports       []*CheckReport         `protobuf:"bytes,2,rep,name=reports,proto3" json:"reports,omitempty"` // at most one, without values
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeResult) Reset() {
+	*x = NodeResult{}
+	mi := &file_core_wire_api_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeResult) ProtoMessage() {}
+
+func (x *NodeResult) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_api_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeResult.ProtoReflect.Descriptor instead.
+func (*NodeResult) Descriptor() ([]byte, []int) {
+	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *NodeResult) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *NodeResult) GetReports() []*CheckReport {
+	if x != nil {
+		return x.Reports
+	}
+	return nil
+}
+
 // NodeLoad is the utilization in a node's last heartbeat.
 type NodeLoad struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3820,7 +3904,7 @@ type NodeLoad struct {
 
 func (x *NodeLoad) Reset() {
 	*x = NodeLoad{}
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3832,7 +3916,7 @@ func (x *NodeLoad) String() string {
 func (*NodeLoad) ProtoMessage() {}
 
 func (x *NodeLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[55]
+	mi := &file_core_wire_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3845,7 +3929,7 @@ func (x *NodeLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLoad.ProtoReflect.Descriptor instead.
 func (*NodeLoad) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *NodeLoad) GetLoadAverage() float64 {
@@ -3872,7 +3956,7 @@ type GetNodeRequest struct {
 
 func (x *GetNodeRequest) Reset() {
 	*x = GetNodeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3884,7 +3968,7 @@ func (x *GetNodeRequest) String() string {
 func (*GetNodeRequest) ProtoMessage() {}
 
 func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[56]
+	mi := &file_core_wire_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3897,7 +3981,7 @@ func (x *GetNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetNodeRequest) GetName() string {
@@ -3930,7 +4014,7 @@ type GetNodeResponse struct {
 
 func (x *GetNodeResponse) Reset() {
 	*x = GetNodeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4026,7 @@ func (x *GetNodeResponse) String() string {
 func (*GetNodeResponse) ProtoMessage() {}
 
 func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[57]
+	mi := &file_core_wire_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4039,7 @@ func (x *GetNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GetNodeResponse) GetNode() *Node {
@@ -4031,7 +4115,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4043,7 +4127,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[58]
+	mi := &file_core_wire_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4140,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DrainRequest) GetNames() []string {
@@ -4116,7 +4200,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4212,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[59]
+	mi := &file_core_wire_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4225,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
 }
 
 type RebootNodesRequest struct {
@@ -4157,7 +4241,7 @@ type RebootNodesRequest struct {
 
 func (x *RebootNodesRequest) Reset() {
 	*x = RebootNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4169,7 +4253,7 @@ func (x *RebootNodesRequest) String() string {
 func (*RebootNodesRequest) ProtoMessage() {}
 
 func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[60]
+	mi := &file_core_wire_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4182,7 +4266,7 @@ func (x *RebootNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesRequest.ProtoReflect.Descriptor instead.
 func (*RebootNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RebootNodesRequest) GetNames() []string {
@@ -4228,7 +4312,7 @@ type RebootNodesResponse struct {
 
 func (x *RebootNodesResponse) Reset() {
 	*x = RebootNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4240,7 +4324,7 @@ func (x *RebootNodesResponse) String() string {
 func (*RebootNodesResponse) ProtoMessage() {}
 
 func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[61]
+	mi := &file_core_wire_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4253,7 +4337,7 @@ func (x *RebootNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebootNodesResponse.ProtoReflect.Descriptor instead.
 func (*RebootNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
 }
 
 type PowerNodesRequest struct {
@@ -4269,7 +4353,7 @@ type PowerNodesRequest struct {
 
 func (x *PowerNodesRequest) Reset() {
 	*x = PowerNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4365,7 @@ func (x *PowerNodesRequest) String() string {
 func (*PowerNodesRequest) ProtoMessage() {}
 
 func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[62]
+	mi := &file_core_wire_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4378,7 @@ func (x *PowerNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesRequest.ProtoReflect.Descriptor instead.
 func (*PowerNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PowerNodesRequest) GetNames() []string {
@@ -4340,7 +4424,7 @@ type PowerNodesResponse struct {
 
 func (x *PowerNodesResponse) Reset() {
 	*x = PowerNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4352,7 +4436,7 @@ func (x *PowerNodesResponse) String() string {
 func (*PowerNodesResponse) ProtoMessage() {}
 
 func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[63]
+	mi := &file_core_wire_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4365,7 +4449,7 @@ func (x *PowerNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PowerNodesResponse.ProtoReflect.Descriptor instead.
 func (*PowerNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
 }
 
 type ListRunsRequest struct {
@@ -4379,7 +4463,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4391,7 +4475,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[64]
+	mi := &file_core_wire_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4404,7 +4488,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ListRunsRequest) GetAutomation() string {
@@ -4437,7 +4521,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4449,7 +4533,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[65]
+	mi := &file_core_wire_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4462,7 +4546,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ListRunsResponse) GetRuns() []*CommandRun {
@@ -4483,7 +4567,7 @@ type CommandRun struct {
 
 func (x *CommandRun) Reset() {
 	*x = CommandRun{}
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4495,7 +4579,7 @@ func (x *CommandRun) String() string {
 func (*CommandRun) ProtoMessage() {}
 
 func (x *CommandRun) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[66]
+	mi := &file_core_wire_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4508,7 +4592,7 @@ func (x *CommandRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandRun.ProtoReflect.Descriptor instead.
 func (*CommandRun) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CommandRun) GetCall() *CommandCall {
@@ -4542,7 +4626,7 @@ type ControlRunsRequest struct {
 
 func (x *ControlRunsRequest) Reset() {
 	*x = ControlRunsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4554,7 +4638,7 @@ func (x *ControlRunsRequest) String() string {
 func (*ControlRunsRequest) ProtoMessage() {}
 
 func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[67]
+	mi := &file_core_wire_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4567,7 +4651,7 @@ func (x *ControlRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsRequest.ProtoReflect.Descriptor instead.
 func (*ControlRunsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ControlRunsRequest) GetVerb() string {
@@ -4592,7 +4676,7 @@ type ControlRunsResponse struct {
 
 func (x *ControlRunsResponse) Reset() {
 	*x = ControlRunsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4604,7 +4688,7 @@ func (x *ControlRunsResponse) String() string {
 func (*ControlRunsResponse) ProtoMessage() {}
 
 func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[68]
+	mi := &file_core_wire_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4617,7 +4701,7 @@ func (x *ControlRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRunsResponse.ProtoReflect.Descriptor instead.
 func (*ControlRunsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
 }
 
 type ResumeRequest struct {
@@ -4629,7 +4713,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4641,7 +4725,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[69]
+	mi := &file_core_wire_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4654,7 +4738,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ResumeRequest) GetNames() []string {
@@ -4673,7 +4757,7 @@ type ResumeResponse struct {
 
 func (x *ResumeResponse) Reset() {
 	*x = ResumeResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4685,7 +4769,7 @@ func (x *ResumeResponse) String() string {
 func (*ResumeResponse) ProtoMessage() {}
 
 func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[70]
+	mi := &file_core_wire_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4698,7 +4782,7 @@ func (x *ResumeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeResponse.ProtoReflect.Descriptor instead.
 func (*ResumeResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ResumeResponse) GetNotes() []string {
@@ -4718,7 +4802,7 @@ type RemoveNodesRequest struct {
 
 func (x *RemoveNodesRequest) Reset() {
 	*x = RemoveNodesRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4730,7 +4814,7 @@ func (x *RemoveNodesRequest) String() string {
 func (*RemoveNodesRequest) ProtoMessage() {}
 
 func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[71]
+	mi := &file_core_wire_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4743,7 +4827,7 @@ func (x *RemoveNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodesRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveNodesRequest) GetNames() []string {
@@ -4769,7 +4853,7 @@ type RemoveNodesResponse struct {
 
 func (x *RemoveNodesResponse) Reset() {
 	*x = RemoveNodesResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4781,7 +4865,7 @@ func (x *RemoveNodesResponse) String() string {
 func (*RemoveNodesResponse) ProtoMessage() {}
 
 func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[72]
+	mi := &file_core_wire_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4794,7 +4878,7 @@ func (x *RemoveNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodesResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodesResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RemoveNodesResponse) GetNotes() []string {
@@ -4814,7 +4898,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4826,7 +4910,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[73]
+	mi := &file_core_wire_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4839,7 +4923,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StatusRequest) GetStatistics() bool {
@@ -4869,7 +4953,7 @@ type CallerStatus struct {
 
 func (x *CallerStatus) Reset() {
 	*x = CallerStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4881,7 +4965,7 @@ func (x *CallerStatus) String() string {
 func (*CallerStatus) ProtoMessage() {}
 
 func (x *CallerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[74]
+	mi := &file_core_wire_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4894,7 +4978,7 @@ func (x *CallerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallerStatus.ProtoReflect.Descriptor instead.
 func (*CallerStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CallerStatus) GetUid() uint32 {
@@ -4968,7 +5052,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4980,7 +5064,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[75]
+	mi := &file_core_wire_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4993,7 +5077,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -5200,7 +5284,7 @@ type ResetStatisticsRequest struct {
 
 func (x *ResetStatisticsRequest) Reset() {
 	*x = ResetStatisticsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5212,7 +5296,7 @@ func (x *ResetStatisticsRequest) String() string {
 func (*ResetStatisticsRequest) ProtoMessage() {}
 
 func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[76]
+	mi := &file_core_wire_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5225,7 +5309,7 @@ func (x *ResetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
 }
 
 type ResetStatisticsResponse struct {
@@ -5236,7 +5320,7 @@ type ResetStatisticsResponse struct {
 
 func (x *ResetStatisticsResponse) Reset() {
 	*x = ResetStatisticsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5332,7 @@ func (x *ResetStatisticsResponse) String() string {
 func (*ResetStatisticsResponse) ProtoMessage() {}
 
 func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[77]
+	mi := &file_core_wire_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5345,7 @@ func (x *ResetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*ResetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
 }
 
 // ControllerStatistics holds one controller's counters since its process started, or since they were reset.
@@ -5286,7 +5370,7 @@ type ControllerStatistics struct {
 
 func (x *ControllerStatistics) Reset() {
 	*x = ControllerStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5298,7 +5382,7 @@ func (x *ControllerStatistics) String() string {
 func (*ControllerStatistics) ProtoMessage() {}
 
 func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[78]
+	mi := &file_core_wire_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5311,7 +5395,7 @@ func (x *ControllerStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerStatistics.ProtoReflect.Descriptor instead.
 func (*ControllerStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ControllerStatistics) GetThreads() uint32 {
@@ -5416,7 +5500,7 @@ type CallStatistics struct {
 
 func (x *CallStatistics) Reset() {
 	*x = CallStatistics{}
-	mi := &file_core_wire_api_proto_msgTypes[79]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5512,7 @@ func (x *CallStatistics) String() string {
 func (*CallStatistics) ProtoMessage() {}
 
 func (x *CallStatistics) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[79]
+	mi := &file_core_wire_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5525,7 @@ func (x *CallStatistics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallStatistics.ProtoReflect.Descriptor instead.
 func (*CallStatistics) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{79}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallStatistics) GetMethod() string {
@@ -5475,7 +5559,7 @@ type EventsRequest struct {
 
 func (x *EventsRequest) Reset() {
 	*x = EventsRequest{}
-	mi := &file_core_wire_api_proto_msgTypes[80]
+	mi := &file_core_wire_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5487,7 +5571,7 @@ func (x *EventsRequest) String() string {
 func (*EventsRequest) ProtoMessage() {}
 
 func (x *EventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[80]
+	mi := &file_core_wire_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5500,7 +5584,7 @@ func (x *EventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsRequest.ProtoReflect.Descriptor instead.
 func (*EventsRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{80}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EventsRequest) GetAfter() *timestamppb.Timestamp {
@@ -5526,7 +5610,7 @@ type EventsResponse struct {
 
 func (x *EventsResponse) Reset() {
 	*x = EventsResponse{}
-	mi := &file_core_wire_api_proto_msgTypes[81]
+	mi := &file_core_wire_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5538,7 +5622,7 @@ func (x *EventsResponse) String() string {
 func (*EventsResponse) ProtoMessage() {}
 
 func (x *EventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[81]
+	mi := &file_core_wire_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5551,7 +5635,7 @@ func (x *EventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventsResponse.ProtoReflect.Descriptor instead.
 func (*EventsResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{81}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *EventsResponse) GetEvents() []*Event {
@@ -5576,7 +5660,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_core_wire_api_proto_msgTypes[82]
+	mi := &file_core_wire_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5588,7 +5672,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[82]
+	mi := &file_core_wire_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5601,7 +5685,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{82}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Event) GetAt() *timestamppb.Timestamp {
@@ -5672,7 +5756,7 @@ type PolicyStatus struct {
 
 func (x *PolicyStatus) Reset() {
 	*x = PolicyStatus{}
-	mi := &file_core_wire_api_proto_msgTypes[83]
+	mi := &file_core_wire_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5684,7 +5768,7 @@ func (x *PolicyStatus) String() string {
 func (*PolicyStatus) ProtoMessage() {}
 
 func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_api_proto_msgTypes[83]
+	mi := &file_core_wire_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5697,7 +5781,7 @@ func (x *PolicyStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyStatus.ProtoReflect.Descriptor instead.
 func (*PolicyStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_api_proto_rawDescGZIP(), []int{83}
+	return file_core_wire_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *PolicyStatus) GetName() string {
@@ -6079,27 +6163,35 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x03qos\x18\x06 \x01(\rR\x03qos\x12\x12\n" +
 	"\x04nice\x18\a \x01(\rR\x04nice\x12\x12\n" +
 	"\x04site\x18\b \x01(\x12R\x04site\x12\x14\n" +
-	"\x05score\x18\t \x01(\x01R\x05score\"\xbe\x01\n" +
+	"\x05score\x18\t \x01(\x01R\x05score\"\xfd\x01\n" +
 	"\x10ListNodesRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x14\n" +
 	"\x05loads\x18\x02 \x01(\bR\x05loads\x12\x14\n" +
 	"\x05names\x18\x03 \x03(\tR\x05names\x121\n" +
 	"\x14without_certificates\x18\x14 \x01(\bR\x13withoutCertificates\x12\x1b\n" +
 	"\tmost_cpus\x18\x15 \x01(\bR\bmostCpus\x12\x18\n" +
-	"\aoutages\x18\x16 \x01(\bR\aoutages\"\xb7\x03\n" +
+	"\aoutages\x18\x16 \x01(\bR\aoutages\x12\x14\n" +
+	"\x05check\x18\x17 \x01(\tR\x05check\x12'\n" +
+	"\x0fwithout_command\x18\x18 \x01(\tR\x0ewithoutCommand\"\x90\x04\n" +
 	"\x11ListNodesResponse\x12$\n" +
 	"\x05nodes\x18\x01 \x03(\v2\x0e.rowel.v1.NodeR\x05nodes\x12<\n" +
 	"\x05loads\x18\x02 \x03(\v2&.rowel.v1.ListNodesResponse.LoadsEntryR\x05loads\x12?\n" +
 	"\fcertificates\x18\x14 \x03(\v2\x1b.rowel.v1.CertificateStatusR\fcertificates\x12F\n" +
 	"\tmost_cpus\x18\x15 \x03(\v2).rowel.v1.ListNodesResponse.MostCpusEntryR\bmostCpus\x12*\n" +
-	"\aoutages\x18\x16 \x03(\v2\x10.rowel.v1.OutageR\aoutages\x1aL\n" +
+	"\aoutages\x18\x16 \x03(\v2\x10.rowel.v1.OutageR\aoutages\x12.\n" +
+	"\aresults\x18\x17 \x03(\v2\x14.rowel.v1.NodeResultR\aresults\x12'\n" +
+	"\x0fwithout_command\x18\x18 \x01(\tR\x0ewithoutCommand\x1aL\n" +
 	"\n" +
 	"LoadsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12(\n" +
 	"\x05value\x18\x02 \x01(\v2\x12.rowel.v1.NodeLoadR\x05value:\x028\x01\x1a;\n" +
 	"\rMostCpusEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"U\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"Q\n" +
+	"\n" +
+	"NodeResult\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12/\n" +
+	"\areports\x18\x02 \x03(\v2\x15.rowel.v1.CheckReportR\areports\"U\n" +
 	"\bNodeLoad\x12!\n" +
 	"\fload_average\x18\x01 \x01(\x01R\vloadAverage\x12&\n" +
 	"\x0ffree_memory_mib\x18\x02 \x01(\x04R\rfreeMemoryMib\":\n" +
@@ -6335,7 +6427,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -6392,243 +6484,246 @@ var (
 		(*Factors)(nil),                 // 52: rowel.v1.Factors
 		(*ListNodesRequest)(nil),        // 53: rowel.v1.ListNodesRequest
 		(*ListNodesResponse)(nil),       // 54: rowel.v1.ListNodesResponse
-		(*NodeLoad)(nil),                // 55: rowel.v1.NodeLoad
-		(*GetNodeRequest)(nil),          // 56: rowel.v1.GetNodeRequest
-		(*GetNodeResponse)(nil),         // 57: rowel.v1.GetNodeResponse
-		(*DrainRequest)(nil),            // 58: rowel.v1.DrainRequest
-		(*DrainResponse)(nil),           // 59: rowel.v1.DrainResponse
-		(*RebootNodesRequest)(nil),      // 60: rowel.v1.RebootNodesRequest
-		(*RebootNodesResponse)(nil),     // 61: rowel.v1.RebootNodesResponse
-		(*PowerNodesRequest)(nil),       // 62: rowel.v1.PowerNodesRequest
-		(*PowerNodesResponse)(nil),      // 63: rowel.v1.PowerNodesResponse
-		(*ListRunsRequest)(nil),         // 64: rowel.v1.ListRunsRequest
-		(*ListRunsResponse)(nil),        // 65: rowel.v1.ListRunsResponse
-		(*CommandRun)(nil),              // 66: rowel.v1.CommandRun
-		(*ControlRunsRequest)(nil),      // 67: rowel.v1.ControlRunsRequest
-		(*ControlRunsResponse)(nil),     // 68: rowel.v1.ControlRunsResponse
-		(*ResumeRequest)(nil),           // 69: rowel.v1.ResumeRequest
-		(*ResumeResponse)(nil),          // 70: rowel.v1.ResumeResponse
-		(*RemoveNodesRequest)(nil),      // 71: rowel.v1.RemoveNodesRequest
-		(*RemoveNodesResponse)(nil),     // 72: rowel.v1.RemoveNodesResponse
-		(*StatusRequest)(nil),           // 73: rowel.v1.StatusRequest
-		(*CallerStatus)(nil),            // 74: rowel.v1.CallerStatus
-		(*StatusResponse)(nil),          // 75: rowel.v1.StatusResponse
-		(*ResetStatisticsRequest)(nil),  // 76: rowel.v1.ResetStatisticsRequest
-		(*ResetStatisticsResponse)(nil), // 77: rowel.v1.ResetStatisticsResponse
-		(*ControllerStatistics)(nil),    // 78: rowel.v1.ControllerStatistics
-		(*CallStatistics)(nil),          // 79: rowel.v1.CallStatistics
-		(*EventsRequest)(nil),           // 80: rowel.v1.EventsRequest
-		(*EventsResponse)(nil),          // 81: rowel.v1.EventsResponse
-		(*Event)(nil),                   // 82: rowel.v1.Event
-		(*PolicyStatus)(nil),            // 83: rowel.v1.PolicyStatus
-		nil,                             // 84: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 85: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 86: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 87: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 88: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 89: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 90: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 91: rowel.v1.CodedMessage
-		JobState(0),                     // 92: rowel.v1.JobState
-		(*Job)(nil),                     // 93: rowel.v1.Job
-		(*JobRef)(nil),                  // 94: rowel.v1.JobRef
-		(*Payload)(nil),                 // 95: rowel.v1.Payload
-		(*JobFilter)(nil),               // 96: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 97: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 98: rowel.v1.JobChanges
-		SignalScope(0),                  // 99: rowel.v1.SignalScope
-		OutputStream(0),                 // 100: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 101: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 102: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 103: google.protobuf.Duration
-		(*Resources)(nil),               // 104: rowel.v1.Resources
-		(*TaskFailure)(nil),             // 105: rowel.v1.TaskFailure
-		(*Node)(nil),                    // 106: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 107: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 108: rowel.v1.Outage
-		(*CheckReport)(nil),             // 109: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 110: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 111: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 112: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 113: rowel.v1.CertificateSummary
+		(*NodeResult)(nil),              // 55: rowel.v1.NodeResult
+		(*NodeLoad)(nil),                // 56: rowel.v1.NodeLoad
+		(*GetNodeRequest)(nil),          // 57: rowel.v1.GetNodeRequest
+		(*GetNodeResponse)(nil),         // 58: rowel.v1.GetNodeResponse
+		(*DrainRequest)(nil),            // 59: rowel.v1.DrainRequest
+		(*DrainResponse)(nil),           // 60: rowel.v1.DrainResponse
+		(*RebootNodesRequest)(nil),      // 61: rowel.v1.RebootNodesRequest
+		(*RebootNodesResponse)(nil),     // 62: rowel.v1.RebootNodesResponse
+		(*PowerNodesRequest)(nil),       // 63: rowel.v1.PowerNodesRequest
+		(*PowerNodesResponse)(nil),      // 64: rowel.v1.PowerNodesResponse
+		(*ListRunsRequest)(nil),         // 65: rowel.v1.ListRunsRequest
+		(*ListRunsResponse)(nil),        // 66: rowel.v1.ListRunsResponse
+		(*CommandRun)(nil),              // 67: rowel.v1.CommandRun
+		(*ControlRunsRequest)(nil),      // 68: rowel.v1.ControlRunsRequest
+		(*ControlRunsResponse)(nil),     // 69: rowel.v1.ControlRunsResponse
+		(*ResumeRequest)(nil),           // 70: rowel.v1.ResumeRequest
+		(*ResumeResponse)(nil),          // 71: rowel.v1.ResumeResponse
+		(*RemoveNodesRequest)(nil),      // 72: rowel.v1.RemoveNodesRequest
+		(*RemoveNodesResponse)(nil),     // 73: rowel.v1.RemoveNodesResponse
+		(*StatusRequest)(nil),           // 74: rowel.v1.StatusRequest
+		(*CallerStatus)(nil),            // 75: rowel.v1.CallerStatus
+		(*StatusResponse)(nil),          // 76: rowel.v1.StatusResponse
+		(*ResetStatisticsRequest)(nil),  // 77: rowel.v1.ResetStatisticsRequest
+		(*ResetStatisticsResponse)(nil), // 78: rowel.v1.ResetStatisticsResponse
+		(*ControllerStatistics)(nil),    // 79: rowel.v1.ControllerStatistics
+		(*CallStatistics)(nil),          // 80: rowel.v1.CallStatistics
+		(*EventsRequest)(nil),           // 81: rowel.v1.EventsRequest
+		(*EventsResponse)(nil),          // 82: rowel.v1.EventsResponse
+		(*Event)(nil),                   // 83: rowel.v1.Event
+		(*PolicyStatus)(nil),            // 84: rowel.v1.PolicyStatus
+		nil,                             // 85: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 86: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 87: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 88: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 89: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 90: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 91: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 92: rowel.v1.CodedMessage
+		JobState(0),                     // 93: rowel.v1.JobState
+		(*Job)(nil),                     // 94: rowel.v1.Job
+		(*JobRef)(nil),                  // 95: rowel.v1.JobRef
+		(*Payload)(nil),                 // 96: rowel.v1.Payload
+		(*JobFilter)(nil),               // 97: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 98: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 99: rowel.v1.JobChanges
+		SignalScope(0),                  // 100: rowel.v1.SignalScope
+		OutputStream(0),                 // 101: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 102: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 103: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 104: google.protobuf.Duration
+		(*Resources)(nil),               // 105: rowel.v1.Resources
+		(*TaskFailure)(nil),             // 106: rowel.v1.TaskFailure
+		(*Node)(nil),                    // 107: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 108: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 109: rowel.v1.Outage
+		(*CheckReport)(nil),             // 110: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 111: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 112: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 113: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 114: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	90,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	91,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	40,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	91,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	92,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	93,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	92,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	93,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	94,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	94,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	93,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	95,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	94,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	96,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	95,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	94,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	96,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	95,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	97,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	97,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	97,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	97,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	97,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	97,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	97,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	97,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	98,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	98,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	98,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	100, // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	91,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	94,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	93,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	94,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	100, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	100, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	101, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	92,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	102, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	102, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	102, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	92,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	95,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	94,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	95,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	101, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	101, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	102, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	93,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	103, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	103, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	103, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
 	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
-	102, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
-	93,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	103, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	94,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
 	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
-	93,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	102, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	102, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	102, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	102, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	94,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	103, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	103, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	103, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	103, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	38,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	38,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	38,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	38,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	93,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	103, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	94,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	104, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	37,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
 	36,  // 53: rowel.v1.ReportResponse.node_failures:type_name -> rowel.v1.FailureSum
-	84,  // 54: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	94,  // 55: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	93,  // 56: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	104, // 57: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	85,  // 54: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	95,  // 55: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	94,  // 56: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	105, // 57: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
 	43,  // 58: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
 	48,  // 59: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	91,  // 60: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	92,  // 60: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
 	41,  // 61: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
-	105, // 62: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
+	106, // 62: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
 	42,  // 63: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
 	48,  // 64: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	102, // 65: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	103, // 65: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
 	51,  // 66: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
 	52,  // 67: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	93,  // 68: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	94,  // 68: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
 	52,  // 69: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	106, // 70: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	85,  // 71: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	107, // 72: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	86,  // 73: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	108, // 74: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	106, // 75: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	93,  // 76: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	102, // 77: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	103, // 78: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	109, // 79: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	107, // 80: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	66,  // 81: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	110, // 82: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	111, // 83: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	87,  // 84: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	88,  // 85: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	83,  // 86: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	102, // 87: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	74,  // 88: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	78,  // 89: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	112, // 90: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	113, // 91: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	89,  // 92: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	79,  // 93: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	102, // 94: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	102, // 95: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	82,  // 96: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	102, // 97: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	55,  // 98: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 99: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 100: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 101: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 102: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 103: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 104: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 105: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 106: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 107: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 108: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 109: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 110: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 111: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 112: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 113: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 114: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 115: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	32,  // 116: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	34,  // 117: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	39,  // 118: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	46,  // 119: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	49,  // 120: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	44,  // 121: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
-	53,  // 122: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	56,  // 123: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	58,  // 124: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	69,  // 125: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	71,  // 126: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	60,  // 127: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	62,  // 128: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	64,  // 129: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	67,  // 130: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	73,  // 131: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	80,  // 132: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	76,  // 133: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 134: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 135: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 136: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 137: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 138: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 139: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 140: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 141: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 142: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 143: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 144: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 145: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 146: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 147: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 148: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	101, // 149: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	31,  // 150: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	33,  // 151: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	35,  // 152: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	40,  // 153: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	47,  // 154: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	50,  // 155: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	45,  // 156: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
-	54,  // 157: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	57,  // 158: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	59,  // 159: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	70,  // 160: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	72,  // 161: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	61,  // 162: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	63,  // 163: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	65,  // 164: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	68,  // 165: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	75,  // 166: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	81,  // 167: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	77,  // 168: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	134, // [134:169] is the sub-list for method output_type
-	99,  // [99:134] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	107, // 70: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	86,  // 71: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	108, // 72: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	87,  // 73: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	109, // 74: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	55,  // 75: rowel.v1.ListNodesResponse.results:type_name -> rowel.v1.NodeResult
+	110, // 76: rowel.v1.NodeResult.reports:type_name -> rowel.v1.CheckReport
+	107, // 77: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	94,  // 78: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	103, // 79: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	104, // 80: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	110, // 81: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	108, // 82: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	67,  // 83: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	111, // 84: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	112, // 85: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	88,  // 86: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	89,  // 87: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	84,  // 88: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	103, // 89: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	75,  // 90: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	79,  // 91: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	113, // 92: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	114, // 93: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	90,  // 94: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	80,  // 95: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	103, // 96: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	103, // 97: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	83,  // 98: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	103, // 99: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	56,  // 100: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 101: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 102: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 103: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 104: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 105: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 106: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 107: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 108: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 109: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 110: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 111: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 112: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 113: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 114: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 115: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 116: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 117: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	32,  // 118: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	34,  // 119: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	39,  // 120: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	46,  // 121: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	49,  // 122: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	44,  // 123: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
+	53,  // 124: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	57,  // 125: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	59,  // 126: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	70,  // 127: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	72,  // 128: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	61,  // 129: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	63,  // 130: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	65,  // 131: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	68,  // 132: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	74,  // 133: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	81,  // 134: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	77,  // 135: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 136: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 137: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 138: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 139: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 140: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 141: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 142: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 143: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 144: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 145: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 146: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 147: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 148: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 149: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 150: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	102, // 151: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 152: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 153: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 154: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	40,  // 155: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	47,  // 156: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	50,  // 157: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	45,  // 158: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
+	54,  // 159: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	58,  // 160: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	60,  // 161: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	71,  // 162: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	73,  // 163: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	62,  // 164: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	64,  // 165: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	66,  // 166: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	69,  // 167: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	76,  // 168: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	82,  // 169: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	78,  // 170: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	136, // [136:171] is the sub-list for method output_type
+	101, // [101:136] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -6650,7 +6745,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   90,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   8,
 		},

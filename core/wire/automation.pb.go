@@ -254,6 +254,7 @@ type NodeFault struct {
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Cause         string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
 	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Closed        bool                   `protobuf:"varint,4,opt,name=closed,proto3" json:"closed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +308,13 @@ func (x *NodeFault) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *NodeFault) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
 }
 
 type EventBatch struct {
@@ -1433,11 +1441,12 @@ const file_core_wire_automation_proto_rawDesc = "" +
 	"\n" +
 	"NodeFaults\x12'\n" +
 	"\x04list\x18\x01 \x03(\v2\x13.rowel.v1.NodeFaultR\x04list\x12\x1c\n" +
-	"\tunchecked\x18\x02 \x01(\tR\tunchecked\"M\n" +
+	"\tunchecked\x18\x02 \x01(\tR\tunchecked\"e\n" +
 	"\tNodeFault\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x97\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06closed\x18\x04 \x01(\bR\x06closed\"\x97\x01\n" +
 	"\n" +
 	"EventBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +

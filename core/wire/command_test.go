@@ -87,6 +87,9 @@ func examples(t testing.TB) map[string]core.Command {
 		"revoke_certificates": core.RevokeCertificates{Revocations: []core.Revocation{{
 			Role: "agent", Name: "n1", Serial: "0a", Key: "0b", All: true, Reason: "lost", By: "ann", RevokedAt: day, ExpiresAt: day,
 		}}},
+		"report_failures": core.ReportFailures{Attempts: []core.FailingAttempt{
+			{Job: 1, Attempt: 2, Failure: &core.Failure{First: core.TaskFailure{Task: 3, Node: "n2", ExitCode: 7}, OutputOffset: 9}},
+		}},
 		"record_mail":        core.RecordMail{Index: 7},
 		"publish_settings":   core.PublishSettings{Seen: 2, ID: "id", Text: "log {}", Rollback: true, By: "root"},
 		"put_feed":           core.PutFeed{Name: "racks", SHA256: "ab", Upload: "u", Content: []byte("r1"), By: "ann"},

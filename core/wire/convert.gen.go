@@ -1407,6 +1407,7 @@ func decodeCheckReport(v *core.CheckReport, m *CheckReport) {
 	v.Fault = m.Fault
 	v.InARow = m.InARow
 	v.Claim = m.Claim
+	v.Closed = m.Closed
 	if m.Values != nil {
 		v.Values = new(core.CheckValues)
 		decodeCheckValues(v.Values, m.Values)
@@ -1794,6 +1795,18 @@ func decodeExternalUsage(v *core.ExternalUsage, m *ExternalUsage) (err error) {
 	return nil
 }
 
+func decodeFailingAttempt(v *core.FailingAttempt, m *FailingAttempt) {
+	if m == nil {
+		m = new(FailingAttempt)
+	}
+	v.Job = core.JobID(m.Job)
+	v.Attempt = m.Attempt
+	if m.Failure != nil {
+		v.Failure = new(core.Failure)
+		decodeFailure(v.Failure, m.Failure)
+	}
+}
+
 func decodeFailure(v *core.Failure, m *Failure) {
 	if m == nil {
 		m = new(Failure)
@@ -1807,6 +1820,21 @@ func decodeFailure(v *core.Failure, m *Failure) {
 	v.Cause = m.Cause
 	v.Blamed = m.Blamed
 	v.Waived = m.Waived
+	v.Evicted = m.Evicted
+	v.Verdict = ToMessage(m.Verdict)
+}
+
+func decodeFaultRecord(v *core.FaultRecord, m *FaultRecord) (err error) {
+	if m == nil {
+		m = new(FaultRecord)
+	}
+	v.Cause = m.Cause
+	v.Attempts = m.Attempts
+	v.LastJob = core.JobID(m.LastJob)
+	if v.LastAt, err = ToTime(m.LastAt); err != nil {
+		return err
+	}
+	return nil
 }
 
 func decodeFeed(v *core.Feed, m *Feed) {
@@ -2061,6 +2089,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 		vPause.Failure = new(core.Failure)
 		decodeFailure(vPause.Failure, m.Failure)
 	}
+	vPause.Rerun = ToMessage(m.Rerun)
 	vPlaced.Imported = core.Columns(m.Imported)
 	if vPlaced != (core.Placer{}) {
 		v.Placed = new(vPlaced)
@@ -2342,6 +2371,8 @@ func decodeJudgement(v *core.Judgement, m *Judgement) {
 	v.Verdict = core.Verdict(m.Verdict)
 	v.Reason = m.Reason
 	v.Release = m.Release
+	v.Closed = m.Closed
+	v.Passed = m.Passed
 }
 
 func decodeMarkNodes(v *core.MarkNodes, m *MarkNodes) {
@@ -2469,6 +2500,15 @@ func decodeNode(v *core.Node, m *Node) (err error) {
 	}
 	v.Survivors = m.Survivors
 	v.IMEXChannels = m.ImexChannels
+	v.PassedChecks = m.PassedChecks
+	if len(m.Faults) > 0 {
+		v.Faults = make([]core.FaultRecord, len(m.Faults))
+	}
+	for i := range m.Faults {
+		if err = decodeFaultRecord(&v.Faults[i], m.Faults[i]); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -2491,6 +2531,7 @@ func decodeNodeFault(v *core.NodeFault, m *NodeFault) {
 	v.Node = m.Node
 	v.Cause = m.Cause
 	v.Reason = m.Reason
+	v.Closed = m.Closed
 }
 
 func decodeNodeFaults(v *core.NodeFaults, m *NodeFaults) {
@@ -2558,6 +2599,7 @@ func decodeObjection(v *core.Objection, m *Objection) (err error) {
 	if v.At, err = ToTime(m.At); err != nil {
 		return err
 	}
+	v.Closed = m.Closed
 	return nil
 }
 
@@ -3004,6 +3046,18 @@ func decodeReplaceSpec(v *core.ReplaceSpec, m *ReplaceSpec) (err error) {
 	return nil
 }
 
+func decodeReportFailures(v *core.ReportFailures, m *ReportFailures) {
+	if m == nil {
+		m = new(ReportFailures)
+	}
+	if len(m.Attempts) > 0 {
+		v.Attempts = make([]core.FailingAttempt, len(m.Attempts))
+	}
+	for i := range m.Attempts {
+		decodeFailingAttempt(&v.Attempts[i], m.Attempts[i])
+	}
+}
+
 func decodeReportJobs(v *core.ReportJobs, m *ReportJobs) (err error) {
 	if m == nil {
 		m = new(ReportJobs)
@@ -3200,6 +3254,8 @@ func decodeRoutine(v *core.Routine, m *Routine) {
 	v.MaxUnavailable = m.MaxUnavailable
 	v.Partitions = m.Partitions
 	v.Select = m.Select
+	v.Severity = m.Severity
+	v.Probation = m.Probation
 }
 
 func decodeRuleCount(v *core.RuleCount, m *RuleCount) {
@@ -4058,6 +4114,7 @@ func encodeCheckReport(m *CheckReport, v *core.CheckReport) {
 	m.Fault = v.Fault
 	m.InARow = v.InARow
 	m.Claim = v.Claim
+	m.Closed = v.Closed
 	if v.Values != nil {
 		m.Values = new(CheckValues)
 		encodeCheckValues(m.Values, v.Values)
@@ -4331,6 +4388,15 @@ func encodeExternalUsage(m *ExternalUsage, v *core.ExternalUsage) {
 	m.Index = v.Index
 }
 
+func encodeFailingAttempt(m *FailingAttempt, v *core.FailingAttempt) {
+	m.Job = uint64(v.Job)
+	m.Attempt = v.Attempt
+	if v.Failure != nil {
+		m.Failure = new(Failure)
+		encodeFailure(m.Failure, v.Failure)
+	}
+}
+
 func encodeFailure(m *Failure, v *core.Failure) {
 	if v.First != (core.TaskFailure{}) {
 		m.First = new(TaskFailure)
@@ -4342,6 +4408,15 @@ func encodeFailure(m *Failure, v *core.Failure) {
 	m.Cause = v.Cause
 	m.Blamed = v.Blamed
 	m.Waived = v.Waived
+	m.Evicted = v.Evicted
+	m.Verdict = FromMessage(v.Verdict)
+}
+
+func encodeFaultRecord(m *FaultRecord, v *core.FaultRecord) {
+	m.Cause = v.Cause
+	m.Attempts = v.Attempts
+	m.LastJob = uint64(v.LastJob)
+	m.LastAt = FromTime(v.LastAt)
 }
 
 func encodeFeed(m *Feed, v *core.Feed) {
@@ -4525,6 +4600,7 @@ func encodeJob(m *Job, v *core.Job) {
 		m.Failure = new(Failure)
 		encodeFailure(m.Failure, vPause.Failure)
 	}
+	m.Rerun = FromMessage(vPause.Rerun)
 	m.Imported = string(vPlaced.Imported)
 }
 
@@ -4749,6 +4825,8 @@ func encodeJudgement(m *Judgement, v *core.Judgement) {
 	m.Verdict = string(v.Verdict)
 	m.Reason = v.Reason
 	m.Release = v.Release
+	m.Closed = v.Closed
+	m.Passed = v.Passed
 }
 
 func encodeMarkNodes(m *MarkNodes, v *core.MarkNodes) {
@@ -4851,6 +4929,14 @@ func encodeNode(m *Node, v *core.Node) {
 	m.ResumeAt = FromTime(v.ResumeAt)
 	m.Survivors = v.Survivors
 	m.ImexChannels = v.IMEXChannels
+	m.PassedChecks = v.PassedChecks
+	if len(v.Faults) > 0 {
+		m.Faults = make([]*FaultRecord, len(v.Faults))
+	}
+	for i := range v.Faults {
+		m.Faults[i] = new(FaultRecord)
+		encodeFaultRecord(m.Faults[i], &v.Faults[i])
+	}
 }
 
 func encodeNodeActivity(m *NodeActivity, v *core.NodeActivity) {
@@ -4866,6 +4952,7 @@ func encodeNodeFault(m *NodeFault, v *core.NodeFault) {
 	m.Node = v.Node
 	m.Cause = v.Cause
 	m.Reason = fromText(v.Reason)
+	m.Closed = v.Closed
 }
 
 func encodeNodeFaults(m *NodeFaults, v *core.NodeFaults) {
@@ -4915,6 +5002,7 @@ func encodeObjection(m *Objection, v *core.Objection) {
 	m.Check = v.Check
 	m.Reason = v.Reason
 	m.At = FromTime(v.At)
+	m.Closed = v.Closed
 }
 
 func encodeOutage(m *Outage, v *core.Outage) {
@@ -5235,6 +5323,16 @@ func encodeReplaceSpec(m *ReplaceSpec, v *core.ReplaceSpec) (err error) {
 	return nil
 }
 
+func encodeReportFailures(m *ReportFailures, v *core.ReportFailures) {
+	if len(v.Attempts) > 0 {
+		m.Attempts = make([]*FailingAttempt, len(v.Attempts))
+	}
+	for i := range v.Attempts {
+		m.Attempts[i] = new(FailingAttempt)
+		encodeFailingAttempt(m.Attempts[i], &v.Attempts[i])
+	}
+}
+
 func encodeReportJobs(m *ReportJobs, v *core.ReportJobs) (err error) {
 	if len(v.Reports) > 0 {
 		m.Reports = make([]*JobReport, len(v.Reports))
@@ -5391,6 +5489,8 @@ func encodeRoutine(m *Routine, v *core.Routine) {
 	m.MaxUnavailable = v.MaxUnavailable
 	m.Partitions = v.Partitions
 	m.Select = v.Select
+	m.Severity = v.Severity
+	m.Probation = v.Probation
 }
 
 func encodeRuleCount(m *RuleCount, v *core.RuleCount) {
@@ -6043,6 +6143,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 			return nil, err
 		}
 		kind = m
+	case core.ReportFailures:
+		m := new(Command_ReportFailures)
+		m.ReportFailures = new(ReportFailures)
+		encodeReportFailures(m.ReportFailures, &v)
+		kind = m
 	case core.ReportJobs:
 		m := new(Command_ReportJobs)
 		m.ReportJobs = new(ReportJobs)
@@ -6333,6 +6438,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		if err = decodeReplaceSpec(&v, m.ReplaceSpec); err != nil {
 			return nil, err
 		}
+		command = v
+	case *Command_ReportFailures:
+		var v core.ReportFailures
+		decodeReportFailures(&v, m.ReportFailures)
 		command = v
 	case *Command_ReportJobs:
 		var v core.ReportJobs

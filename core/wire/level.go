@@ -119,6 +119,8 @@ var dispensable = map[protoreflect.FullName]bool{
 	"rowel.v1.JobReport.failure":        true, // without these two, the first failure is not recorded
 	"rowel.v1.StepRecord.first_failure": true,
 
+	"rowel.v1.NodeFault.closed": true, // every fault counts as a broken node
+
 	"rowel.v1.Token.acts_for": true, // the token has the rights that its user had in 0.4.0
 
 	"rowel.v1.ApplyPlan.promises": true, // each leader makes its own

@@ -16,6 +16,7 @@ func enumerations() map[string][]string {
 	preempt := []string{core.PreemptOff, core.PreemptCancel, core.PreemptRequeue, core.PreemptSuspend}
 	holds := []string{"1", "2"} // core.Hold
 	when, on := []string{core.CheckIdle}, []string{core.CheckOnLeader}
+	severity := []string{core.SeverityBroken, core.SeverityClosed}
 	return map[string][]string{
 		"rowel.v1.Dependency.kind":   {core.After, core.AfterAny, core.AfterOK, core.AfterNotOK, core.AfterCorr, core.Singleton},
 		"rowel.v1.HoldJobs.hold":     holds,
@@ -24,6 +25,7 @@ func enumerations() map[string][]string {
 		"rowel.v1.Plugin.kind":       {string(core.PluginPolicy), string(core.PluginCheck), string(core.PluginAdmission)},
 		"rowel.v1.Routine.when":      when,
 		"rowel.v1.Routine.on":        on,
+		"rowel.v1.Routine.severity":  severity,
 
 		"spec.partitions.state":                {core.PartitionUp, core.PartitionDown, core.PartitionDrain, core.PartitionInactive},
 		"spec.priority.billing_mode":           {core.BillingSum, core.BillingMax, core.BillingMaxPlusGres},
@@ -39,6 +41,9 @@ func enumerations() map[string][]string {
 		"spec.plugins.routine.on":              on,
 		"spec.partitions.plugins.routine.when": when,
 		"spec.partitions.plugins.routine.on":   on,
+
+		"spec.plugins.routine.severity":            severity,
+		"spec.partitions.plugins.routine.severity": severity,
 	}
 }
 

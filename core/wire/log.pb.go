@@ -157,6 +157,7 @@ type Command struct {
 	//	*Command_UpdateNodes
 	//	*Command_PublishSettings
 	//	*Command_RecordMail
+	//	*Command_ReportFailures
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -715,6 +716,15 @@ func (x *Command) GetRecordMail() *RecordMail {
 	return nil
 }
 
+func (x *Command) GetReportFailures() *ReportFailures {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ReportFailures); ok {
+			return x.ReportFailures
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -968,6 +978,10 @@ type Command_RecordMail struct {
 	RecordMail *RecordMail `protobuf:"bytes,171,opt,name=record_mail,json=recordMail,proto3,oneof"`
 }
 
+type Command_ReportFailures struct {
+	ReportFailures *ReportFailures `protobuf:"bytes,172,opt,name=report_failures,json=reportFailures,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1081,6 +1095,8 @@ func (*Command_UpdateNodes) isCommand_Kind() {}
 func (*Command_PublishSettings) isCommand_Kind() {}
 
 func (*Command_RecordMail) isCommand_Kind() {}
+
+func (*Command_ReportFailures) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -4756,6 +4772,8 @@ type Judgement struct {
 	Verdict       string                 `protobuf:"bytes,3,opt,name=verdict,proto3" json:"verdict,omitempty"` // fit, unfit; empty: unchanged
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Release       bool                   `protobuf:"varint,5,opt,name=release,proto3" json:"release,omitempty"`
+	Closed        bool                   `protobuf:"varint,6,opt,name=closed,proto3" json:"closed,omitempty"` // the check does not find the node broken
+	Passed        bool                   `protobuf:"varint,7,opt,name=passed,proto3" json:"passed,omitempty"` // ends the check's probation on the node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4825,6 +4843,125 @@ func (x *Judgement) GetRelease() bool {
 	return false
 }
 
+func (x *Judgement) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+func (x *Judgement) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+type ReportFailures struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempts      []*FailingAttempt      `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportFailures) Reset() {
+	*x = ReportFailures{}
+	mi := &file_core_wire_log_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportFailures) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportFailures) ProtoMessage() {}
+
+func (x *ReportFailures) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportFailures.ProtoReflect.Descriptor instead.
+func (*ReportFailures) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ReportFailures) GetAttempts() []*FailingAttempt {
+	if x != nil {
+		return x.Attempts
+	}
+	return nil
+}
+
+// An attempt of which a step has just had its first failed task.
+type FailingAttempt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"` // what its first node knows so far
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailingAttempt) Reset() {
+	*x = FailingAttempt{}
+	mi := &file_core_wire_log_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailingAttempt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailingAttempt) ProtoMessage() {}
+
+func (x *FailingAttempt) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailingAttempt.ProtoReflect.Descriptor instead.
+func (*FailingAttempt) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *FailingAttempt) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *FailingAttempt) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *FailingAttempt) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 type ClaimNodes struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
@@ -4835,7 +4972,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4847,7 +4984,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4860,7 +4997,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -4887,7 +5024,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4899,7 +5036,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4912,7 +5049,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -4939,7 +5076,7 @@ type RecordMail struct {
 
 func (x *RecordMail) Reset() {
 	*x = RecordMail{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4951,7 +5088,7 @@ func (x *RecordMail) String() string {
 func (*RecordMail) ProtoMessage() {}
 
 func (x *RecordMail) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4964,7 +5101,7 @@ func (x *RecordMail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordMail.ProtoReflect.Descriptor instead.
 func (*RecordMail) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RecordMail) GetIndex() uint64 {
@@ -4990,7 +5127,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5139,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5152,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -5040,7 +5177,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5052,7 +5189,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5065,7 +5202,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -5127,7 +5264,7 @@ type RecoverJobs struct {
 
 func (x *RecoverJobs) Reset() {
 	*x = RecoverJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5139,7 +5276,7 @@ func (x *RecoverJobs) String() string {
 func (*RecoverJobs) ProtoMessage() {}
 
 func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5152,7 +5289,7 @@ func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
 func (*RecoverJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecoverJobs) GetRecords() []byte {
@@ -5175,7 +5312,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5324,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5337,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -5245,7 +5382,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5257,7 +5394,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5270,7 +5407,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5325,7 +5462,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5337,7 +5474,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5350,7 +5487,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5421,7 +5558,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5433,7 +5570,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5446,7 +5583,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5493,7 +5630,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5642,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5655,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -5619,7 +5756,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5631,7 +5768,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5644,7 +5781,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -6222,7 +6359,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +6371,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +6384,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6378,7 +6515,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6390,7 +6527,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6403,7 +6540,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -6469,7 +6606,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6481,7 +6618,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6494,7 +6631,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -6543,7 +6680,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6555,7 +6692,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6568,7 +6705,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -6597,7 +6734,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6609,7 +6746,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6622,7 +6759,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -6661,7 +6798,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6673,7 +6810,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6686,7 +6823,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -6745,7 +6882,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6757,7 +6894,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6770,7 +6907,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -6820,7 +6957,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6832,7 +6969,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6845,7 +6982,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -6880,7 +7017,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6892,7 +7029,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6905,7 +7042,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -6940,7 +7077,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6952,7 +7089,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6965,7 +7102,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -6986,7 +7123,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6998,7 +7135,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7011,7 +7148,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -7048,7 +7185,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7197,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7210,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -7117,7 +7254,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7129,7 +7266,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7142,7 +7279,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -7189,7 +7326,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\x91\x1c\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd7\x1c\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -7265,7 +7402,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\fupdate_nodes\x18\xa3\x01 \x01(\v2\x15.rowel.v1.UpdateNodesH\x00R\vupdateNodes\x12G\n" +
 	"\x10publish_settings\x18\xaa\x01 \x01(\v2\x19.rowel.v1.PublishSettingsH\x00R\x0fpublishSettings\x128\n" +
 	"\vrecord_mail\x18\xab\x01 \x01(\v2\x14.rowel.v1.RecordMailH\x00R\n" +
-	"recordMail\x12*\n" +
+	"recordMail\x12D\n" +
+	"\x0freport_failures\x18\xac\x01 \x01(\v2\x18.rowel.v1.ReportFailuresH\x00R\x0ereportFailures\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7588,13 +7726,21 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"JudgeNodes\x123\n" +
 	"\n" +
 	"judgements\x18\x01 \x03(\v2\x13.rowel.v1.JudgementR\n" +
-	"judgements\"\x81\x01\n" +
+	"judgements\"\xb1\x01\n" +
 	"\tJudgement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05check\x18\x02 \x01(\tR\x05check\x12\x18\n" +
 	"\averdict\x18\x03 \x01(\tR\averdict\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x18\n" +
-	"\arelease\x18\x05 \x01(\bR\arelease\"8\n" +
+	"\arelease\x18\x05 \x01(\bR\arelease\x12\x16\n" +
+	"\x06closed\x18\x06 \x01(\bR\x06closed\x12\x16\n" +
+	"\x06passed\x18\a \x01(\bR\x06passed\"F\n" +
+	"\x0eReportFailures\x124\n" +
+	"\battempts\x18\x01 \x03(\v2\x18.rowel.v1.FailingAttemptR\battempts\"i\n" +
+	"\x0eFailingAttempt\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12+\n" +
+	"\afailure\x18\x03 \x01(\v2\x11.rowel.v1.FailureR\afailure\"8\n" +
 	"\n" +
 	"ClaimNodes\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x14\n" +
@@ -7797,7 +7943,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 80)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -7853,94 +7999,96 @@ var (
 		(*NodeMark)(nil),              // 51: rowel.v1.NodeMark
 		(*JudgeNodes)(nil),            // 52: rowel.v1.JudgeNodes
 		(*Judgement)(nil),             // 53: rowel.v1.Judgement
-		(*ClaimNodes)(nil),            // 54: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 55: rowel.v1.Forget
-		(*RecordMail)(nil),            // 56: rowel.v1.RecordMail
-		(*AnnounceMember)(nil),        // 57: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 58: rowel.v1.RestoreState
-		(*RecoverJobs)(nil),           // 59: rowel.v1.RecoverJobs
-		(*Rebuild)(nil),               // 60: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 61: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 62: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 63: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 64: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 65: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 66: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 67: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 68: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 69: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 70: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 71: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 72: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 73: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 74: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 75: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 76: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 77: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 78: rowel.v1.ResetUsage
-		nil,                           // 79: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 80: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 81: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 82: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 83: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 84: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 85: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 86: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 87: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 88: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 89: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 90: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 91: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 92: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 93: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 94: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 95: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 96: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 97: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 98: rowel.v1.ImportUsage
-		(*PublishSettings)(nil),       // 99: rowel.v1.PublishSettings
-		(*AuditEvent)(nil),            // 100: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 101: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 102: rowel.v1.Token
-		(*Certificate)(nil),           // 103: rowel.v1.Certificate
-		(*Revocation)(nil),            // 104: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 105: rowel.v1.JobSpec
-		(*Payload)(nil),               // 106: rowel.v1.Payload
-		(*StateChange)(nil),           // 107: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 108: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 109: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 110: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 111: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 112: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 113: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 114: rowel.v1.CodedMessage
-		JobState(0),                   // 115: rowel.v1.JobState
-		(*Usage)(nil),                 // 116: rowel.v1.Usage
-		(*Counters)(nil),              // 117: rowel.v1.Counters
-		(*Failure)(nil),               // 118: rowel.v1.Failure
-		(*StepRecord)(nil),            // 119: rowel.v1.StepRecord
-		(*Resources)(nil),             // 120: rowel.v1.Resources
-		(*Member)(nil),                // 121: rowel.v1.Member
-		(*Node)(nil),                  // 122: rowel.v1.Node
-		(*Job)(nil),                   // 123: rowel.v1.Job
-		(*Plugin)(nil),                // 124: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 125: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 126: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 127: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 128: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 129: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 130: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 131: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 132: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 133: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 134: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 135: rowel.v1.Allowance
-		(*Outage)(nil),                // 136: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 137: rowel.v1.StoredReceipt
-		(*SharedSettings)(nil),        // 138: rowel.v1.SharedSettings
-		(*StepBatch)(nil),             // 139: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 140: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 141: rowel.v1.EditedBlock
+		(*ReportFailures)(nil),        // 54: rowel.v1.ReportFailures
+		(*FailingAttempt)(nil),        // 55: rowel.v1.FailingAttempt
+		(*ClaimNodes)(nil),            // 56: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 57: rowel.v1.Forget
+		(*RecordMail)(nil),            // 58: rowel.v1.RecordMail
+		(*AnnounceMember)(nil),        // 59: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 60: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 61: rowel.v1.RecoverJobs
+		(*Rebuild)(nil),               // 62: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 63: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 64: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 65: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 66: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 67: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 68: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 69: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 70: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 71: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 72: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 73: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 74: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 75: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 76: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 77: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 78: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 79: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 80: rowel.v1.ResetUsage
+		nil,                           // 81: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 82: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 83: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 84: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 85: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 86: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 87: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 88: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 89: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 90: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 91: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 92: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 93: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 94: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 95: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 96: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 97: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 98: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 99: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 100: rowel.v1.ImportUsage
+		(*PublishSettings)(nil),       // 101: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 102: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 103: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 104: rowel.v1.Token
+		(*Certificate)(nil),           // 105: rowel.v1.Certificate
+		(*Revocation)(nil),            // 106: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 107: rowel.v1.JobSpec
+		(*Payload)(nil),               // 108: rowel.v1.Payload
+		(*StateChange)(nil),           // 109: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 110: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 111: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 112: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 113: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 114: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 115: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 116: rowel.v1.CodedMessage
+		JobState(0),                   // 117: rowel.v1.JobState
+		(*Usage)(nil),                 // 118: rowel.v1.Usage
+		(*Counters)(nil),              // 119: rowel.v1.Counters
+		(*Failure)(nil),               // 120: rowel.v1.Failure
+		(*StepRecord)(nil),            // 121: rowel.v1.StepRecord
+		(*Resources)(nil),             // 122: rowel.v1.Resources
+		(*Member)(nil),                // 123: rowel.v1.Member
+		(*Node)(nil),                  // 124: rowel.v1.Node
+		(*Job)(nil),                   // 125: rowel.v1.Job
+		(*Plugin)(nil),                // 126: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 127: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 128: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 129: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 130: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 131: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 132: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 133: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 134: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 135: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 136: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 137: rowel.v1.Allowance
+		(*Outage)(nil),                // 138: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 139: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 140: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 141: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 142: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 143: rowel.v1.EditedBlock
 	}
 )
 
@@ -7952,30 +8100,30 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	46,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
 	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
 	50,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	55,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	57,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	57,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	59,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	80,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	81,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	82,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	83,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	84,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	85,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	86,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	87,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	88,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	89,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	90,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	91,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	58,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	63,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	82,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	83,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	84,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	85,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	86,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	87,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	88,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	89,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	90,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	91,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	92,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	93,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	60,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	65,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
 	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	54,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	56,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
@@ -7986,163 +8134,166 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	92,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	93,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	94,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	95,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	76,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	78,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	96,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	97,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	94,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	95,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	96,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	97,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	78,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	80,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	98,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	99,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	98,  // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	100, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	59,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	61,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	61,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	63,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
 	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	99,  // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
-	56,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
-	100, // 57: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	101, // 58: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 59: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 60: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 61: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	102, // 62: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	103, // 63: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	103, // 64: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	103, // 65: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	104, // 66: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	100, // 67: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	105, // 68: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	106, // 69: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 70: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 71: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 72: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	107, // 73: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 74: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 75: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	107, // 76: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	108, // 77: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	108, // 78: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	108, // 79: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	108, // 80: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	109, // 81: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	108, // 82: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	109, // 83: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 84: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 85: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	108, // 86: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	109, // 87: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	109, // 88: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	109, // 89: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	109, // 90: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 91: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 92: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 93: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	109, // 94: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 95: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 96: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 97: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	110, // 98: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	111, // 99: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	112, // 100: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	112, // 101: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	112, // 102: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	112, // 103: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	112, // 104: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	107, // 105: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	112, // 106: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	113, // 107: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 108: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 109: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 110: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 111: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 112: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	107, // 113: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 114: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	109, // 115: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 116: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 117: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 118: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 119: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	114, // 120: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 121: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	115, // 122: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	109, // 123: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	116, // 124: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	117, // 125: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	118, // 126: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	119, // 127: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 128: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 129: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	116, // 130: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	117, // 131: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	79,  // 132: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	120, // 133: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 134: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	51,  // 135: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	109, // 136: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	53,  // 137: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	109, // 138: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	109, // 139: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
-	121, // 140: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	109, // 141: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	109, // 142: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	109, // 143: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	109, // 144: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	109, // 145: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	66,  // 146: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	121, // 147: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	67,  // 148: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	71,  // 149: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	122, // 150: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	123, // 151: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	123, // 152: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	72,  // 153: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	74,  // 154: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	124, // 155: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	125, // 156: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	126, // 157: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	127, // 158: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	128, // 159: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	102, // 160: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	100, // 161: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 162: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	129, // 163: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	130, // 164: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	131, // 165: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	70,  // 166: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	68,  // 167: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	104, // 168: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	69,  // 169: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	132, // 170: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	133, // 171: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	134, // 172: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	135, // 173: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	77,  // 174: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	136, // 175: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	137, // 176: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	134, // 177: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 178: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	136, // 179: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 180: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	75,  // 181: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 182: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	60,  // 183: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	62,  // 184: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 185: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	138, // 186: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	103, // 187: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	139, // 188: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	106, // 189: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	73,  // 190: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	140, // 191: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	141, // 192: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	193, // [193:193] is the sub-list for method output_type
-	193, // [193:193] is the sub-list for method input_type
-	193, // [193:193] is the sub-list for extension type_name
-	193, // [193:193] is the sub-list for extension extendee
-	0,   // [0:193] is the sub-list for field type_name
+	101, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	58,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
+	54,  // 57: rowel.v1.Command.report_failures:type_name -> rowel.v1.ReportFailures
+	102, // 58: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	103, // 59: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 60: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 61: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 62: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	104, // 63: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	105, // 64: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	105, // 65: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	105, // 66: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	106, // 67: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	102, // 68: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	107, // 69: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	108, // 70: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 71: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 72: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 73: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	109, // 74: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 75: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 76: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	109, // 77: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	110, // 78: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	110, // 79: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	110, // 80: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	110, // 81: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	111, // 82: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	110, // 83: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	111, // 84: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 85: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 86: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	110, // 87: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	111, // 88: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	111, // 89: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	111, // 90: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	111, // 91: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 92: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 93: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 94: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	111, // 95: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 96: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 97: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 98: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	112, // 99: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	113, // 100: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	114, // 101: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	114, // 102: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	114, // 103: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	114, // 104: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	114, // 105: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	109, // 106: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	114, // 107: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	115, // 108: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 109: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 110: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 111: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 112: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 113: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	109, // 114: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 115: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	111, // 116: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 117: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 118: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 119: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 120: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	116, // 121: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 122: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	117, // 123: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	111, // 124: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	118, // 125: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	119, // 126: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	120, // 127: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	121, // 128: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 129: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 130: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	118, // 131: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	119, // 132: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	81,  // 133: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	122, // 134: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 135: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	51,  // 136: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	111, // 137: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	53,  // 138: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	55,  // 139: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
+	120, // 140: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
+	111, // 141: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	111, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
+	123, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	111, // 144: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	111, // 145: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	111, // 146: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	111, // 147: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	111, // 148: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	68,  // 149: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	123, // 150: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	69,  // 151: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	73,  // 152: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	124, // 153: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	125, // 154: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	125, // 155: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	74,  // 156: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	76,  // 157: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	126, // 158: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	127, // 159: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	128, // 160: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	129, // 161: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	130, // 162: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	104, // 163: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	102, // 164: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 165: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	131, // 166: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	132, // 167: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	133, // 168: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	72,  // 169: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	70,  // 170: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	106, // 171: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	71,  // 172: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	134, // 173: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	135, // 174: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	136, // 175: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	137, // 176: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	79,  // 177: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	138, // 178: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	139, // 179: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	136, // 180: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 181: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	138, // 182: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 183: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	77,  // 184: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 185: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	62,  // 186: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	64,  // 187: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 188: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	140, // 189: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	105, // 190: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	141, // 191: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	108, // 192: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	75,  // 193: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	142, // 194: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	143, // 195: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	196, // [196:196] is the sub-list for method output_type
+	196, // [196:196] is the sub-list for method input_type
+	196, // [196:196] is the sub-list for extension type_name
+	196, // [196:196] is the sub-list for extension extendee
+	0,   // [0:196] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8219,9 +8370,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_UpdateNodes)(nil),
 		(*Command_PublishSettings)(nil),
 		(*Command_RecordMail)(nil),
+		(*Command_ReportFailures)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[65].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[67].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -8265,7 +8417,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   80,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -352,6 +352,8 @@ type Routine struct {
 	MaxUnavailable  uint32                 `protobuf:"varint,6,opt,name=max_unavailable,json=maxUnavailable,proto3" json:"max_unavailable,omitempty"`
 	Partitions      string                 `protobuf:"bytes,7,opt,name=partitions,proto3" json:"partitions,omitempty"` // comma-separated; empty: all nodes
 	Select          string                 `protobuf:"bytes,8,opt,name=select,proto3" json:"select,omitempty"`         // label selector; empty: all nodes
+	Severity        string                 `protobuf:"bytes,9,opt,name=severity,proto3" json:"severity,omitempty"`     // "broken" or "closed"; empty: the check says
+	Probation       bool                   `protobuf:"varint,10,opt,name=probation,proto3" json:"probation,omitempty"` // the check only warns about a node until it has passed there once
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -440,6 +442,20 @@ func (x *Routine) GetSelect() string {
 		return x.Select
 	}
 	return ""
+}
+
+func (x *Routine) GetSeverity() string {
+	if x != nil {
+		return x.Severity
+	}
+	return ""
+}
+
+func (x *Routine) GetProbation() bool {
+	if x != nil {
+		return x.Probation
+	}
+	return false
 }
 
 type PluginSlot struct {
@@ -1397,7 +1413,7 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"on_failure\x18F \x01(\tR\tonFailure\x12\x1a\n" +
 	"\bposition\x18G \x01(\rR\bposition\x12\x16\n" +
 	"\x06source\x18H \x01(\tR\x06source\x12\x16\n" +
-	"\x06pinned\x18I \x01(\bR\x06pinned\"\xfd\x01\n" +
+	"\x06pinned\x18I \x01(\bR\x06pinned\"\xb7\x02\n" +
 	"\aRoutine\x12)\n" +
 	"\x10interval_seconds\x18\x01 \x01(\x04R\x0fintervalSeconds\x12\x1d\n" +
 	"\n" +
@@ -1409,7 +1425,10 @@ const file_core_wire_plugin_types_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\a \x01(\tR\n" +
 	"partitions\x12\x16\n" +
-	"\x06select\x18\b \x01(\tR\x06select\"\xf0\x01\n" +
+	"\x06select\x18\b \x01(\tR\x06select\x12\x1a\n" +
+	"\bseverity\x18\t \x01(\tR\bseverity\x12\x1c\n" +
+	"\tprobation\x18\n" +
+	" \x01(\bR\tprobation\"\xf0\x01\n" +
 	"\n" +
 	"PluginSlot\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +

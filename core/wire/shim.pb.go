@@ -1037,6 +1037,7 @@ type ShimNews struct {
 	//	*ShimNews_Step
 	//	*ShimNews_StepAnswer
 	//	*ShimNews_Exited
+	//	*ShimNews_Failing
 	//	*ShimNews_SpoolFailure
 	Kind          isShimNews_Kind `protobuf_oneof:"kind"`
 	Status        *JobExit        `protobuf:"bytes,21,opt,name=status,proto3" json:"status,omitempty"`    // with exited
@@ -1127,6 +1128,15 @@ func (x *ShimNews) GetExited() *JobReport {
 	return nil
 }
 
+func (x *ShimNews) GetFailing() *Failure {
+	if x != nil {
+		if x, ok := x.Kind.(*ShimNews_Failing); ok {
+			return x.Failing
+		}
+	}
+	return nil
+}
+
 func (x *ShimNews) GetSpoolFailure() *SpoolFailure {
 	if x != nil {
 		if x, ok := x.Kind.(*ShimNews_SpoolFailure); ok {
@@ -1174,6 +1184,10 @@ type ShimNews_Exited struct {
 	Exited *JobReport `protobuf:"bytes,5,opt,name=exited,proto3,oneof"` // the job's result, while its epilog runs
 }
 
+type ShimNews_Failing struct {
+	Failing *Failure `protobuf:"bytes,6,opt,name=failing,proto3,oneof"` // a step has just had its first failed task; this is the job's failure so far
+}
+
 type ShimNews_SpoolFailure struct {
 	SpoolFailure *SpoolFailure `protobuf:"bytes,20,opt,name=spool_failure,json=spoolFailure,proto3,oneof"`
 }
@@ -1187,6 +1201,8 @@ func (*ShimNews_Step) isShimNews_Kind() {}
 func (*ShimNews_StepAnswer) isShimNews_Kind() {}
 
 func (*ShimNews_Exited) isShimNews_Kind() {}
+
+func (*ShimNews_Failing) isShimNews_Kind() {}
 
 func (*ShimNews_SpoolFailure) isShimNews_Kind() {}
 
@@ -1424,14 +1440,15 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\x06EndJob\x12+\n" +
 	"\x06report\x18\x01 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x12)\n" +
 	"\x05cause\x18\x02 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12%\n" +
-	"\x04exit\x18\x03 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"\x85\x03\n" +
+	"\x04exit\x18\x03 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"\xb4\x03\n" +
 	"\bShimNews\x12+\n" +
 	"\x05hello\x18\x01 \x01(\v2\x13.rowel.v1.ShimHelloH\x00R\x05hello\x12+\n" +
 	"\x05ended\x18\x02 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x05ended\x12+\n" +
 	"\x04step\x18\x03 \x01(\v2\x15.rowel.v1.StepMessageH\x00R\x04step\x127\n" +
 	"\vstep_answer\x18\x04 \x01(\v2\x14.rowel.v1.StepAnswerH\x00R\n" +
 	"stepAnswer\x12-\n" +
-	"\x06exited\x18\x05 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x06exited\x12=\n" +
+	"\x06exited\x18\x05 \x01(\v2\x13.rowel.v1.JobReportH\x00R\x06exited\x12-\n" +
+	"\afailing\x18\x06 \x01(\v2\x11.rowel.v1.FailureH\x00R\afailing\x12=\n" +
 	"\rspool_failure\x18\x14 \x01(\v2\x16.rowel.v1.SpoolFailureH\x00R\fspoolFailure\x12)\n" +
 	"\x06status\x18\x15 \x01(\v2\x11.rowel.v1.JobExitR\x06status\x12\x18\n" +
 	"\aretires\x18\x16 \x01(\bR\aretiresB\x06\n" +
@@ -1488,7 +1505,8 @@ var (
 		KillCause(0),                // 24: rowel.v1.KillCause
 		(*JobExit)(nil),             // 25: rowel.v1.JobExit
 		(*StepAnswer)(nil),          // 26: rowel.v1.StepAnswer
-		(*StepRecord)(nil),          // 27: rowel.v1.StepRecord
+		(*Failure)(nil),             // 27: rowel.v1.Failure
+		(*StepRecord)(nil),          // 28: rowel.v1.StepRecord
 	}
 )
 
@@ -1524,16 +1542,17 @@ var file_core_wire_shim_proto_depIdxs = []int32{
 	15, // 28: rowel.v1.ShimNews.step:type_name -> rowel.v1.StepMessage
 	26, // 29: rowel.v1.ShimNews.step_answer:type_name -> rowel.v1.StepAnswer
 	23, // 30: rowel.v1.ShimNews.exited:type_name -> rowel.v1.JobReport
-	10, // 31: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
-	25, // 32: rowel.v1.ShimNews.status:type_name -> rowel.v1.JobExit
-	27, // 33: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
-	17, // 34: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
-	5,  // 35: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	27, // 31: rowel.v1.ShimNews.failing:type_name -> rowel.v1.Failure
+	10, // 32: rowel.v1.ShimNews.spool_failure:type_name -> rowel.v1.SpoolFailure
+	25, // 33: rowel.v1.ShimNews.status:type_name -> rowel.v1.JobExit
+	28, // 34: rowel.v1.SpoolFailure.steps:type_name -> rowel.v1.StepRecord
+	17, // 35: rowel.v1.ShimHello.running:type_name -> rowel.v1.RunningJob
+	5,  // 36: rowel.v1.ShimHello.share:type_name -> rowel.v1.Share
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_shim_proto_init() }
@@ -1565,6 +1584,7 @@ func file_core_wire_shim_proto_init() {
 		(*ShimNews_Step)(nil),
 		(*ShimNews_StepAnswer)(nil),
 		(*ShimNews_Exited)(nil),
+		(*ShimNews_Failing)(nil),
 		(*ShimNews_SpoolFailure)(nil),
 	}
 	type x struct{}

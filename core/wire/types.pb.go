@@ -1581,6 +1581,7 @@ type Job struct {
 	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                             // when that last changed
 	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
 	Failure              *Failure               `protobuf:"bytes,112,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // not set: nothing is known beyond its exit status
+	Rerun                *CodedMessage          `protobuf:"bytes,113,opt,name=rerun,proto3" json:"rerun,omitempty"`                                                     // why an automation has had the job run again; this attempt appends to the output
 	Imported             string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                               // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -1994,6 +1995,13 @@ func (x *Job) GetFailure() *Failure {
 	return nil
 }
 
+func (x *Job) GetRerun() *CodedMessage {
+	if x != nil {
+		return x.Rerun
+	}
+	return nil
+}
+
 func (x *Job) GetImported() string {
 	if x != nil {
 		return x.Imported
@@ -2009,8 +2017,10 @@ type Failure struct {
 	SilenceNanoseconds int64                  `protobuf:"varint,3,opt,name=silence_nanoseconds,json=silenceNanoseconds,proto3" json:"silence_nanoseconds,omitempty"` // without output before the time limit; 0: unknown
 	Node               string                 `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`                                                        // the faulty node of a NODE_FAIL
 	Cause              string                 `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`                                                      // a health check's name, "down", "drained", "launch", or an automation's word
-	Blamed             bool                   `protobuf:"varint,6,opt,name=blamed,proto3" json:"blamed,omitempty"`                                                   // the job has exited by itself, and an automation has blamed the node
+	Blamed             bool                   `protobuf:"varint,6,opt,name=blamed,proto3" json:"blamed,omitempty"`                                                   // an automation has blamed the node
 	Waived             bool                   `protobuf:"varint,7,opt,name=waived,proto3" json:"waived,omitempty"`                                                   // the attempt is not billed
+	Evicted            bool                   `protobuf:"varint,8,opt,name=evicted,proto3" json:"evicted,omitempty"`                                                 // the job was running when the node was blamed
+	Verdict            *CodedMessage          `protobuf:"bytes,9,opt,name=verdict,proto3" json:"verdict,omitempty"`                                                  // why no node is blamed; not set: its nodes were not checked
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2092,6 +2102,20 @@ func (x *Failure) GetWaived() bool {
 		return x.Waived
 	}
 	return false
+}
+
+func (x *Failure) GetEvicted() bool {
+	if x != nil {
+		return x.Evicted
+	}
+	return false
+}
+
+func (x *Failure) GetVerdict() *CodedMessage {
+	if x != nil {
+		return x.Verdict
+	}
+	return nil
 }
 
 // The end of a task that has failed by itself.
@@ -2485,6 +2509,8 @@ type Node struct {
 	ResumeAt      *timestamppb.Timestamp `protobuf:"bytes,37,opt,name=resume_at,json=resumeAt,proto3" json:"resume_at,omitempty"`              // when its drain ends by itself; not set: never
 	Survivors     bool                   `protobuf:"varint,38,opt,name=survivors,proto3" json:"survivors,omitempty"`                           // with drain: it ends when the processes that survived SIGKILL are gone
 	ImexChannels  uint32                 `protobuf:"varint,39,opt,name=imex_channels,json=imexChannels,proto3" json:"imex_channels,omitempty"` // 0: its jobs get none
+	PassedChecks  []string               `protobuf:"bytes,40,rep,name=passed_checks,json=passedChecks,proto3" json:"passed_checks,omitempty"`  // the health checks whose probation has ended here
+	Faults        []*FaultRecord         `protobuf:"bytes,41,rep,name=faults,proto3" json:"faults,omitempty"`                                  // the attempts that it has cost, the cause of the latest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2713,6 +2739,20 @@ func (x *Node) GetImexChannels() uint32 {
 		return x.ImexChannels
 	}
 	return 0
+}
+
+func (x *Node) GetPassedChecks() []string {
+	if x != nil {
+		return x.PassedChecks
+	}
+	return nil
+}
+
+func (x *Node) GetFaults() []*FaultRecord {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
 }
 
 // What operators, a cloud's programs and root on a node record about it.
@@ -3037,6 +3077,7 @@ type Objection struct {
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	At            *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	Closed        bool                   `protobuf:"varint,4,opt,name=closed,proto3" json:"closed,omitempty"` // the check does not find the node broken
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3092,6 +3133,82 @@ func (x *Objection) GetAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Objection) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+// The attempts that a node has cost for one cause.
+type FaultRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cause         string                 `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"` // as in Failure
+	Attempts      uint32                 `protobuf:"varint,2,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	LastJob       uint64                 `protobuf:"varint,3,opt,name=last_job,json=lastJob,proto3" json:"last_job,omitempty"`
+	LastAt        *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_at,json=lastAt,proto3" json:"last_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FaultRecord) Reset() {
+	*x = FaultRecord{}
+	mi := &file_core_wire_types_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FaultRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FaultRecord) ProtoMessage() {}
+
+func (x *FaultRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FaultRecord.ProtoReflect.Descriptor instead.
+func (*FaultRecord) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *FaultRecord) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *FaultRecord) GetAttempts() uint32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *FaultRecord) GetLastJob() uint64 {
+	if x != nil {
+		return x.LastJob
+	}
+	return 0
+}
+
+func (x *FaultRecord) GetLastAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastAt
+	}
+	return nil
+}
+
 type Claim struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Check         string                 `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
@@ -3103,7 +3220,7 @@ type Claim struct {
 
 func (x *Claim) Reset() {
 	*x = Claim{}
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3115,7 +3232,7 @@ func (x *Claim) String() string {
 func (*Claim) ProtoMessage() {}
 
 func (x *Claim) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[25]
+	mi := &file_core_wire_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3128,7 +3245,7 @@ func (x *Claim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Claim.ProtoReflect.Descriptor instead.
 func (*Claim) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Claim) GetCheck() string {
@@ -3163,15 +3280,16 @@ type CheckReport struct {
 	InARow        uint32                 `protobuf:"varint,6,opt,name=in_a_row,json=inARow,proto3" json:"in_a_row,omitempty"`
 	Age           *durationpb.Duration   `protobuf:"bytes,7,opt,name=age,proto3" json:"age,omitempty"` // time since the result; relative, because clocks differ
 	Took          *durationpb.Duration   `protobuf:"bytes,8,opt,name=took,proto3" json:"took,omitempty"`
-	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"`   // the claim under which the check had exclusive use of the node; 0: none
-	Values        *CheckValues           `protobuf:"bytes,80,opt,name=values,proto3" json:"values,omitempty"` // not set: it published none
+	Claim         uint64                 `protobuf:"varint,9,opt,name=claim,proto3" json:"claim,omitempty"`    // the claim under which the check had exclusive use of the node; 0: none
+	Closed        bool                   `protobuf:"varint,10,opt,name=closed,proto3" json:"closed,omitempty"` // the check does not find the node broken
+	Values        *CheckValues           `protobuf:"bytes,80,opt,name=values,proto3" json:"values,omitempty"`  // not set: it published none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CheckReport) Reset() {
 	*x = CheckReport{}
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3301,7 @@ func (x *CheckReport) String() string {
 func (*CheckReport) ProtoMessage() {}
 
 func (x *CheckReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[26]
+	mi := &file_core_wire_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3314,7 @@ func (x *CheckReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckReport.ProtoReflect.Descriptor instead.
 func (*CheckReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CheckReport) GetCheck() string {
@@ -3262,6 +3380,13 @@ func (x *CheckReport) GetClaim() uint64 {
 	return 0
 }
 
+func (x *CheckReport) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
 func (x *CheckReport) GetValues() *CheckValues {
 	if x != nil {
 		return x.Values
@@ -3280,7 +3405,7 @@ type CheckValues struct {
 
 func (x *CheckValues) Reset() {
 	*x = CheckValues{}
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3417,7 @@ func (x *CheckValues) String() string {
 func (*CheckValues) ProtoMessage() {}
 
 func (x *CheckValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[27]
+	mi := &file_core_wire_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3430,7 @@ func (x *CheckValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckValues.ProtoReflect.Descriptor instead.
 func (*CheckValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CheckValues) GetNode() map[string]float64 {
@@ -3333,7 +3458,7 @@ type JobValues struct {
 
 func (x *JobValues) Reset() {
 	*x = JobValues{}
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3345,7 +3470,7 @@ func (x *JobValues) String() string {
 func (*JobValues) ProtoMessage() {}
 
 func (x *JobValues) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[28]
+	mi := &file_core_wire_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3358,7 +3483,7 @@ func (x *JobValues) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobValues.ProtoReflect.Descriptor instead.
 func (*JobValues) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JobValues) GetJob() uint64 {
@@ -3394,7 +3519,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3406,7 +3531,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[29]
+	mi := &file_core_wire_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3419,7 +3544,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Member) GetServerId() string {
@@ -3462,7 +3587,7 @@ type JobRef struct {
 
 func (x *JobRef) Reset() {
 	*x = JobRef{}
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3474,7 +3599,7 @@ func (x *JobRef) String() string {
 func (*JobRef) ProtoMessage() {}
 
 func (x *JobRef) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[30]
+	mi := &file_core_wire_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3487,7 +3612,7 @@ func (x *JobRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobRef.ProtoReflect.Descriptor instead.
 func (*JobRef) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JobRef) GetId() uint64 {
@@ -3528,7 +3653,7 @@ type JobFilter struct {
 
 func (x *JobFilter) Reset() {
 	*x = JobFilter{}
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3665,7 @@ func (x *JobFilter) String() string {
 func (*JobFilter) ProtoMessage() {}
 
 func (x *JobFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[31]
+	mi := &file_core_wire_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3678,7 @@ func (x *JobFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobFilter.ProtoReflect.Descriptor instead.
 func (*JobFilter) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobFilter) GetUsers() []string {
@@ -3624,7 +3749,7 @@ type JobSelection struct {
 
 func (x *JobSelection) Reset() {
 	*x = JobSelection{}
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3636,7 +3761,7 @@ func (x *JobSelection) String() string {
 func (*JobSelection) ProtoMessage() {}
 
 func (x *JobSelection) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[32]
+	mi := &file_core_wire_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3649,7 +3774,7 @@ func (x *JobSelection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSelection.ProtoReflect.Descriptor instead.
 func (*JobSelection) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobSelection) GetRefs() []*JobRef {
@@ -3683,7 +3808,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3695,7 +3820,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[33]
+	mi := &file_core_wire_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3708,7 +3833,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3759,7 +3884,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3771,7 +3896,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3784,7 +3909,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *JobChanges) GetName() string {
@@ -3984,7 +4109,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3996,7 +4121,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4009,7 +4134,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -4121,7 +4246,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4133,7 +4258,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4146,7 +4271,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -4224,7 +4349,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[37]
+	mi := &file_core_wire_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4361,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[37]
+	mi := &file_core_wire_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4374,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -4440,7 +4565,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\x88\x11\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xb6\x11\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4507,8 +4632,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
 	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\x12/\n" +
 	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12+\n" +
-	"\afailure\x18p \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1a\n" +
-	"\bimported\x18n \x01(\tR\bimported\"\xe6\x01\n" +
+	"\afailure\x18p \x01(\v2\x11.rowel.v1.FailureR\afailure\x12,\n" +
+	"\x05rerun\x18q \x01(\v2\x16.rowel.v1.CodedMessageR\x05rerun\x12\x1a\n" +
+	"\bimported\x18n \x01(\tR\bimported\"\xb2\x02\n" +
 	"\aFailure\x12+\n" +
 	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12#\n" +
 	"\routput_offset\x18\x02 \x01(\x04R\foutputOffset\x12/\n" +
@@ -4516,7 +4642,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x04node\x18\x04 \x01(\tR\x04node\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\tR\x05cause\x12\x16\n" +
 	"\x06blamed\x18\x06 \x01(\bR\x06blamed\x12\x16\n" +
-	"\x06waived\x18\a \x01(\bR\x06waived\"\xce\x01\n" +
+	"\x06waived\x18\a \x01(\bR\x06waived\x12\x18\n" +
+	"\aevicted\x18\b \x01(\bR\aevicted\x120\n" +
+	"\averdict\x18\t \x01(\v2\x16.rowel.v1.CodedMessageR\averdict\"\xce\x01\n" +
 	"\vTaskFailure\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\rR\x04task\x12\x12\n" +
@@ -4547,7 +4675,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\vhas_percent\x18\x04 \x01(\bR\n" +
 	"hasPercent\x12\x1d\n" +
 	"\n" +
-	"has_memory\x18\x05 \x01(\bR\thasMemory\"\xbb\b\n" +
+	"has_memory\x18\x05 \x01(\bR\thasMemory\"\x8f\t\n" +
 	"\x04Node\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x122\n" +
@@ -4583,7 +4711,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06future\x18$ \x01(\bR\x06future\x127\n" +
 	"\tresume_at\x18% \x01(\v2\x1a.google.protobuf.TimestampR\bresumeAt\x12\x1c\n" +
 	"\tsurvivors\x18& \x01(\bR\tsurvivors\x12#\n" +
-	"\rimex_channels\x18' \x01(\rR\fimexChannels\x1a9\n" +
+	"\rimex_channels\x18' \x01(\rR\fimexChannels\x12#\n" +
+	"\rpassed_checks\x18( \x03(\tR\fpassedChecks\x12-\n" +
+	"\x06faults\x18) \x03(\v2\x15.rowel.v1.FaultRecordR\x06faults\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\x01\n" +
@@ -4612,15 +4742,21 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bRecovery\x12\x14\n" +
 	"\x05nodes\x18\x01 \x01(\tR\x05nodes\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x1a\n" +
-	"\bpriority\x18\x03 \x01(\rR\bpriority\"e\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\"}\n" +
 	"\tObjection\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12*\n" +
-	"\x02at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"_\n" +
+	"\x02at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x16\n" +
+	"\x06closed\x18\x04 \x01(\bR\x06closed\"\x8f\x01\n" +
+	"\vFaultRecord\x12\x14\n" +
+	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x1a\n" +
+	"\battempts\x18\x02 \x01(\rR\battempts\x12\x19\n" +
+	"\blast_job\x18\x03 \x01(\x04R\alastJob\x123\n" +
+	"\alast_at\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x06lastAt\"_\n" +
 	"\x05Claim\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x14\n" +
-	"\x05index\x18\x03 \x01(\x04R\x05index\"\xbc\x02\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\"\xd4\x02\n" +
 	"\vCheckReport\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x18\n" +
@@ -4630,7 +4766,9 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\bin_a_row\x18\x06 \x01(\rR\x06inARow\x12+\n" +
 	"\x03age\x18\a \x01(\v2\x19.google.protobuf.DurationR\x03age\x12-\n" +
 	"\x04took\x18\b \x01(\v2\x19.google.protobuf.DurationR\x04took\x12\x14\n" +
-	"\x05claim\x18\t \x01(\x04R\x05claim\x12-\n" +
+	"\x05claim\x18\t \x01(\x04R\x05claim\x12\x16\n" +
+	"\x06closed\x18\n" +
+	" \x01(\bR\x06closed\x12-\n" +
 	"\x06values\x18P \x01(\v2\x15.rowel.v1.CheckValuesR\x06values\"\xa4\x01\n" +
 	"\vCheckValues\x123\n" +
 	"\x04node\x18\x01 \x03(\v2\x1f.rowel.v1.CheckValues.NodeEntryR\x04node\x12'\n" +
@@ -4815,7 +4953,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 41)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 42)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -4843,25 +4981,26 @@ var (
 		(*Reboot)(nil),                // 23: rowel.v1.Reboot
 		(*Recovery)(nil),              // 24: rowel.v1.Recovery
 		(*Objection)(nil),             // 25: rowel.v1.Objection
-		(*Claim)(nil),                 // 26: rowel.v1.Claim
-		(*CheckReport)(nil),           // 27: rowel.v1.CheckReport
-		(*CheckValues)(nil),           // 28: rowel.v1.CheckValues
-		(*JobValues)(nil),             // 29: rowel.v1.JobValues
-		(*Member)(nil),                // 30: rowel.v1.Member
-		(*JobRef)(nil),                // 31: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 32: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 33: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 34: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 35: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 36: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 37: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 38: rowel.v1.AgentSettings
-		nil,                           // 39: rowel.v1.Node.LabelsEntry
-		nil,                           // 40: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 41: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 42: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 43: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 44: google.protobuf.Duration
+		(*FaultRecord)(nil),           // 26: rowel.v1.FaultRecord
+		(*Claim)(nil),                 // 27: rowel.v1.Claim
+		(*CheckReport)(nil),           // 28: rowel.v1.CheckReport
+		(*CheckValues)(nil),           // 29: rowel.v1.CheckValues
+		(*JobValues)(nil),             // 30: rowel.v1.JobValues
+		(*Member)(nil),                // 31: rowel.v1.Member
+		(*JobRef)(nil),                // 32: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 33: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 34: rowel.v1.JobSelection
+		(*Dependencies)(nil),          // 35: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 36: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 37: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 38: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 39: rowel.v1.AgentSettings
+		nil,                           // 40: rowel.v1.Node.LabelsEntry
+		nil,                           // 41: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 42: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 44: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
 	}
 )
 
@@ -4869,15 +5008,15 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	42, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	42, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	43, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	43, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
-	31, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
+	32, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
 	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	42, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	43, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
 	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
 	17, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
 	18, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
@@ -4885,65 +5024,69 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	0,  // 16: rowel.v1.Job.state:type_name -> rowel.v1.JobState
 	2,  // 17: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
 	12, // 18: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	42, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	42, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	42, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	43, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	43, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	43, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
 	9,  // 22: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
 	17, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	42, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	43, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
 	0,  // 25: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	42, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	43, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
 	24, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	42, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	42, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	43, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	43, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	43, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	44, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
 	16, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	42, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
-	42, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	43, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	43, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
 	4,  // 34: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
-	42, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	43, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
 	14, // 36: rowel.v1.Job.failure:type_name -> rowel.v1.Failure
-	15, // 37: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
-	42, // 38: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
-	42, // 39: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	42, // 40: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	19, // 41: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	39, // 42: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 43: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 44: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	42, // 45: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	42, // 46: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	25, // 47: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	26, // 48: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	22, // 49: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	42, // 50: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	21, // 51: rowel.v1.Node.notes:type_name -> rowel.v1.NodeNotes
-	42, // 52: rowel.v1.Node.resume_at:type_name -> google.protobuf.Timestamp
-	42, // 53: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	23, // 54: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	42, // 55: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	42, // 56: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	42, // 57: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	44, // 58: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	44, // 59: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	28, // 60: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	40, // 61: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	29, // 62: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	41, // 63: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 64: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	31, // 65: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	32, // 66: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 67: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	34, // 68: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	36, // 69: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	42, // 70: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	42, // 71: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 72: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	44, // 37: rowel.v1.Job.rerun:type_name -> rowel.v1.CodedMessage
+	15, // 38: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
+	44, // 39: rowel.v1.Failure.verdict:type_name -> rowel.v1.CodedMessage
+	43, // 40: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
+	43, // 41: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	43, // 42: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	19, // 43: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	40, // 44: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 45: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 46: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	43, // 47: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	43, // 48: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	25, // 49: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	27, // 50: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	22, // 51: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	43, // 52: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	21, // 53: rowel.v1.Node.notes:type_name -> rowel.v1.NodeNotes
+	43, // 54: rowel.v1.Node.resume_at:type_name -> google.protobuf.Timestamp
+	26, // 55: rowel.v1.Node.faults:type_name -> rowel.v1.FaultRecord
+	43, // 56: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	23, // 57: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	43, // 58: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	43, // 59: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	43, // 60: rowel.v1.FaultRecord.last_at:type_name -> google.protobuf.Timestamp
+	43, // 61: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	45, // 62: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	45, // 63: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	29, // 64: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	41, // 65: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	30, // 66: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	42, // 67: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 68: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	32, // 69: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	33, // 70: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	8,  // 71: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	35, // 72: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	37, // 73: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	43, // 74: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	43, // 75: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 76: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -4952,17 +5095,17 @@ func file_core_wire_types_proto_init() {
 		return
 	}
 	file_core_wire_message_proto_init()
-	file_core_wire_types_proto_msgTypes[30].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[32].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[34].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[33].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[35].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

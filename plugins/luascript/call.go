@@ -110,6 +110,7 @@ func (s *Script) run(request, answer any, around surroundings) error {
 		return resultError("run", c.declared.Run, result, "nil if the node is healthy, and else the reason")
 	case result.String() != "":
 		verdict.Verdict, verdict.Reason = abi.VerdictUnfit, result.String()
+		verdict.Closed = c.declared.Severity == severityClosed
 	}
 	return nil
 }

@@ -17,6 +17,12 @@ import (
 // filesKey is the key of the configuration that holds the script, as for the admission rule.
 const filesKey = "files"
 
+// The values of a check's severity.
+const (
+	severityBroken = "broken"
+	severityClosed = "closed"
+)
+
 // declaration is the argument of rowel.rule, rowel.gate, rowel.check or rowel.automation.
 type declaration struct {
 	Version     string            `json:"version"`
@@ -27,6 +33,7 @@ type declaration struct {
 	Config      *lua.LTable       `json:"config"` // the keys and their defaults
 	Names       map[string]string `json:"names"`  // what the strings in some of those keys name
 	Run         *lua.LFunction    `json:"run"`
+	Severity    string            `json:"severity"` // of a check
 
 	kind       string
 	rule       *ruleFunctions // of rowel.rule, which has no Run
@@ -62,7 +69,10 @@ func (c *call) accept(l *lua.LState, d *declaration, failureModes ...string) {
 			l.RaiseError("unknown input %q: use %s, state, state:NAME or feed:NAME", input, strings.Join(inputs, ", "))
 		}
 	}
+	isSeverity := d.kind == abi.KindCheck && (d.Severity == severityBroken || d.Severity == severityClosed)
 	switch {
+	case d.Severity != "" && !isSeverity:
+		l.RaiseError("invalid severity %q: only a check has one, which is %s or %s", d.Severity, severityBroken, severityClosed)
 	case d.kind == abi.KindGate && len(d.Grants) > 0:
 		l.RaiseError("a rule declares no grants")
 	case len(failureModes) > 0:

@@ -15,7 +15,7 @@ package abi
 // The ABI version. The host rejects a guest with a different major version or a higher minor version.
 const (
 	Major = 1
-	Minor = 7
+	Minor = 8
 )
 
 // The functions that a guest exports. Pointers and lengths are u32 in guest memory, and a Result packs both.

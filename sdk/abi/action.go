@@ -35,6 +35,9 @@ const (
 
 	// ActionBlame makes the end of Job, which this automation holds open, a NODE_FAIL of the first of Nodes, with a Cause.
 	// ActionRequeue may follow. Since ABI 1.7.
+	//
+	// Since ABI 1.8, Job may be running. It is then stopped and requeued, which also requires the grant of ActionRequeue.
+	// Without Nodes and Cause, the action blames no node, and "rowel explain" gives Reason as the verdict.
 	ActionBlame = "blame"
 )
 

@@ -19,13 +19,15 @@ const (
 	InputBudgets  = "budgets"  // AutomationRequest.Budgets, JobInfo.Charge and EventUsageReset
 
 	InputReservations = "reservations" // AutomationRequest.Reservations; since ABI 1.7
+
+	InputTaskFailures = "task-failures" // EventTaskFailed, and EventEnding for salloc and srun; since ABI 1.8
 )
 
 // AutomationInputs returns the inputs that an automation can declare, besides state and feeds.
 func AutomationInputs() []string {
 	return []string{
 		InputJobStarts, InputJobEnds, InputNodeEvents, InputHealth, InputNodes, InputMeasured, InputAllowances, InputPending,
-		InputRequests, InputBudgets, InputReservations,
+		InputRequests, InputBudgets, InputReservations, InputTaskFailures,
 	}
 }
 
@@ -59,6 +61,10 @@ const (
 
 	// EventChecked is the result of ActionCheck. It holds a job's end open as EventEnding does. Since ABI 1.7.
 	EventChecked = "checked"
+
+	// EventTaskFailed is sent when a step of a running job has its first failed task, at most every few seconds for one
+	// job. It requires InputTaskFailures and the grant of ActionBlame. Since ABI 1.8.
+	EventTaskFailed = "task_failed"
 
 	// EventUsageReset requires InputBudgets. Since ABI 1.5.
 	EventUsageReset = "usage_reset"
@@ -105,6 +111,9 @@ type AutomationRequest struct {
 	Budgets []Budget `json:"budgets,omitempty"`
 
 	Reservations []ReservationInfo `json:"reservations,omitempty"` // requires InputReservations
+
+	// Grants are those of the activation. That of ActionBlame is left out until the cluster has feature level 9. Since ABI 1.8.
+	Grants []string `json:"grants,omitempty"`
 
 	Data *Data `json:"-"` // state and feeds
 }
@@ -153,6 +162,10 @@ type NodeFault struct {
 
 	// InService means that the node still accepts jobs, as when the drain limit is reached.
 	InService bool `json:"in_service,omitempty"`
+
+	// Closed means that the node is only closed to new jobs: the check says so, or has not failed often enough yet.
+	// Otherwise it is broken. Since ABI 1.8.
+	Closed bool `json:"closed,omitempty"`
 }
 
 // The causes of a NodeFault that are no health checks.
@@ -238,6 +251,8 @@ type JobInfo struct {
 	Blamed       bool         `json:"blamed,omitempty"` // by ActionBlame
 	NoRequeue    bool         `json:"no_requeue,omitempty"`
 
+	EndHeld bool `json:"end_held,omitempty"` // it has exited, and State is how it would end; since ABI 1.8
+
 	// JSON is the text from which the SDK decoded the other fields.
 	JSON string `json:"-"`
 }
@@ -271,6 +286,8 @@ type NodeInfo struct {
 	// Since ABI 1.5. Failing also has the checks that have not failed often enough yet, or that the drain limit holds back.
 	Failing      []string `json:"failing,omitempty"`       // the health checks whose last run failed
 	CheckSeconds int64    `json:"check_seconds,omitempty"` // the longest interval of the checks in Unhealthy and Failing
+
+	Closed []string `json:"closed,omitempty"` // those of Unhealthy and Failing that do not find it broken; since ABI 1.8
 
 	Values map[string]float64 `json:"values,omitempty"` // published by health checks
 }
@@ -308,6 +325,8 @@ func EventInput(kind string) string {
 		return InputHealth
 	case EventUsageReset:
 		return InputBudgets
+	case EventTaskFailed:
+		return InputTaskFailures
 	}
 	return ""
 }

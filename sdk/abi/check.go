@@ -33,6 +33,10 @@ type Facts struct {
 	FailedUnits   []string     `json:"failed_units,omitzero"` // names of failed systemd units; nil: not measured
 	Filesystems   []Filesystem `json:"filesystems,omitempty"`
 
+	// OtherFilesystems has the mounts that Filesystems leaves out, because they belong to the system or to one user: those
+	// in /dev, /proc, /run and /sys, in an automounter's directory, and users' FUSE mounts. Since ABI 1.8.
+	OtherFilesystems []Filesystem `json:"other_filesystems,omitempty"`
+
 	Labels map[string]string `json:"labels,omitempty"`
 
 	Running []NodeJob `json:"running,omitempty"` // the jobs that have processes on this node, by ID
@@ -77,6 +81,9 @@ const (
 type CheckAnswer struct {
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"` // why the node is unhealthy: one sentence, at most MaxSentence bytes
+
+	// Closed means that an unhealthy node is only closed to new jobs. Otherwise it is broken. Since ABI 1.8.
+	Closed bool `json:"closed,omitempty"`
 
 	Values *CheckValues `json:"values,omitempty"`
 }

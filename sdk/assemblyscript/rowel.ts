@@ -25,7 +25,7 @@ declare function hostLog(level: i32, pointer: usize, size: i32): void;
 
 // The result of rowel_abi_v1.
 // BEGIN GENERATED version: go test ./sdk/abi -update
-export const MINOR: i32 = 7;
+export const MINOR: i32 = 8;
 // END GENERATED
 
 export enum Level { Debug, Info, Warn, Error }

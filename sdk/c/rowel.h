@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* BEGIN GENERATED version: go test ./sdk/abi -update */
-#define ROWEL_MINOR 7
+#define ROWEL_MINOR 8
 /* END GENERATED */
 
 #define ROWEL_IMPORT(name) __attribute__((import_module("rowel"), import_name(#name)))

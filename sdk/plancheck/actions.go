@@ -30,7 +30,7 @@ func checkAction(a *abi.Action) error {
 		abi.ActionUpdate, abi.ActionSignal, abi.ActionSuspend, abi.ActionResumeJob, abi.ActionRequeueFinished, abi.ActionHoldEnd,
 		abi.ActionBlame,
 	}
-	onNodes := []string{abi.ActionDrain, abi.ActionResume, abi.ActionPower, abi.ActionReboot, abi.ActionBlame}
+	onNodes := []string{abi.ActionDrain, abi.ActionResume, abi.ActionPower, abi.ActionReboot}
 	switch {
 	case needsOwnGrant(a) && !slices.Contains(abi.GrantedActions(), a.Kind):
 		return fmt.Errorf("unknown kind: use run, warn or one of %s", strings.Join(abi.GrantedActions(), ", "))
@@ -48,7 +48,9 @@ func checkAction(a *abi.Action) error {
 		return errors.New("the reservation's name is too long")
 	case a.Kind == abi.ActionCheck && a.Job == 0 && len(a.Nodes) == 0:
 		return errors.New("it names neither a job nor nodes")
-	case (a.Kind == abi.ActionBlame) != (a.Cause != ""):
+	case a.Kind == abi.ActionBlame && a.Cause != "" && len(a.Nodes) == 0:
+		return errors.New("it names no nodes")
+	case (a.Kind == abi.ActionBlame && len(a.Nodes) > 0) != (a.Cause != ""):
 		return errors.New("blame requires a cause, and no other action takes one")
 	case len(a.Cause) > abi.MaxCauseBytes:
 		return fmt.Errorf("a cause has at most %d bytes", abi.MaxCauseBytes)

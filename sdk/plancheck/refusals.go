@@ -121,6 +121,9 @@ func ruleOf(a *abi.Action) (_ jobRule, restricted bool) {
 	if a.Kind == abi.ActionUpdate {
 		return jobRule{in: updatableIn(*a.Set, unfinished)}, true
 	}
+	if a.Kind == abi.ActionBlame && len(a.Nodes) == 0 {
+		return jobRule{}, false
+	}
 	rule, restricted := map[string]jobRule{
 		abi.ActionAnnotate:        {unfinished, ""},
 		abi.ActionCancel:          {unfinished, jobFinished},
@@ -132,7 +135,7 @@ func ruleOf(a *abi.Action) (_ jobRule, restricted bool) {
 		abi.ActionResumeJob:       {[]string{jobSuspended}, ""}, // it runs again after the call
 		abi.ActionRequeueFinished: {[]string{jobFinished}, jobPending},
 		abi.ActionHoldEnd:         {[]string{jobEnding}, ""},
-		abi.ActionBlame:           {[]string{jobEnding}, ""},
+		abi.ActionBlame:           {[]string{jobEnding, jobRunning, jobSuspended}, ""},
 	}[a.Kind]
 	return rule, restricted
 }
@@ -155,6 +158,8 @@ func updatableIn(set abi.Amendment, unfinished []string) []string {
 func (c *cluster) onJob(a *abi.Action, job *abi.JobInfo) (refusal string) {
 	rule, restricted := ruleOf(a)
 	requeues := a.Kind == abi.ActionRequeueFinished || a.Kind == abi.ActionRequeue && job.State != jobPending
+	evicts := a.Kind == abi.ActionBlame && len(a.Nodes) > 0 && job.State != jobEnding
+	requeues = requeues || evicts
 	undoes := a.Kind == abi.ActionRelease || a.Kind == abi.ActionResumeJob
 	switch {
 	case a.Attempt != 0 && job.Attempt != 0 && a.Attempt != job.Attempt:
@@ -174,7 +179,7 @@ func (c *cluster) onJob(a *abi.Action, job *abi.JobInfo) (refusal string) {
 	switch {
 	case hasProcesses && a.Kind == abi.ActionCancel:
 		job.State = jobCancelled
-	case hasProcesses && a.Kind == abi.ActionRequeue:
+	case hasProcesses && requeues:
 		job.State = jobCompleting
 	case a.Kind == abi.ActionHold, a.Kind == abi.ActionSuspend && job.State == jobRunning:
 		job.State, c.owned[subject{job: job.ID}] = cmp.Or(rule.next, job.State), true

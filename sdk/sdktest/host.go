@@ -77,7 +77,8 @@ func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) 
 		data = data.Select(plugin.Inputs)
 		p = nativeGate(plugin, data)
 	case sdk.Check:
-		plugin.Judge = before(plugin.Judge, func(r *abi.CheckRequest) { r.Data = data })
+		giveData := func(r *abi.CheckRequest) { r.Data = data }
+		plugin.Judge, plugin.Closes = before(plugin.Judge, giveData), before(plugin.Closes, giveData)
 		p, data = plugin, data.Select(plugin.Inputs)
 	case sdk.Admission:
 		plugin.Judge = before(plugin.Judge, func(r *abi.AdmissionRequest) { r.Data = data })
@@ -86,8 +87,11 @@ func answerNatively(t testing.TB, p sdk.Plugin, request []byte, data *abi.Data) 
 	return sdk.Work(p, request), data.Changes()
 }
 
-// before returns a function that calls prepare and then judge.
+// before returns a function that calls prepare and then judge, or nil for none.
 func before[Request, Answer any](judge func(Request) Answer, prepare func(Request)) func(Request) Answer {
+	if judge == nil {
+		return nil
+	}
 	return func(r Request) Answer {
 		prepare(r)
 		return judge(r)

@@ -41,14 +41,18 @@ func Declared(r abi.AutomationRequest, inputs []string) *abi.AutomationRequest {
 	return &r
 }
 
-// Granted removes from the result of Declared the events that require a grant which the automation lacks.
+// Granted adds an automation's grants to the result of Declared, and removes the events that require another.
 func Granted(r *abi.AutomationRequest, grants []string) *abi.AutomationRequest {
+	r.Grants = grants
 	r.Events = slices.DeleteFunc(r.Events, func(e abi.Event) bool { return !IsGranted(&e, grants) })
 	return r
 }
 
 // IsGranted reports whether an automation with these grants can get an event.
 func IsGranted(e *abi.Event, grants []string) bool {
+	if e.Kind == abi.EventTaskFailed {
+		return slices.Contains(grants, abi.GrantActionPrefix+abi.ActionBlame)
+	}
 	return e.Kind != abi.EventEnding || abi.HoldsEnds(grants, cmp.Or(e.Job, &abi.JobInfo{}).State)
 }
 

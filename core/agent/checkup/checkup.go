@@ -7,6 +7,7 @@ package checkup
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -177,11 +178,10 @@ func (c *Checkup) note(report core.CheckReport, order *Order) {
 	if now := c.order(report.Check); now == nil || now.Index != report.Index {
 		return
 	}
-	before, known := c.reports[report.Check]
-	report.CountFrom(before)
+	report.CountFrom(c.reports[report.Check])
 	c.reports[report.Check] = report
 	routine := order.Routine.WithDefaults()
-	if !known || before.Verdict != report.Verdict || report.InARow == routine.FailAfter || report.InARow == routine.RecoverAfter || report.Claim != 0 {
+	if slices.Contains([]uint32{1, routine.FailAfter, routine.RecoverAfter}, report.InARow) || report.Claim != 0 {
 		chans.Notify(c.news)
 	}
 }

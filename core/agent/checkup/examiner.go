@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -238,6 +239,9 @@ func (e *examiner) runCommands(ctx context.Context, grants []string, facts *abi.
 		default:
 			results = append(results, runner.run(ctx, nodeOf(e.config.Node, facts)))
 		}
+	}
+	if len(results) > 0 { // a built-in command exists only on the nodes that it suits
+		missing = slices.DeleteFunc(missing, core.IsHardwareCommand)
 	}
 	if len(missing) > 0 {
 		undefined = fmt.Sprintf("undefined command %s: add a command block to the agent's configuration", strings.Join(missing, ", "))

@@ -29,7 +29,7 @@ func (c *Checkup) RunNow(ctx context.Context) (faults []core.NodeFault) {
 			if report := e.await(ctx); report.Verdict == core.VerdictUnfit {
 				mu.Lock()
 				defer mu.Unlock()
-				faults = append(faults, core.NodeFault{Node: c.config.Node, Cause: report.Check, Reason: report.Reason})
+				faults = append(faults, core.NodeFault{Node: c.config.Node, Cause: report.Check, Reason: report.Reason, Closed: report.Closed})
 			}
 		})
 	}
@@ -56,14 +56,14 @@ func (e *examiner) await(ctx context.Context) (report core.CheckReport) {
 
 // confirm asks a check until it passes, or has failed often enough. It returns nothing if a run gives no verdict.
 func (e *examiner) confirm(ctx context.Context, guest *plugin.Plugin, order *Order) core.CheckReport {
-	for guest != nil {
+	for runs := uint32(1); guest != nil; runs++ {
 		before := e.lastReport(order.Name)
 		e.ask(ctx, guest, order)
 		report := e.lastReport(order.Name)
 		if report.At.Equal(before.At) {
 			break
 		}
-		if report.Verdict != core.VerdictUnfit || report.InARow >= order.Routine.WithDefaults().FailAfter {
+		if report.Verdict != core.VerdictUnfit || max(report.InARow, runs) >= order.Routine.WithDefaults().FailAfter {
 			return report
 		}
 		if !retry.Sleep(ctx, e.pace.again) {

@@ -27,7 +27,8 @@ func New() *Gauge {
 // Measure returns what the machine says of itself, within a few seconds. What an agent knows
 // better is left for it to fill in: its jobs, what it offers to them, its version, its clock.
 func (g *Gauge) Measure(ctx context.Context) abi.Facts {
-	facts := abi.Facts{PCI: pciDevices("/sys"), FailedUnits: failedUnits(ctx), Filesystems: g.mounts.measure()}
+	facts := abi.Facts{PCI: pciDevices("/sys"), FailedUnits: failedUnits(ctx)}
+	facts.Filesystems, facts.OtherFilesystems = g.mounts.measure()
 	var name unix.Utsname
 	if unix.Uname(&name) == nil {
 		facts.Kernel = string(name.Release[:bytes.IndexByte(name.Release[:], 0)])

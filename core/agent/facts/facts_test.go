@@ -26,22 +26,40 @@ func TestMeasureKnowsThisMachine(t *testing.T) {
 	}
 }
 
-func TestOnlyFileSystemsThatKeepDataAreMeasured(t *testing.T) {
-	mount := func(device, path, source, kind string) *procfs.MountInfo {
-		return &procfs.MountInfo{MajorMinorVer: device, MountPoint: path, Source: source, FSType: kind}
+func TestEveryMountThatCanHoldDataIsMeasured(t *testing.T) {
+	var list []*procfs.MountInfo
+	add := func(parent int, device, path, source, kind string) *procfs.MountInfo {
+		info := &procfs.MountInfo{MountID: len(list) + 1, ParentID: parent, MajorMinorVer: device, MountPoint: path, Source: source, FSType: kind}
+		list = append(list, info)
+		return info
 	}
-	got := stored([]*procfs.MountInfo{
-		mount("0:1", "/", "overlay", "overlay"),
-		mount("0:2", "/proc", "proc", "proc"),
-		mount("0:3", "/dev/shm", "tmpfs", "tmpfs"),
-		mount("8:1", "/var/lib/bound", "/dev/sda1", "ext4"), // the same as /scratch
-		mount("8:1", "/scratch", "/dev/sda1", "ext4"),
-		mount("0:4", "/home", "server:/home", "nfs4"),
-		mount("0:5", "/work", "10.0.0.1@tcp:/work", "lustre"),
-		mount("0:6", "/net", "/etc/auto.net", "autofs"),
-		mount("0:7", "/tank", "tank", "zfs"),
-	})
-	if diff := cmp.Diff([]string{"/", "/home", "/scratch", "/tank", "/work"}, got); diff != "" {
+	add(0, "0:1", "/", "overlay", "overlay")
+	add(1, "0:2", "/proc", "proc", "proc")
+	add(1, "0:3", "/dev/shm", "tmpfs", "tmpfs")
+	add(1, "8:1", `/bound\040here`, "/dev/sda1", "ext4")
+	add(1, "8:1", "/scratch", "/dev/sda1", "ext4")
+	add(1, "0:4", "/beegfs", "beegfs_nodev", "beegfs")
+	add(1, "0:5", "/gpfs", "fs1", "gpfs")
+	add(add(1, "0:6", "/home", "/etc/auto.home", "autofs").MountID, "0:7", "/home/ann", "server:/ann", "nfs4")
+	add(add(1, "0:8", "/work", "systemd-1", "autofs").MountID, "0:9", "/work", "server:/work", "nfs4")
+	add(1, "0:10", "/mnt/bob", "bob@host:", "fuse.sshfs").SuperOptions = map[string]string{"user_id": "1000"}
+	m := mounts{patience: time.Minute, stat: func(path string, to *unix.Statfs_t) error {
+		if path != "/proc" {
+			to.Blocks = 1
+		}
+		return nil
+	}}
+	pathsOf := func(measured []abi.Filesystem) (paths []string) {
+		for _, f := range measured {
+			paths = append(paths, f.Path)
+		}
+		return paths
+	}
+	data, others := m.measureAll(visible(list))
+	if diff := cmp.Diff([]string{"/", "/beegfs", "/bound here", "/gpfs", "/scratch", "/work"}, pathsOf(data)); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff([]string{"/dev/shm", "/home/ann", "/mnt/bob"}, pathsOf(others)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -53,7 +71,7 @@ func TestFileSystemThatDoesNotAnswerIsSilent(t *testing.T) {
 		var times atomic.Int32
 		m := mounts{patience: time.Second, stat: func(path string, to *unix.Statfs_t) error {
 			switch path {
-			case "/home":
+			case "/home", "/home2":
 				times.Add(1)
 				<-back
 			case "/stale":
@@ -65,9 +83,16 @@ func TestFileSystemThatDoesNotAnswerIsSilent(t *testing.T) {
 			return nil
 		}}
 		root := abi.Filesystem{Path: "/", SizeMiB: 10, FreeMiB: 4, ReadOnly: true}
-		want := []abi.Filesystem{root, {Path: "/home", Silent: true}, {Path: "/stale", Silent: true}}
+		want := []abi.Filesystem{root, {Path: "/home", Silent: true}, {Path: "/home2", Silent: true}, {Path: "/stale", Silent: true}}
 		for range 2 {
-			if diff := cmp.Diff(want, m.measureAll([]string{"/", "/hidden", "/home", "/stale"})); diff != "" {
+			got, _ := m.measureAll([]mount{
+				{path: "/", device: "a"},
+				{path: "/hidden", device: "a"},
+				{path: "/home", device: "b"},
+				{path: "/home2", device: "b"},
+				{path: "/stale", device: "c"},
+			})
+			if diff := cmp.Diff(want, got); diff != "" {
 				t.Error(diff)
 			}
 		}

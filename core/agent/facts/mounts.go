@@ -20,34 +20,49 @@ type mounts struct {
 	patience time.Duration
 	stat     func(path string, to *unix.Statfs_t) error
 
-	asked sync.Map // paths with a question under way
+	asked sync.Map // devices with a question under way
 }
 
-func (m *mounts) measure() []abi.Filesystem {
+// mount is a place where a file system is visible.
+type mount struct {
+	path, device string
+	isOther      bool // see abi.Facts.OtherFilesystems
+}
+
+func (m *mounts) measure() (data, others []abi.Filesystem) {
 	list, err := procfs.GetMounts()
 	if err != nil {
-		return nil
+		return nil, nil
 	}
-	return m.measureAll(stored(list))
+	return m.measureAll(visible(list))
 }
 
-// stored returns where file systems are mounted that keep data: on a device or a server, each
-// once.
-func stored(list []*procfs.MountInfo) []string {
-	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b *procfs.MountInfo) int { return cmp.Compare(len(a.MountPoint), len(b.MountPoint)) })
-	seen := map[string]bool{}
-	var paths []string
-	for _, mount := range list {
-		keeps := mount.MountPoint == "/" || strings.HasPrefix(mount.Source, "/") || strings.Contains(mount.Source, ":") || mount.FSType == "zfs"
-		if !keeps || mount.FSType == "autofs" || seen[mount.MajorMinorVer] { // to ask autofs would mount it
+// visible returns the topmost mount at each path, sorted. It leaves out an automounter's own, which a question would mount.
+func visible(list []*procfs.MountInfo) []mount {
+	byID, topmost := map[int]*procfs.MountInfo{}, map[string]*procfs.MountInfo{}
+	for _, info := range list {
+		byID[info.MountID], topmost[info.MountPoint] = info, info
+	}
+	var found []mount
+	for path, info := range topmost {
+		if info.FSType == "autofs" {
 			continue
 		}
-		seen[mount.MajorMinorVer] = true
-		paths = append(paths, mount.MountPoint)
+		parent := byID[info.ParentID]
+		isAutomounted := parent != nil && parent.FSType == "autofs" && parent.MountPoint != path
+		isUsers := strings.HasPrefix(info.FSType, "fuse") && cmp.Or(info.SuperOptions["user_id"], "0") != "0"
+		found = append(found, mount{path: unescape(path), device: info.MajorMinorVer, isOther: isAutomounted || isUsers || isSystems(path)})
 	}
-	slices.Sort(paths)
-	return paths
+	slices.SortFunc(found, func(a, b mount) int { return strings.Compare(a.path, b.path) })
+	return found
+}
+
+// unescape undoes the kernel's escapes in a mount point.
+var unescape = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
+
+func isSystems(path string) bool {
+	top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	return slices.Contains([]string{"dev", "proc", "run", "sys"}, top)
 }
 
 // answer is what a file system says, nil for one that cannot be asked.
@@ -56,40 +71,60 @@ type answer struct {
 	says *abi.Filesystem
 }
 
-// measureAll asks all at once, and calls those silent that do not answer in time.
-func (m *mounts) measureAll(paths []string) []abi.Filesystem {
-	answers := make(chan answer, len(paths))
+// measureAll asks all devices at once, and calls those mounts silent that do not answer in time. It asks the mounts of one
+// device in turn, so a server that hangs holds one thread.
+func (m *mounts) measureAll(list []mount) (data, others []abi.Filesystem) {
+	paths := map[string][]string{}
+	for _, one := range list {
+		paths[one.device] = append(paths[one.device], one.path)
+	}
+	answers := make(chan answer, len(list))
 	waiting := 0
-	for _, path := range paths {
-		if _, busy := m.asked.LoadOrStore(path, true); !busy {
-			waiting++
-			go func() {
-				says := m.ask(path)
-				m.asked.Delete(path)
-				answers <- answer{path, says}
-			}()
+	for device, ofDevice := range paths {
+		if _, busy := m.asked.LoadOrStore(device, true); !busy {
+			waiting += len(ofDevice)
+			go m.askDevice(device, ofDevice, answers)
 		}
 	}
+	known := m.collect(answers, waiting)
+	for _, one := range list {
+		says, answered := known[one.path]
+		if !answered {
+			says = &abi.Filesystem{Path: one.path, Silent: true}
+		}
+		switch {
+		case says == nil:
+		case one.isOther:
+			others = append(others, *says)
+		default:
+			data = append(data, *says)
+		}
+	}
+	return data, others
+}
+
+func (m *mounts) askDevice(device string, paths []string, answers chan<- answer) {
+	for i, path := range paths {
+		says := m.ask(path)
+		if i == len(paths)-1 { // before the last answer, after which the next measurement may begin
+			m.asked.Delete(device)
+		}
+		answers <- answer{path: path, says: says}
+	}
+}
+
+func (m *mounts) collect(answers <-chan answer, waiting int) map[string]*abi.Filesystem {
 	late := time.After(m.patience)
 	known := map[string]*abi.Filesystem{}
-	for ; waiting > 0; waiting-- {
+	for range waiting {
 		select {
 		case a := <-answers:
 			known[a.path] = a.says
-			continue
 		case <-late:
-		}
-		break
-	}
-	var measured []abi.Filesystem
-	for _, path := range paths {
-		if says, answered := known[path]; !answered {
-			measured = append(measured, abi.Filesystem{Path: path, Silent: true})
-		} else if says != nil {
-			measured = append(measured, *says)
+			return known
 		}
 	}
-	return measured
+	return known
 }
 
 func (m *mounts) ask(path string) *abi.Filesystem {

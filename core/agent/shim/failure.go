@@ -8,6 +8,8 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/userfs"
+	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // failureNotes collects the facts of an attempt's core.Failure.
@@ -15,6 +17,7 @@ type failureNotes struct {
 	mu        sync.Mutex   // guards all below
 	streams   []outputStat // of standard error, then standard output; none before the job starts
 	failure   core.Failure
+	passed    *core.Failure // the last that the script has got past; nil: none
 	node      string        // whose shutdown has ended tasks; empty: none
 	measuring chan struct{} // closed when failure has its output offset; nil: it needs none
 }
@@ -46,6 +49,9 @@ func (j *job) watchOutput(c command) {
 func (n *failureNotes) noteTask(first core.TaskFailure, laterOutput uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if first.Node == "" {
+		n.passed = new(n.failure)
+	}
 	n.failure.First, n.failure.OutputOffset, n.measuring = first, 0, nil
 	if first.Node == "" || len(n.streams) == 0 {
 		return
@@ -61,6 +67,13 @@ func (n *failureNotes) noteTask(first core.TaskFailure, laterOutput uint64) {
 			n.failure.OutputOffset = uint64(info.Size()) - laterOutput
 		}
 	}()
+}
+
+// sendFailure is stepmgr.Config.StepFailed. Without an agent the news is lost, and the next periodic checks find the fault.
+func (j *job) sendFailure() {
+	if failure := j.failure.current(); failure != nil {
+		chans.Offer(j.agent, &wire.ShimNews{Kind: &wire.ShimNews_Failing{Failing: wire.FromFailure(failure)}})
+	}
 }
 
 // noteNode is stepmgr.Config.NodeFailed.
@@ -112,16 +125,31 @@ func (n *failureNotes) current() *core.Failure {
 	return new(n.failure)
 }
 
-// final returns the failure of an attempt that has ended in a state, or nil.
-func (n *failureNotes) final(state core.JobState) *core.Failure {
-	if state == core.JobCompleted {
-		return nil
-	}
+// final returns the failure of an attempt that has ended, or nil if no task has ever failed. A failure that the script has
+// got past counts again if the script has exited with its status, as after a step that cleans up.
+func (n *failureNotes) final(report core.JobReport) *core.Failure {
 	n.mu.Lock()
 	measuring := n.measuring
 	n.mu.Unlock()
 	if measuring != nil {
 		<-measuring
 	}
-	return n.current()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	failure := n.failure
+	switch {
+	case n.passed == nil && failure == core.Failure{}:
+		return nil
+	case n.passed != nil && failure.First.Node == "" && report.State == core.JobFailed && report.ExitCode == statusOf(n.passed.First):
+		failure.First, failure.OutputOffset = n.passed.First, n.passed.OutputOffset
+	}
+	return &failure
+}
+
+// statusOf returns the exit status that a shell sees of a task's srun.
+func statusOf(task core.TaskFailure) int32 {
+	if task.Signal != 0 {
+		return 128 + task.Signal
+	}
+	return task.ExitCode
 }

@@ -106,6 +106,9 @@ func (j *job) runScript(acc account, tmp string) core.JobReport {
 		return j.launchFailure(err)
 	}
 	j.watchOutput(c)
+	if line, file := j.order.GetLaunch().GetNotice(), j.noticeFile(c); line != "" && file != nil {
+		_ = writeText(j.briefly(), file, line+"\n") // the job's record says so too
+	}
 	p, err := j.start(c)
 	if p == nil {
 		_ = j.closeFiles(c) // nothing was written
@@ -163,7 +166,7 @@ func (j *job) result(status unix.WaitStatus, c command) core.JobReport {
 	if lostOutput != nil && report.State == core.JobCompleted { // the pipe hid the write error from the job
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}
-	report.Failure = j.failure.final(report.State)
+	report.Failure = j.failure.final(report)
 	if report.State == core.JobFailed && report.Message == "" && lostOutput == nil {
 		report.Message = j.fullDisk(c)
 	}

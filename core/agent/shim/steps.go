@@ -58,7 +58,7 @@ func newSteps(j *job) *steps {
 		Job: j.info, ThreadsPerCore: launch.GetThreadsPerCore(), Later: later, Slurm: launch.GetSlurm(), KillWait: j.killWait,
 		CPUsPerSocket: launch.GetCpusPerSocket(), LocalSockets: j.order.GetShare().GetSockets(),
 		LimitMemory: j.order.GetControlGroups(), Hosts: j.agent, Kill: j.killSessions, Record: j.recordStep,
-		Failed: j.failure.noteTask, NodeFailed: j.failure.noteNode,
+		Failed: j.failure.noteTask, StepFailed: j.sendFailure, NodeFailed: j.failure.noteNode,
 	})
 	return s
 }

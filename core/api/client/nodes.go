@@ -160,3 +160,23 @@ func (c *Client) Outages(ctx context.Context) (outages []core.Outage, err error)
 	}
 	return appendParsed([]core.Outage{}, response.GetOutages(), wire.ToOutage)
 }
+
+// CheckResults returns the last result of an active health check on each connected node in its scope. A node that has
+// none yet has the zero value. An older cluster returns no node.
+func (c *Client) CheckResults(ctx context.Context, check string) (map[string]core.CheckReport, error) {
+	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{Check: check, WithoutCertificates: true})
+	results := map[string]core.CheckReport{}
+	for _, node := range response.GetResults() {
+		results[node.GetNode()] = core.CheckReport{}
+		for _, report := range wire.ToCheckReports(node.GetReports(), time.Now()) {
+			results[node.GetNode()] = report
+		}
+	}
+	return results, err
+}
+
+// NodesWithoutCommand returns the host list of the connected nodes whose agents do not define a command.
+func (c *Client) NodesWithoutCommand(ctx context.Context, command string) (string, error) {
+	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{WithoutCommand: command, WithoutCertificates: true})
+	return response.GetWithoutCommand(), err
+}

@@ -134,15 +134,48 @@ func (x *Executor) check(ctx, leading context.Context, call *core.CommandCall) c
 	for i, round := range rounds {
 		if chans.Await(ctx, round.done); !chans.Closed(round.done) || !round.checked {
 			unchecked = append(unchecked, names[i])
+			reported = append(reported, x.unconfirmedFaults(names[i])...)
 			continue
 		}
 		for _, fault := range round.faults {
 			fault.Node = names[i] // an agent speaks for no other node
-			reported = append(reported, fault)
+			fault.Closed = onlyCloses(x.View(), fault.Cause, fault.Closed)
+			if isBinding(x.View(), fault) {
+				reported = append(reported, fault)
+			}
 		}
 	}
 	x.awaitVerdicts(ctx, reported)
 	return CheckOutcome(x.View(), call, reported, unchecked)
+}
+
+// unconfirmedFaults returns the failed runs on a node whose checks have not finished in time.
+func (x *Executor) unconfirmedFaults(node string) (faults []core.NodeFault) {
+	if x.FailedRuns == nil {
+		return nil
+	}
+	for _, report := range x.FailedRuns(node) {
+		faults = append(faults, core.NodeFault{Node: node, Cause: report.Check, Reason: report.Reason, Closed: true})
+	}
+	return faults
+}
+
+// activeCheck returns the activation of a check, or an empty one.
+func activeCheck(view *state.View, name string) *core.Activation {
+	if slot := view.PluginSlot(core.PluginCheck, name); slot != nil && slot.Active != nil {
+		return slot.Active
+	}
+	return &core.Activation{}
+}
+
+// isBinding reports whether a fault is more than the warning of a check on probation.
+func isBinding(view *state.View, fault core.NodeFault) bool {
+	node := view.Node(fault.Node)
+	return node != nil && !node.OnProbation(activeCheck(view, fault.Cause))
+}
+
+func onlyCloses(view *state.View, check string, checkSays bool) bool {
+	return activeCheck(view, check).Routine.OnlyCloses(checkSays)
 }
 
 // awaitVerdicts returns once the failed checks have drained their nodes, so that a rerun cannot start there.
@@ -170,10 +203,13 @@ func CheckOutcome(view *state.View, call *core.CommandCall, reported []core.Node
 	if job := view.Job(call.Job); job != nil && job.EndHeld() {
 		since = job.Paused().End.ExitedAt
 	}
-	faults := reported
+	faults := slices.Clone(reported)
 	add := func(fault core.NodeFault) {
-		if !slices.ContainsFunc(faults, func(f core.NodeFault) bool { return f.Node == fault.Node && f.Cause == fault.Cause }) {
+		at := slices.IndexFunc(faults, func(f core.NodeFault) bool { return f.Node == fault.Node && f.Cause == fault.Cause })
+		if at < 0 {
 			faults = append(faults, fault)
+		} else if !fault.Closed {
+			faults[at].Closed = false
 		}
 	}
 	names, _ := core.ExpandHosts(call.Nodes) // FoldHosts has made the list
@@ -183,12 +219,13 @@ func CheckOutcome(view *state.View, call *core.CommandCall, reported []core.Node
 			continue
 		}
 		for _, objection := range node.Objections {
-			add(core.NodeFault{Node: name, Cause: objection.Check, Reason: objection.Reason})
+			closed := onlyCloses(view, objection.Check, objection.Closed)
+			add(core.NodeFault{Node: name, Cause: objection.Check, Reason: objection.Reason, Closed: closed})
 		}
 		if node.Down {
 			add(core.NodeFault{Node: name, Cause: core.CauseDown, Reason: node.DownReason})
 		} else if node.DrainedItself() && node.ChangedAt.After(since.Add(-drainWindow)) {
-			add(core.NodeFault{Node: name, Cause: core.CauseDrained, Reason: node.DrainReason})
+			add(core.NodeFault{Node: name, Cause: core.CauseDrained, Reason: node.DrainReason, Closed: true})
 		}
 	}
 	outcome := core.CommandOutcome{ID: call.ID}

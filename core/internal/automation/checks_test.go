@@ -82,7 +82,7 @@ func TestAnAgentSpeaksOnlyForItsOwnNode(t *testing.T) {
 		return []core.NodeFault{{Node: "n2", Cause: "gpu", Reason: "Xid 79"}}, nil
 	}
 	withChecker(t, accuses, func(_ *site, c *checker) {
-		if got := c.ask("n0"); got != "[{n0 gpu Xid 79}] " {
+		if got := c.ask("n0"); got != "[{n0 gpu Xid 79 false}] " {
 			t.Error(got)
 		}
 	})
@@ -101,7 +101,7 @@ func TestANodeThatHangsIsUncheckedUntilItIsDown(t *testing.T) {
 		}
 		s.must(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true, Reason: "not responding"}}})
 		began := time.Now()
-		if got := c.ask("n[0-1]"); got != "[{n1 down not responding}] n1" || time.Since(began) > 3*roundInterval {
+		if got := c.ask("n[0-1]"); got != "[{n1 down not responding false}] n1" || time.Since(began) > 3*roundInterval {
 			t.Errorf("after %v: %s", time.Since(began), got)
 		}
 	})
@@ -125,7 +125,7 @@ func TestOnlyANodesOwnRecentDrainIsEvidence(t *testing.T) {
 		s.now = s.now.Add(2 * drainWindow)
 		s.must(core.DrainNode{Name: "n1", Drain: true, Reason: "epilog", Self: true})
 		s.must(core.DrainNode{Name: "n2", Drain: true, Reason: "maintenance", By: "ada"})
-		if got := c.ask("n[0-2]"); got != "[{n1 drained epilog}] " {
+		if got := c.ask("n[0-2]"); got != "[{n1 drained epilog true}] " {
 			t.Error(got)
 		}
 	})

@@ -22,7 +22,8 @@ func millis(t time.Time) int64 {
 }
 
 func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.JobInfo {
-	if job.EndHeld() {
+	isHeld := job.EndHeld()
+	if isHeld {
 		job = job.AsEnded()
 	}
 	rules, spec := view.Rules(), job.Spec
@@ -41,7 +42,7 @@ func (r *Runner) jobInfo(view *state.View, job *core.Job, now time.Time) *abi.Jo
 		TimeSeconds: uint64(spec.TimeLimit / time.Second), RunSeconds: uint64(job.Accounted(now) / time.Second),
 		Submitted: millis(job.SubmittedAt), Start: millis(job.StartedAt), End: millis(job.EndedAt),
 		Reason: string(job.Reason), Held: job.Held != core.NotHeld, Interactive: job.Interactive && spec.On().HetOffset == 0,
-		HetLeader: uint64(job.HetLeader()), NoRequeue: spec.NoRequeue,
+		HetLeader: uint64(job.HetLeader()), NoRequeue: spec.NoRequeue, EndHeld: isHeld,
 	}
 	failure := job.Failed()
 	info.FailedNode, info.Cause, info.Blamed = failure.Node, failure.Cause, failure.Blamed
@@ -107,6 +108,7 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node, now time.Time) *abi
 			info.CheckSeconds = max(info.CheckSeconds, int64(interval/time.Second))
 		}
 	}
+	info.Closed = r.closingChecks(view, node, info.Failing)
 	if node.Jobs == 0 {
 		info.IdleSince = r.idle.of(node)
 	} else {
@@ -118,6 +120,25 @@ func (r *Runner) nodeInfo(view *state.View, node *core.Node, now time.Time) *abi
 		info.Values = r.Measurements.NodeValues(node.Name)
 	}
 	return info
+}
+
+// closingChecks returns those of the checks that object to a node or fail there which do not find it broken.
+func (r *Runner) closingChecks(view *state.View, node *core.Node, failing []string) (checks []string) {
+	for _, objection := range node.Objections {
+		if onlyCloses(view, objection.Check, objection.Closed) {
+			checks = append(checks, objection.Check)
+		}
+	}
+	results, known := r.Measurements.(Results)
+	if !known || len(failing) == 0 {
+		return checks
+	}
+	for _, report := range results.FailedRuns(node.Name) {
+		if node.Objection(report.Check) == nil && onlyCloses(view, report.Check, report.Closed) {
+			checks = append(checks, report.Check)
+		}
+	}
+	return checks
 }
 
 // powerSince returns the time from which the deadline of a node's power step runs. That is when its command began, but

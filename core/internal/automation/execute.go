@@ -86,7 +86,7 @@ func (x *Executor) signal(ctx context.Context, call *core.CommandCall) error {
 func (x *Executor) locally(ctx context.Context, call *core.CommandCall) (outcome core.CommandOutcome, delayed bool, _ error) {
 	at := slices.IndexFunc(x.Commands, func(c program.Command) bool { return c.Name == call.Command })
 	if at < 0 {
-		return outcome, false, core.Errorf(core.NotFound,
+		return outcome, x.MayGetCommand != nil && x.MayGetCommand(call), core.Errorf(core.NotFound,
 			"undefined command %s: add a command block to the configuration of every controller", call.Command)
 	}
 	if call.Power == core.PoweringUp {

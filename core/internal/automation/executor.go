@@ -39,14 +39,20 @@ type Executor struct {
 	Commands []program.Command // of this controller's configuration
 	// RunOnNode is dispatch.Dispatch.RunOnNode.
 	RunOnNode func(context.Context, *core.CommandCall) (core.CommandOutcome, error)
-	Mail      func(ctx context.Context, job *core.Job, message string) error
-	Signal    func(job *core.Job, signal int32, scope wire.SignalScope) error
+	// FailedRuns is Results.FailedRuns. It may be nil.
+	FailedRuns func(node string) []core.CheckReport
+	Mail       func(ctx context.Context, job *core.Job, message string) error
+	Signal     func(job *core.Job, signal int32, scope wire.SignalScope) error
 	// Barrier confirms that this controller leads, and that its view has all committed changes.
 	Barrier  func(context.Context) error
 	View     func() *state.View
 	Clock    func() time.Time
 	Proposer Proposer
 	Logger   hclog.Logger
+
+	// MayGetCommand reports whether a command that this controller lacks may come with new shared settings. Its call then waits.
+	// It may be nil.
+	MayGetCommand func(*core.CommandCall) bool
 
 	// Stopped returns the automations that are known not to run. They hold no job's end. It may be nil.
 	Stopped func() map[string]bool

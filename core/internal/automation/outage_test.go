@@ -41,7 +41,7 @@ func TestHealWaitsForChecksAfterAnOutage(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 4)
 	s.activate(core.PluginCheck, "gpu")
-	s.shipped("heal", `{"test_seconds": 600, "settle_seconds": 0}`)
+	s.shipped("heal", `{"test_seconds": 600, "settle_seconds": 0}`, "action:reboot")
 	s.judge("n0", core.VerdictUnfit)
 	s.boot("n0")
 	s.pass(time.Second)

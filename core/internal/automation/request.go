@@ -7,6 +7,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -32,6 +33,12 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 	}
 	if !hasNews(request) {
 		return request, next
+	}
+	request.Grants = r.Activation.Grants
+	if !view.Has(feature.Verdicts) {
+		request.Grants = slices.DeleteFunc(slices.Clone(request.Grants), func(grant string) bool {
+			return grant == abi.GrantActionPrefix+abi.ActionBlame
+		})
 	}
 	if request.Data = r.data.Read(view, r.Activation.Name, r.Inputs); r.shadowData != nil {
 		request.Data = abi.NewData(r.shadowData.State(), request.Data.Feeds()...)
@@ -88,7 +95,7 @@ func (r *Runner) addPending(request *abi.AutomationRequest, view *state.View, no
 
 func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now time.Time) (next uint64) {
 	next, size := r.next, 0
-	r.missed = false
+	r.missed, r.awaited = false, false
 	for batch := range view.EventsFrom(next) {
 		if batch.First > next {
 			request.Behind, r.missed, next = true, true, batch.First
@@ -101,6 +108,7 @@ func (r *Runner) addEvents(request *abi.AutomationRequest, view *state.View, now
 			stored := &batch.Events[next-batch.First]
 			event, intact := r.eventOf(view, batch, stored, now)
 			r.missed = r.missed || !intact
+			r.awaited = r.awaited || (stored.Slot == r.Slot && stored.AwaitsAnswer())
 			request.Behind = request.Behind || !intact || stored.Kind == core.EventRestored
 			if event == nil {
 				continue
@@ -148,6 +156,10 @@ func (r *Runner) eventOf(
 		return nil, batch.Index == view.Restored() // a restore has removed the job
 	case e.Kind == core.EventEnding && (job == nil || job.Attempt != e.Attempt || r.Shadow == nil && !job.EndHeld()):
 		return nil, true // its time is up, or another has decided
+	case e.Kind == core.EventEnding && job.Interactive && !r.reads(abi.InputTaskFailures):
+		return nil, true
+	case e.Kind == core.EventTaskFailed && (job == nil || job.Attempt != e.Attempt || !r.reads(abi.InputTaskFailures)):
+		return nil, true
 	case e.Kind == core.EventChecked && job != nil && job.Attempt != e.Attempt:
 		job = nil // it has started again
 	case e.Node != "" && view.Node(e.Node) == nil: // it was removed
@@ -163,7 +175,7 @@ func (r *Runner) eventOf(
 		}
 	}
 	if e.Faults != nil {
-		addFaults(event, view, e.Faults)
+		r.addFaults(event, view, e.Faults)
 	}
 	if e.Kind == core.EventUsageReset {
 		event.Reset = plugindata.Reset(view.Rules(), e)
@@ -174,12 +186,16 @@ func (r *Runner) eventOf(
 	return event, true
 }
 
-func addFaults(event *abi.Event, view *state.View, found *core.NodeFaults) {
+func (r *Runner) addFaults(event *abi.Event, view *state.View, found *core.NodeFaults) {
 	event.Nodes, _ = core.ExpandHosts(found.Unchecked) // FoldHosts has made the list
 	for _, fault := range found.List {
 		node := view.Node(fault.Node)
+		inService := node != nil && node.Schedulable()
+		if results, known := r.Measurements.(Results); known && inService {
+			inService = !results.Suspended(view)[node.Name]
+		}
 		event.Faults = append(event.Faults, abi.NodeFault{
-			Node: fault.Node, Cause: fault.Cause, Reason: fault.Reason, InService: node != nil && node.Schedulable(),
+			Node: fault.Node, Cause: fault.Cause, Reason: fault.Reason, InService: inService, Closed: fault.Closed,
 		})
 	}
 }

@@ -44,6 +44,12 @@ type Verdicts interface {
 	FailingChecks(node string) []string
 }
 
+// Results is a Verdicts that also knows what those runs have found, as health.Monitor does.
+type Results interface {
+	FailedRuns(node string) []core.CheckReport
+	Suspended(*state.View) map[string]bool
+}
+
 // Listener knows how long this leader has been able to hear the nodes.
 type Listener interface {
 	// Listening returns that duration, and whether all nodes have been heard or have had the time to reconnect.
@@ -97,6 +103,7 @@ type Runner struct {
 	listed    core.JobID // the last pending job of a list that continues
 	timerHeld bool       // the leader has not heard the nodes yet
 	missed    bool       // events are missing from the last request
+	awaited   bool       // something waits until the events of the last request are committed, also those that it leaves out
 
 	futureSteps map[string]futureStep // by node
 
@@ -211,9 +218,8 @@ func (r *Runner) commit(
 		r.saved = now
 	}
 	overdue := next-r.committed >= lazyEvents || next > r.committed && now.Sub(r.saved) >= lazyTime
-	holdsEnd := slices.ContainsFunc(request.Events, func(e abi.Event) bool { return e.Kind == abi.EventEnding || e.Kind == abi.EventChecked })
 	holdsStart := next > r.committed && r.Shadow == nil && slices.Contains(r.Activation.Grants, abi.GrantHoldStart)
-	awaited := holdsEnd || holdsStart
+	awaited := r.awaited || holdsStart
 	if len(command.Actions)+len(command.State) > 0 || overdue || request.Behind || awaited {
 		end, err := r.draft(ctx, &command, answer.Actions, now)
 		if err != nil {
@@ -260,7 +266,7 @@ func (r *Runner) tellShadow(actions []core.Action) {
 }
 
 // pay delays the next call until the rate limit has allowed the actions. Unused time counts for up to a minute.
-// Commands, allowances, checks and held ends are free: the queue bounds the first, and the others follow the jobs that end.
+// Commands, allowances, checks, verdicts and held ends are free: the queue bounds the first, and the others follow the jobs that end.
 func (r *Runner) pay(actions []core.Action, now time.Time) {
 	if earliest := now.Add(-time.Minute); r.paid.Before(earliest) {
 		r.paid = earliest
@@ -271,7 +277,8 @@ func (r *Runner) pay(actions []core.Action, now time.Time) {
 			r.Actions(kind)
 		}
 		free := kind == core.ActionRun || kind == core.ActionAllow || kind == core.ActionHoldEnd || kind == core.ActionCheck
-		if r.PerMinute > 0 && !free {
+		isVerdictOnly := kind == core.ActionBlame && len(actions[i].Nodes) == 0
+		if r.PerMinute > 0 && !free && !isVerdictOnly {
 			r.paid = r.paid.Add(time.Minute / time.Duration(r.PerMinute))
 		}
 	}

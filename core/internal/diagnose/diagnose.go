@@ -47,6 +47,7 @@ func Attempt(ctx context.Context, nodes Nodes, job *core.Job, private bool) (*co
 	if runs {
 		if failure := nodes.LiveFailure(ctx, job); failure != nil {
 			job = new(*job)
+			failure.Verdict = job.Failed().Verdict
 			job.SetFailure(*failure)
 		}
 	}
@@ -63,8 +64,7 @@ func Attempt(ctx context.Context, nodes Nodes, job *core.Job, private bool) (*co
 		asking.Go(func() { addActivity(d, job, nodes.Activity(ctx, job), private) })
 	}
 	hasOutput := !job.Interactive && job.Spec.On().HetOffset == 0
-	overwritten := job.QueuedAgain() && job.Spec.Output != "" && !job.Spec.On().Append // by the next attempt
-	if private && hasOutput && !overwritten && job.State != core.JobCompleted {
+	if private && hasOutput && (job.State != core.JobCompleted || d.First.Node != "") {
 		addOutput(ctx, d, nodes, job)
 	}
 	asking.Wait()

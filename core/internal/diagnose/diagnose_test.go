@@ -99,7 +99,8 @@ func TestARunningJobShowsItsNewerStream(t *testing.T) {
 	if got := a.diagnose(core.JobRunning, true); got != "Its last output was 18m0s ago.\n\nLast lines of the output:\n  | step 7\n" {
 		t.Error(got)
 	}
-	want := "First failure: the batch script on n0 exited with code 3 at noon.\n\nLast lines of the output:\n  | a warning\n"
+	want := "First failure: the batch script on n0 exited with code 3 at noon.\nNo node is blamed: its nodes were not checked.\n" +
+		"\nLast lines of the output:\n  | a warning\n"
 	if got := a.diagnose(core.JobFailed, true); got != want {
 		t.Error(got)
 	}

@@ -107,6 +107,7 @@ const (
 // Since release 0.6.0.
 const (
 	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
+	Verdicts             = 9 // checks have a severity and a probation, a running job can be blamed on a node, and attempts keep their verdict
 	ImageTokens          = 9 // a rebuild keeps the join tokens of images, and an expired reusable one stays until it is revoked
 	MailProgress         = 9 // core.RecordMail
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup

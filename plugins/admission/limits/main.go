@@ -30,7 +30,7 @@ var (
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
-		Name: "limits", Version: "0.2.3", ConfigSchema: schema,
+		Name: "limits", Version: "0.2.4", ConfigSchema: schema,
 		Description: "Enforces per-job resource limits and sets defaults.",
 	},
 	Inputs:    []string{abi.InputBrief},

@@ -22,7 +22,7 @@ var settings struct {
 
 var rule = sdk.Admission{
 	Info: sdk.Info{
-		Name: "require-account", Version: "0.2.3", ConfigSchema: schema,
+		Name: "require-account", Version: "0.2.4", ConfigSchema: schema,
 		Description: "Rejects jobs without an account, or assigns a default account.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureDeny, Judge: judge,

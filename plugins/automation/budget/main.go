@@ -46,7 +46,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "budget", Version: "0.3.1", ConfigSchema: schema,
+		Name: "budget", Version: "0.3.2", ConfigSchema: schema,
 		Description: "Limits the time that accounts, users and QOS spend on each resource.",
 	},
 	Inputs: []string{abi.InputJobEnds, abi.InputAllowances, abi.InputBudgets, abi.InputState}, Grants: []string{"action:allow"},

@@ -9,7 +9,7 @@ import (
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "epilog", Version: "0.1.0",
+		Name: "epilog", Version: "0.1.1",
 		Description: "Runs a command on the leader after each attempt of a job.",
 	},
 	Inputs: []string{abi.InputJobEnds},

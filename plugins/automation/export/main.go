@@ -19,7 +19,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "export", Version: "0.1.3", ConfigSchema: schema,
+		Name: "export", Version: "0.1.4", ConfigSchema: schema,
 		Description: "Hands each finished job to a command as JSON.",
 	},
 	Inputs: []string{abi.InputJobEnds}, Grants: []string{"command:export"},

@@ -1,12 +1,14 @@
-// Heal is an automation that repairs nodes. It drains one that fails a health check, requeues its jobs ahead of the
-// queue, reboots it, and resumes it once it passes its checks and a test. It keeps out a node that fails again soon, or
-// on which jobs fail that succeed elsewhere. When many nodes fail one check together, it only warns. With the grants
-// action:check and action:blame, it also reruns a failed job if one of its nodes is at fault.
+// Heal is an automation that repairs nodes. It requeues the jobs of one that a health check finds broken, ahead of the
+// queue. With the grant action:reboot it then reboots the node, and resumes it once it passes its checks and a test. It
+// keeps out a node that fails again soon, or on which jobs fail that succeed elsewhere. When many nodes fail one check
+// together, it only warns. With the grants action:check and action:blame, it also reruns a failed job if one of its nodes
+// is at fault.
 package main
 
 import (
 	_ "embed"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,11 +37,11 @@ const self = "plugin:heal"
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "heal", Version: "0.2.2", ConfigSchema: schema,
-		Description: "Reboots and tests unhealthy nodes, and restarts their jobs first.",
+		Name: "heal", Version: "0.3.0", ConfigSchema: schema,
+		Description: "Reruns the jobs of faulty nodes first, and can reboot and test broken nodes.",
 	},
-	Inputs:    []string{abi.InputHealth, abi.InputNodeEvents, abi.InputJobEnds, abi.InputNodes, abi.InputState},
-	Grants:    []string{"action:drain", "action:resume", "action:reboot", "action:requeue"},
+	Inputs:    []string{abi.InputHealth, abi.InputNodeEvents, abi.InputJobEnds, abi.InputTaskFailures, abi.InputNodes, abi.InputState},
+	Grants:    []string{"action:drain", "action:resume", "action:requeue"},
 	Configure: configure, React: react,
 }
 
@@ -62,22 +64,32 @@ func configure(v json.Value) error {
 // healer is one call.
 type healer struct {
 	*abi.AutomationAnswer
-	data *abi.Data
-	now  int64
+	data   *abi.Data
+	now    int64
+	grants []string
 }
 
+func (h *healer) may(action string) bool {
+	return slices.Contains(h.grants, abi.GrantActionPrefix+action)
+}
+
+// judges reports whether heal gives verdicts on running jobs too.
+func (h *healer) judges() bool { return h.may(abi.ActionCheck) && h.may(abi.ActionBlame) }
+
 func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
-	h := healer{answer, r.Data, r.Now}
+	h := healer{AutomationAnswer: answer, data: r.Data, now: r.Now, grants: r.Grants}
 	for _, e := range r.Events {
 		switch {
 		case e.Tag == "test" && len(e.Nodes) > 0: // its result, or its refusal
 			h.tested(e.Nodes[0], e.Reason)
 		case e.Kind == abi.EventEnding:
-			h.checkNodesOf(e.Job)
+			h.checkNodesOf(e.Job, atEnd)
+		case e.Kind == abi.EventTaskFailed:
+			h.checkNodesOf(e.Job, afterTask)
 		case e.Kind == abi.EventChecked && e.Job != nil:
-			h.decide(e.Job, e.Faults)
-		case e.Kind == abi.EventRequeued && e.Job.State == "NODE_FAIL" && !e.Job.Blamed:
-			h.requeue(e.Job.ID, e.Job.Attempt, e.Job.Message)
+			h.decide(e.Job, e.Faults, e.Tag)
+		case e.Kind == abi.EventRequeued && e.Job.State == "NODE_FAIL":
+			h.noteLostAttempt(e.Job)
 		case e.Kind == abi.EventEnded:
 			h.noteEnd(e.Job)
 		case e.Node != nil:
@@ -89,18 +101,23 @@ func react(r *abi.AutomationRequest, answer *abi.AutomationAnswer) {
 	case h.actedOnNodes(): // r.Nodes does not show that yet
 		h.Wake(h.now)
 	default:
+		h.checkWitnesses(r.Nodes)
 		h.review(r.Nodes, r.Behind)
 		h.forgetJobs()
-		h.forgetReruns()
+		h.forgetReruns(r.Nodes)
 	}
 }
 
 func (h *healer) requeue(job uint64, attempt uint32, reason string) {
-	reason = "restart after a fault: " + reason
 	h.Do(abi.Action{
 		Kind: abi.ActionRequeue, Job: job, Attempt: attempt, Ahead: true, KeepSeconds: uint32(settings.keep / 1000),
-		Reason: strings.ToValidUTF8(reason[:min(len(reason), abi.MaxSentence)], ""),
+		Reason: sentence("restart after a fault: " + reason),
 	})
+}
+
+// sentence shortens a text to what an action's reason can hold.
+func sentence(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), abi.MaxSentence)], "")
 }
 
 // onNode acts on a node, and asks for a call that shows the result.
@@ -109,13 +126,10 @@ func (h *healer) onNode(kind, node, reason string) {
 	h.Wake(h.now)
 }
 
-func (h *healer) actedOnNodes() bool {
-	for i := range h.Actions {
-		if len(h.Actions[i].Nodes) > 0 && h.Actions[i].Kind != abi.ActionBlame {
-			return true
-		}
-	}
-	return false
+func (h *healer) actedOnNodes() bool { return slices.ContainsFunc(h.Actions, changesNodes) }
+
+func changesNodes(a abi.Action) bool {
+	return len(a.Nodes) > 0 && a.Kind != abi.ActionBlame && a.Kind != abi.ActionCheck
 }
 
 // after reports whether a time has come, and otherwise asks for a call when it has.

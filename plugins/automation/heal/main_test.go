@@ -18,12 +18,13 @@ type cluster struct {
 	t       *testing.T
 	done    []string // such as "drain n0"
 	warning string
-	full    bool // the drain limit refuses drains
+	verdict string // the last that has blamed no node
+	full    bool   // the drain limit refuses drains
 	lastJob uint64
 }
 
 func newCluster(t *testing.T, nodes int, config string) *cluster {
-	c := &cluster{Runner: sdktest.Automate(t, automation, config, "node-command:burn"), t: t}
+	c := &cluster{Runner: sdktest.Automate(t, automation, config, "node-command:burn", "action:reboot"), t: t}
 	for i := range nodes {
 		c.Nodes = append(c.Nodes, abi.NodeInfo{Name: fmt.Sprint("n", i), Agent: "first", Jobs: []uint64{uint64(i + 1)}})
 	}
@@ -34,6 +35,10 @@ func (c *cluster) apply(r *sdktest.Reaction) {
 	for _, a := range r.Actions {
 		if a.Kind == abi.ActionWarn {
 			c.warning = a.Reason
+			continue
+		}
+		if a.Kind == abi.ActionBlame && len(a.Nodes) == 0 {
+			c.verdict = a.Reason
 			continue
 		}
 		if len(a.Nodes) == 0 {
@@ -97,6 +102,47 @@ func TestNodeThatFailsAgainIsKeptOut(t *testing.T) {
 	c.pass(80 * time.Second)
 	c.change(0, succeed)
 	c.does("kept out until an operator resumes them: n0 (failed again", "drain n0", "drain n0")
+}
+
+func closeNode(n *abi.NodeInfo) {
+	fail(n)
+	n.Closed = []string{"fs"}
+}
+
+func TestClosedNodeIsRepairedOnlyIfItsCheckIsNamed(t *testing.T) {
+	for config, want := range map[string][]string{"": nil, `{"checks": ["fs"]}`: {"drain n0", "requeue 1", "reboot n0"}} {
+		c := newCluster(t, 4, config)
+		c.change(0, closeNode)
+		c.pass(10 * time.Minute)
+		c.does("", want...)
+	}
+}
+
+func TestWithoutTheGrantToRebootJobsAreEvictedOnceAndTheNodeIsLeftToItsCheck(t *testing.T) {
+	c := newCluster(t, 4, "")
+	nodes := c.Nodes
+	c.Runner = sdktest.Automate(t, automation, "")
+	c.Nodes = nodes
+	for range 2 {
+		c.change(0, fail)
+		c.pass(time.Hour)
+		c.change(0, succeed)
+		c.does("", "requeue 1")
+	}
+}
+
+func TestNodesThatShareAJobAreRepairedOneAfterTheOther(t *testing.T) {
+	c := newCluster(t, 40, "")
+	for i := range 3 {
+		c.Nodes[i].Jobs = []uint64{99}
+		c.change(i, fail)
+	}
+	c.pass(2 * time.Minute)
+	c.does("", "drain n0", "requeue 99", "reboot n0")
+	c.Nodes[1].Jobs, c.Nodes[2].Jobs = nil, nil
+	c.change(1, succeed) // the job was the cause
+	c.pass(5 * time.Minute)
+	c.does("", "drain n2", "reboot n2")
 }
 
 func TestOutagePausesRepairsUntilItIsOver(t *testing.T) {

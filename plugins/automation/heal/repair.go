@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -24,6 +25,7 @@ const (
 	forJobs
 	notRebooted
 	suspected // not kept out, but tested once it is idle
+	evicted   // not kept out: its jobs are evicted, and heal may not reboot it
 )
 
 // Whether a node's failure is its own. A shared one does not count against it.
@@ -111,12 +113,7 @@ func (h *healer) observe(n *node) {
 
 // changed reports whether this call has acted on a node.
 func (h *healer) changed(node string) bool {
-	for i := range h.Actions {
-		if nodes := h.Actions[i].Nodes; len(nodes) > 0 && nodes[0] == node && h.Actions[i].Kind != abi.ActionBlame {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(h.Actions, func(a abi.Action) bool { return changesNodes(a) && a.Nodes[0] == node })
 }
 
 // advance takes the next step of a repair that has begun.
@@ -146,11 +143,11 @@ func (h *healer) advance(n *node) {
 
 // reboot moves the jobs off a drained node, and reboots it unless that was tried too often.
 func (h *healer) reboot(n *node) {
-	for _, job := range n.Jobs[:min(len(n.Jobs), abi.MaxActions/4)] {
-		h.requeue(job, 0, "node "+n.Name+" is unhealthy")
-	}
+	h.evict(n)
 	reason := cmp.Or(strings.TrimPrefix(n.Reason, repairing), "it is unhealthy")
 	switch {
+	case !h.may(abi.ActionReboot): // the grant was withdrawn during the repair
+		h.keepOut(n.Name, &n.repair, forChecks, reason)
 	case n.reboots < settings.maxReboots:
 		n.enter(rebooting, h.now)
 		if n.agent = hash(n.Agent); !n.RebootDue { // an operator's order stays as it is

@@ -13,22 +13,28 @@ import (
 type node struct {
 	*abi.NodeInfo
 	repair
-	checks    []string // the watched ones that it fails
+	checks    []string // the watched ones that find it broken
 	unhealthy bool     // one of them keeps it out of service
 	confirmed bool     // and the last run of one has failed, as far as that is known
 	paused    bool     // one of them has an outage
 }
 
-func watched(checks []string) []string {
+// isNamed reports whether the configuration names a check. Such a check's failure always counts as a broken node.
+func isNamed(check string) bool { return slices.Contains(settings.checks, check) }
+
+func isWatched(check string) bool { return len(settings.checks) == 0 || isNamed(check) }
+
+// breaking returns those of a node's checks that call for a repair.
+func breaking(info *abi.NodeInfo, checks []string) []string {
 	return slices.DeleteFunc(slices.Clone(checks), func(check string) bool {
-		return len(settings.checks) > 0 && !slices.Contains(settings.checks, check)
+		return !isWatched(check) || (slices.Contains(info.Closed, check) && !isNamed(check))
 	})
 }
 
 func (h *healer) nodeOf(info *abi.NodeInfo) *node {
-	n := &node{NodeInfo: info, repair: h.load(info.Name), checks: watched(info.Unhealthy)}
+	n := &node{NodeInfo: info, repair: h.load(info.Name), checks: breaking(info, info.Unhealthy)}
 	n.unhealthy = len(n.checks) > 0
-	failing := watched(info.Failing)
+	failing := breaking(info, info.Failing)
 	n.checks, n.confirmed = append(n.checks, failing...), n.unhealthy && (len(failing) > 0 || n.CheckSeconds == 0)
 	slices.Sort(n.checks)
 	n.checks = slices.Compact(n.checks)
@@ -68,7 +74,15 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 	slices.SortStableFunc(nodes, func(a, b *node) int { return cmp.Compare(a.failed, b.failed) })
 	for _, n := range nodes {
 		available := n.phase == inService && n.DrainedBy == "" && n.Power == "" && n.PowerRequest == "" && !n.Down
-		if available && n.confirmed && !n.paused && outages.settled(n) && free > 0 && len(h.Actions) < abi.MaxActions-1 {
+		isDue := available && n.confirmed && !n.paused && !h.awaitsJob(n, nodes) && outages.settled(n)
+		switch {
+		case !isDue:
+		case len(h.Actions) > abi.MaxActions/2:
+			h.Wake(h.now)
+		case !h.may(abi.ActionReboot) && n.cause != evicted: // its check keeps it out of service
+			n.cause = evicted
+			h.evict(n)
+		case h.may(abi.ActionReboot) && free > 0:
 			free--
 			n.enter(draining, h.now)
 			h.onNode(abi.ActionDrain, n.Name, repairing+n.Reason)
@@ -82,6 +96,21 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 	}
 	h.noteOutages(outages.checks)
 	h.warn(nodes, outages.checks)
+}
+
+// awaitsJob reports whether a job on a broken node may be the cause: one that has met the fault before, or that another
+// node under repair has too. The node's repair then waits until that job has left, and its checks have seen that.
+func (h *healer) awaitsJob(n *node, nodes []*node) bool {
+	isOnNode := func(job uint64) bool { return slices.Contains(n.Jobs, job) }
+	sharesJob := func(other *node) bool {
+		return other != n && (other.underRepair() || other.cause == evicted) && slices.ContainsFunc(other.Jobs, isOnNode)
+	}
+	if !slices.ContainsFunc(n.Jobs, h.isCulprit) && !slices.ContainsFunc(nodes, sharesJob) {
+		return false
+	}
+	n.due = h.now + n.grace()
+	h.Wake(h.now + n.span())
+	return true
 }
 
 // track returns the nodes that fail or have a repair, and forgets those that no longer exist.
@@ -115,9 +144,12 @@ func (h *healer) track(all []abi.NodeInfo) (nodes []*node) {
 
 // warn tells the operator of outages, and of the nodes that stay out of service.
 func (h *healer) warn(nodes []*node, outages []string) {
-	var paused, unbooted, out, slow []string
+	var paused, unbooted, out, slow, tripped []string
 	for _, n := range nodes {
 		described := n.Name + " (" + strings.ToValidUTF8(n.Reason[:min(len(n.Reason), 160)], "") + ")"
+		if at := slices.IndexFunc(n.Jobs, h.isCulprit); at >= 0 {
+			tripped = append(tripped, "job "+strconv.FormatUint(n.Jobs[at], 10)+" on "+n.Name)
+		}
 		switch {
 		case n.phase == keptOut && n.cause == notRebooted:
 			unbooted = append(unbooted, described)
@@ -140,8 +172,8 @@ func (h *healer) warn(nodes []*node, outages []string) {
 	add("many nodes fail the check "+strings.Join(outages, ", ")+" together, so their repairs are paused; look for a shared cause: ", paused, 5)
 	add("nodes were not rebooted, and stay drained until an operator resumes them: ", unbooted, 1)
 	add("nodes are kept out until an operator resumes them: ", out, 2)
+	add("running jobs seem to cause their nodes' faults: ", tripped, 2)
 	add("repairs are overdue: ", slow, 1)
 	add("jobs of several users fail first on these nodes; test them, or set test_command: ", h.untested(), 2)
-	text := strings.Join(warnings, ". Also, ")
-	h.Do(abi.Action{Kind: abi.ActionWarn, Reason: strings.ToValidUTF8(text[:min(len(text), abi.MaxSentence)], "")})
+	h.Do(abi.Action{Kind: abi.ActionWarn, Reason: sentence(strings.Join(warnings, ". Also, "))})
 }

@@ -8,67 +8,149 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// With the grants of check and blame, heal hears of a failed job before it ends. It has the job's nodes checked, and
-// blames one that is at fault. Without evidence against a node, the failure is the job's.
+// With the grants of check and blame, a node costs a job its attempt in one way only: heal has nodes checked for that job,
+// and decide gives the verdict. Without evidence against a node, the failure is the job's.
 
+const expedite = "requeue=expedite" // the hint of --requeue=expedite
+
+// The tags of the checks say why they were asked for.
 const (
-	expedite = "requeue=expedite" // the hint of --requeue=expedite
-
-	shortRun    = 600 // seconds; a fault that returns within it is taken to be the job's
-	rerunMemory = 30 * 86_400_000
+	atEnd       = ""
+	afterTask   = "task"    // a task has failed
+	withWitness = "witness" // likewise, and the job's only node is broken
+	forRepair   = "repair"  // a node of the running job is broken
 )
 
-// reruns is the state of a job that was rerun, under "rerun/JOB".
-type reruns struct {
-	at, count int64
-	ran       int64 // seconds of the last blamed attempt
-	cause     int64 // a hash of its cause
+// isExamined reports whether a job's end may be a node's fault. A job can hang until its time limit after a task has failed.
+func isExamined(job *abi.JobInfo) bool {
+	return job.EndHeld && (job.State == "FAILED" || (job.State == "TIMEOUT" && job.FirstFailure != nil))
 }
 
-func (r *reruns) fields() []*int64 { return []*int64{&r.at, &r.count, &r.ran, &r.cause} }
+func isRunning(job *abi.JobInfo) bool { return job.State == "RUNNING" || job.State == "SUSPENDED" }
 
-func rerunKey(job *abi.JobInfo) string { return "rerun/" + strconv.FormatUint(job.ID, 10) }
-
-func (h *healer) checkNodesOf(job *abi.JobInfo) {
-	if job.State == "FAILED" && (!settings.onlyExpedited || slices.Contains(job.Hints, expedite)) {
-		h.Do(abi.Action{Kind: abi.ActionCheck, Job: job.ID, Attempt: job.Attempt, Seconds: settings.checkSeconds})
+func (h *healer) checkNodesOf(job *abi.JobInfo, tag string) {
+	isChosen := !settings.onlyExpedited || slices.Contains(job.Hints, expedite)
+	if isChosen && len(job.Nodes) > 0 && (tag == afterTask || isExamined(job)) {
+		h.Do(abi.Action{Kind: abi.ActionCheck, Job: job.ID, Attempt: job.Attempt, Seconds: settings.checkSeconds, Tag: tag})
 	}
 }
 
-// decide gives the verdict on a failed job whose nodes were checked.
-func (h *healer) decide(job *abi.JobInfo, faults []abi.NodeFault) {
-	faults = slices.DeleteFunc(faults, func(f abi.NodeFault) bool {
-		return f.Cause != abi.CauseDown && f.Cause != abi.CauseDrained && len(watched([]string{f.Cause})) == 0
-	})
-	if len(faults) == 0 {
-		h.noteFirstFailure(job)
+// evict asks for a verdict on each job of a broken node. Jobs that were rerun come first, so that the others can be told
+// if one of them causes the fault. Without the grants, it only requeues them.
+func (h *healer) evict(n *node) {
+	jobs := slices.Clone(n.Jobs[:min(len(n.Jobs), abi.MaxActions/4)])
+	slices.SortStableFunc(jobs, func(a, b uint64) int { return int(h.reruns(b).count - h.reruns(a).count) })
+	for _, job := range jobs {
+		if h.judges() {
+			// The result has the known fault, even if the checks take longer.
+			h.Do(abi.Action{Kind: abi.ActionCheck, Job: job, Nodes: []string{n.Name}, Seconds: 1, Tag: forRepair})
+		} else {
+			h.requeue(job, 0, "node "+n.Name+" is unhealthy")
+		}
+	}
+}
+
+// decide gives the verdict on a job whose nodes were checked.
+func (h *healer) decide(job *abi.JobInfo, faults []abi.NodeFault, tag string) {
+	if !isRunning(job) && !isExamined(job) {
 		return
 	}
-	fault := faults[0]
-	if at := slices.IndexFunc(faults, func(f abi.NodeFault) bool { return failedFirst(job, f.Node) }); at >= 0 {
-		fault = faults[at]
-	}
-	var r reruns
-	h.read(rerunKey(job), r.fields()...)
-	if h.isShared(job, faults, fault.Cause) || r.count >= settings.maxReruns || r.repeats(job, fault.Cause) || h.data.Free() < jobReserve {
+	faults = slices.DeleteFunc(faults, func(f abi.NodeFault) bool { return isCheck(f.Cause) && !isWatched(f.Cause) })
+	fault, found := likeliestFault(job, faults, tag)
+	if !found {
+		if tag == atEnd {
+			h.noteFirstFailure(job)
+		}
 		return
 	}
+	if why := h.whyNoBlame(job, faults, fault); why != "" {
+		h.explain(job, why+"; on node "+fault.Node+", "+describe(fault))
+		return
+	}
+	if tag == afterTask && isRunning(job) && len(job.Nodes) == 1 && job.HetLeader == 0 {
+		h.askForWitnesses(job)
+		return
+	}
+	h.blame(job, fault)
+}
+
+func isCheck(cause string) bool { return cause != abi.CauseDown && cause != abi.CauseDrained }
+
+func isBroken(fault abi.NodeFault) bool {
+	return isCheck(fault.Cause) && (!fault.Closed || isNamed(fault.Cause))
+}
+
+// likeliestFault returns the fault that explains a failure best: one on the node of the first failure, and a broken node
+// before a closed one. For a job that runs, a broken node comes first.
+func likeliestFault(job *abi.JobInfo, faults []abi.NodeFault, tag string) (best abi.NodeFault, found bool) {
+	bestWeight := 0
+	for _, fault := range faults {
+		isFirst := job.FirstFailure != nil && job.FirstFailure.Node == fault.Node
+		isWitness := tag == withWitness && !slices.Contains(job.Nodes, fault.Node)
+		if isWitness || (job.State == "TIMEOUT" && !isFirst) {
+			continue
+		}
+		weight := 1
+		if isFirst {
+			weight += 2
+		}
+		if isBroken(fault) {
+			weight++
+		}
+		if isBroken(fault) && isRunning(job) {
+			weight += 2
+		}
+		if weight > bestWeight {
+			best, bestWeight = fault, weight
+		}
+	}
+	return best, bestWeight > 0
+}
+
+// whyNoBlame returns why a job keeps its attempt or its own result in spite of a fault, or "".
+func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.NodeFault) string {
+	past := h.reruns(leaderOf(job))
+	switch {
+	case isRunning(job) && !isBroken(fault):
+		return "the job runs on, since no check finds one of its nodes broken"
+	case isRunning(job) && (job.NoRequeue || job.Interactive):
+		return "the job runs on, since it cannot be requeued"
+	case past.repeats(job, fault.Cause):
+		h.noteCulprit(job, fault)
+		return "this job, " + strconv.FormatUint(job.ID, 10) + ", seems to cause the fault, which its last attempt has met too"
+	case h.isShared(job, faults, fault.Cause):
+		return "other nodes have the same fault, as in a shared outage"
+	case slices.ContainsFunc(faults, func(f abi.NodeFault) bool { return f.InService }):
+		return "a faulty node stays in service, since the drain limit is reached"
+	case past.count >= settings.maxReruns:
+		return "the job has had its " + strconv.FormatInt(settings.maxReruns, 10) + " reruns"
+	case h.data.Free() < jobReserve:
+		return "the state of heal has no room to count the job's reruns"
+	}
+	return ""
+}
+
+func (h *healer) blame(job *abi.JobInfo, fault abi.NodeFault) {
 	reason := describe(fault)
+	if culprit := h.culpritOn(fault.Node); culprit != "" {
+		reason = "job " + culprit + " seems to cause the fault; " + reason
+	}
 	h.Do(abi.Action{
-		Kind: abi.ActionBlame, Job: job.ID, Attempt: job.Attempt, Nodes: []string{fault.Node}, Reason: reason,
+		Kind: abi.ActionBlame, Job: job.ID, Attempt: job.Attempt, Nodes: []string{fault.Node}, Reason: sentence(reason),
 		Cause: fault.Cause[:min(len(fault.Cause), abi.MaxCauseBytes)],
 	})
-	if job.NoRequeue {
+	if job.NoRequeue || job.Interactive {
 		return
 	}
 	h.requeue(job.ID, job.Attempt, "node "+fault.Node+" has failed: "+reason)
 	h.Actions[len(h.Actions)-1].WithPrevious = true
-	r = reruns{at: h.now, count: r.count + 1, ran: int64(job.RunSeconds), cause: hash(fault.Cause)}
-	h.write(rerunKey(job), nil, r.fields()...)
 }
 
-func failedFirst(job *abi.JobInfo, node string) bool {
-	return job.FirstFailure != nil && job.FirstFailure.Node == node
+// explain records a verdict that blames no node.
+func (h *healer) explain(job *abi.JobInfo, verdict string) {
+	if h.judges() {
+		h.Do(abi.Action{Kind: abi.ActionBlame, Job: job.ID, Attempt: job.Attempt, Reason: sentence(verdict)})
+	}
 }
 
 func describe(fault abi.NodeFault) string {
@@ -85,9 +167,6 @@ func describe(fault abi.NodeFault) string {
 func (h *healer) isShared(job *abi.JobInfo, faults []abi.NodeFault, cause string) bool {
 	failing := 0
 	for _, fault := range faults {
-		if fault.InService { // the drain limit is reached
-			return true
-		}
 		if fault.Cause == cause {
 			failing++
 		}
@@ -95,22 +174,5 @@ func (h *healer) isShared(job *abi.JobInfo, faults []abi.NodeFault, cause string
 	return failing >= max(2, (len(job.Nodes)+1)/2) || slices.Contains(strings.Fields(string(h.data.Get("outages"))), cause)
 }
 
-// repeats reports whether a job seems to cause the fault itself: it has met the same one on another node, soon or
-// after about the same time.
-func (r *reruns) repeats(job *abi.JobInfo, cause string) bool {
-	ran := int64(job.RunSeconds)
-	return r.cause == hash(cause) && (ran < shortRun || 10*max(ran-r.ran, r.ran-ran) <= r.ran)
-}
-
 // noteOutages stores the checks that have an outage, for the calls that see no nodes.
 func (h *healer) noteOutages(checks []string) { h.write("outages", checks) }
-
-// forgetReruns removes the counts of jobs whose end was missed.
-func (h *healer) forgetReruns() {
-	for _, key := range h.data.Keys("rerun/") {
-		var at int64
-		if h.read(key, &at); h.now-at >= rerunMemory {
-			h.data.Delete(key)
-		}
-	}
-}

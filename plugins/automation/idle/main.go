@@ -29,7 +29,7 @@ var settings struct {
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "idle", Version: "0.3.1", ConfigSchema: schema,
+		Name: "idle", Version: "0.3.2", ConfigSchema: schema,
 		Description: "Warns about jobs whose GPUs or CPUs stay idle, and then cancels them.",
 	},
 	Inputs: []string{abi.InputMeasured, abi.InputState}, Grants: []string{"action:notify", "action:cancel"},

@@ -41,7 +41,7 @@ const (
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "power", Version: "0.2.2", ConfigSchema: schema,
+		Name: "power", Version: "0.2.3", ConfigSchema: schema,
 		Description: "Powers idle nodes down, and powers nodes up for waiting jobs.",
 	},
 	Inputs:    []string{abi.InputNodes, abi.InputNodeEvents, abi.InputJobStarts, abi.InputState},

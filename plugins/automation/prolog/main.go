@@ -9,7 +9,7 @@ import (
 
 var automation = sdk.Automation{
 	Info: sdk.Info{
-		Name: "prolog", Version: "0.1.0",
+		Name: "prolog", Version: "0.1.1",
 		Description: "Runs a command on the leader before each job's launch.",
 	},
 	Inputs: []string{abi.InputJobStarts},

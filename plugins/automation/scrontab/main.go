@@ -16,7 +16,7 @@ import (
 var schema string
 
 var automation = sdk.Automation{
-	Info:      sdk.Info{Name: "scrontab", Version: "0.2.0", ConfigSchema: schema, Description: "Repeats the entries of scrontab."},
+	Info:      sdk.Info{Name: "scrontab", Version: "0.2.1", ConfigSchema: schema, Description: "Repeats the entries of scrontab."},
 	Inputs:    []string{abi.InputJobEnds, abi.InputRequests, abi.InputState},
 	Grants:    []string{"action:hold", "action:requeue_finished", "action:update"},
 	React:     react,

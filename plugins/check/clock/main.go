@@ -21,10 +21,10 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "clock", Version: "0.2.3", ConfigSchema: schema,
+		Name: "clock", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with clock skew.",
 	},
-	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+	Configure: configure, OnFailure: abi.OnFailureKeep, Closes: judge,
 }
 
 func init() { sdk.Register(check) }

@@ -19,7 +19,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "command", Version: "0.2.3", ConfigSchema: schema,
+		Name: "command", Version: "0.2.4", ConfigSchema: schema,
 		Description: "Drains nodes on which a program such as NHC fails.",
 	},
 	Inputs:    []string{abi.InputCommands},

@@ -3,6 +3,8 @@ package main
 
 import (
 	_ "embed"
+	"path"
+	"slices"
 	"strconv"
 
 	"github.com/rowelhq/rowel/sdk"
@@ -22,10 +24,10 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "disk", Version: "0.2.3", ConfigSchema: schema,
+		Name: "disk", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with a full, read-only, missing or hung file system.",
 	},
-	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge, Closes: closes,
 }
 
 func init() { sdk.Register(check) }
@@ -39,35 +41,45 @@ func configure(v json.Value) error {
 	return nil
 }
 
+// judge finds a configured file system that is gone, or that has become read-only.
 func judge(node *abi.CheckRequest) string {
-	if len(settings.paths) == 0 {
-		for _, f := range node.Facts.Filesystems {
-			// What is mounted read-only on purpose, such as an image, is always full.
-			if unfit := full(f); unfit != "" && !f.ReadOnly {
-				return unfit
-			}
+	for _, path := range settings.paths {
+		switch f, isMounted := mountAt(&node.Facts, path); {
+		case !isMounted:
+			return path + " is not mounted"
+		case f.ReadOnly:
+			return path + " is mounted read-only"
 		}
-		return ""
+	}
+	return ""
+}
+
+// closes finds a file system that jobs may have filled or overloaded.
+func closes(node *abi.CheckRequest) string {
+	watched := node.Facts.Filesystems
+	if len(settings.paths) > 0 {
+		watched = nil
 	}
 	for _, path := range settings.paths {
-		if unfit := judgePath(node.Facts.Filesystems, path); unfit != "" {
+		f, _ := mountAt(&node.Facts, path) // judge has found it
+		watched = append(watched, f)
+	}
+	for _, f := range watched {
+		// What is mounted read-only on purpose, such as an image, is always full.
+		if unfit := full(f); unfit != "" && !f.ReadOnly {
 			return unfit
 		}
 	}
 	return ""
 }
 
-func judgePath(mounted []abi.Filesystem, path string) string {
-	for _, f := range mounted {
-		switch {
-		case f.Path != path:
-			continue
-		case f.ReadOnly:
-			return path + " is mounted read-only"
+func mountAt(facts *abi.Facts, mountPoint string) (_ abi.Filesystem, isMounted bool) {
+	for _, f := range slices.Concat(facts.Filesystems, facts.OtherFilesystems) {
+		if f.Path == path.Clean(mountPoint) {
+			return f, true
 		}
-		return full(f)
 	}
-	return path + " is not mounted"
+	return abi.Filesystem{}, false
 }
 
 // full says what a file system lacks, in whole percent rounded down.

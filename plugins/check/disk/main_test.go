@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -26,8 +27,21 @@ func TestDiskSaysWhichFileSystemIsUnfit(t *testing.T) {
 		{`{"paths":["/data"]}`, []abi.Filesystem{{Path: "/data", SizeMiB: 10, FreeMiB: 10, ReadOnly: true}}, "/data is mounted read-only"},
 	} {
 		got := sdktest.Judge(t, check, test.config, abi.CheckRequest{Facts: abi.Facts{Filesystems: test.mounted}})
-		if got.Reason != test.unfit {
-			t.Errorf("%s %+v: %q, want %q", test.config, test.mounted, got.Reason, test.unfit)
+		isClosed := test.unfit != "" && !strings.Contains(test.unfit, "mounted")
+		if got.Reason != test.unfit || got.Closed != isClosed {
+			t.Errorf("%s %+v: %+v, want %q", test.config, test.mounted, got, test.unfit)
+		}
+	}
+}
+
+func TestMountsOfTheSystemAndOfUsersAreWatchedOnlyByName(t *testing.T) {
+	facts := abi.Facts{OtherFilesystems: []abi.Filesystem{{Path: "/dev/shm", SizeMiB: 10}}}
+	for config, want := range map[string]string{
+		`{}`:                      "",
+		`{"paths":["/dev/shm/"]}`: "/dev/shm has 0 % of its space free, the minimum is 5 %",
+	} {
+		if got := sdktest.Judge(t, check, config, abi.CheckRequest{Facts: facts}); got.Reason != want {
+			t.Errorf("%s: %+v", config, got)
 		}
 	}
 }

@@ -18,7 +18,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "gpu-count", Version: "0.2.3", ConfigSchema: schema,
+		Name: "gpu-count", Version: "0.2.4", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes that lost a GPU.",
 	},
 	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,

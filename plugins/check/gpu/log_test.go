@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
 const (
@@ -14,6 +15,9 @@ const (
 
 var logSamples = []struct{ config, log, want string }{
 	{"", xid + "13, a\n" + xid + "31, b\n" + xid + "43, c\n" + xid + "45, d\n" + xid + "63, e\n" + xid + "94, f", ""},
+	{"", xid + "109, pid=7, name=python, Ch 00000008, errorString CTX SWITCH TIMEOUT", ""},
+	{"", "[ 1.0] process '/NVRM: Xid (PCI:0:1): 79, ' started with executable stack", ""},
+	{"", amdgpu + "[gfxhub0] page fault (src_id:0) for process GPU reset( pid 7 thread ) failed pid 7", ""},
 	{"", xid + "46, x", "GPU 0000:2f:00: Xid 46"},
 	{"", xid + "54, x", "GPU 0000:2f:00: Xid 54"},
 	{"", xid + "151, x", "GPU 0000:2f:00: Xid 151"},
@@ -43,6 +47,22 @@ func TestKernelLog(t *testing.T) {
 	for _, test := range logSamples {
 		if got := reason(t, test.config, abi.CommandResult{Name: "dmesg", Stdout: test.log}); got != test.want {
 			t.Errorf("%s %s\ngot %q, want %q", test.config, test.log, got, test.want)
+		}
+	}
+}
+
+func TestXidOutlastsAWrappedLog(t *testing.T) {
+	noise := strings.Repeat("[ 90.1] nfs: server home not responding\n", 200)
+	node := abi.CheckRequest{Data: abi.NewData(abi.State{})}
+	for _, step := range []struct{ log, want string }{
+		{log: xid + "48, x\n" + noise, want: "GPU 0000:2f:00: Xid 48"},
+		{log: noise, want: "GPU 0000:2f:00: Xid 48"},
+		{log: ""},
+		{log: noise},
+	} {
+		node.Commands = []abi.CommandResult{{Name: builtInLog, Stdout: step.log}}
+		if got := sdktest.Judge(t, check, "{}", node).Reason; got != step.want {
+			t.Errorf("got %q, want %q", got, step.want)
 		}
 	}
 }

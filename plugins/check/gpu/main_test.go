@@ -64,7 +64,8 @@ var samples = []struct{ config, output, want string }{
 	{`{"kernel_log":"tool"}`, "nvidia-nvswitch1: SXid (PCI:0:6): 12028, Non-fatal, Link 4", ""},
 	{`{"kernel_log":"tool"}`, "NVRM: GPU 0:29:00.0: GPU has fallen off the bus.", "GPU 0:29:00: fallen off the bus"},
 	{`{"kernel_log":"tool"}`, "NVRM: The NVIDIA GPU 0:18:00.0\nNVRM: has\nNVRM: fallen off the bus and", "GPU 0:18:00: fallen off the bus"},
-	{"", nvlink, "GPU 0: 1 active NVLinks, expected 2"},
+	{"", nvlink, ""},
+	{`{"min_nvlinks":2}`, nvlink, "GPU 0: 1 active NVLinks, expected 2"},
 	{`{"min_nvlinks":1}`, nvlink, ""},
 	{`{"kernel_log":"tool"}`, kernel, "GPU 0000:3b:00: Xid 79; GPU 0000:01:00: Xid 48"},
 	{`{"kernel_log":"tool","xids":[31]}`, kernel, "GPU 0000:32:00: Xid 31"},
@@ -85,6 +86,16 @@ func TestSampleOutput(t *testing.T) {
 	for _, test := range samples {
 		if got := reason(t, test.config, abi.CommandResult{Name: "tool", Stdout: test.output}); got != test.want {
 			t.Errorf("%s %s\ngot %q, want %q", test.config, test.output, got, test.want)
+		}
+	}
+}
+
+func TestThrottlingOnlyClosesANode(t *testing.T) {
+	hot := tag("clocks_event_reason_sw_thermal_slowdown", "Active")
+	for elements, closed := range map[string]bool{hot: true, hot + tag("reset_required", "Yes"): false} {
+		got := sdktest.Judge(t, check, "{}", abi.CheckRequest{Commands: []abi.CommandResult{{Stdout: nvidia(elements)}}})
+		if got.Verdict != abi.VerdictUnfit || got.Closed != closed {
+			t.Errorf("%s: got %+v", elements, got)
 		}
 	}
 }

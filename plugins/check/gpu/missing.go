@@ -32,10 +32,21 @@ func expectedGPUs(facts *abi.Facts, driver string, attached int) int {
 	return max(min(bound, usable), 1)
 }
 
-// vanishedGPUs compares the usable GPUs with the most since the node booted, which it keeps in the state. A GPU that
+// mostInThisBoot returns the highest reading since the node booted, which it keeps in the state as "BOOT_ID COUNT".
+func mostInThisBoot(node *abi.CheckRequest, key string, reading uint64) uint64 {
+	if node.Data == nil {
+		return reading
+	}
+	if boot, number, _ := strings.Cut(string(node.Data.Get(key)), " "); boot == node.Facts.BootID {
+		reading = max(reading, count(number))
+	}
+	node.Data.Set(key, strconv.AppendUint([]byte(node.Facts.BootID+" "), reading, 10))
+	return reading
+}
+
+// vanishedGPUs compares the usable GPUs with the most since the node booted. A GPU that
 // leaves the bus disappears from the facts and from the tool's output at once.
 func vanishedGPUs(node *abi.CheckRequest, devices []device) (problems []string) {
-	const key = "most_gpus" // "BOOT_ID COUNT"
 	if node.Facts.GPUs == nil || settings.Get("expect").Exists() {
 		return nil
 	}
@@ -46,11 +57,8 @@ func vanishedGPUs(node *abi.CheckRequest, devices []device) (problems []string) 
 			listed++
 		}
 	}
-	usable, most := uint64(*node.Facts.GPUs), uint64(0)
-	if boot, number, _ := strings.Cut(string(node.Data.Get(key)), " "); boot == node.Facts.BootID {
-		most = count(number)
-	}
-	node.Data.Set(key, strconv.AppendUint([]byte(node.Facts.BootID+" "), max(most, usable), 10))
+	usable := uint64(*node.Facts.GPUs)
+	most := mostInThisBoot(node, "most_gpus", usable)
 	if max(usable, listed) >= most {
 		return nil
 	}

@@ -1,9 +1,10 @@
 package main
 
 import (
-	"iter"
 	"slices"
 	"strings"
+
+	"github.com/rowelhq/rowel/plugins/internal/kmsg"
 )
 
 const (
@@ -13,12 +14,10 @@ const (
 )
 
 // xidFaults finds lines such as "NVRM: Xid (PCI:0000:3b:00): 79, ..." in a kernel log.
-func xidFaults(lines iter.Seq[string]) (problems []string) {
+func xidFaults(lines []kmsg.Line) (findings []kmsg.Finding) {
 	gpu := "GPU"
-	for line := range lines {
-		if !strings.Contains(line, "NVRM: ") && !strings.Contains(line, "SXid") {
-			continue
-		}
+	for _, whole := range lines {
+		line := whole.Message
 		for _, prefix := range []string{"NVRM: GPU ", "NVRM: GPU at ", "NVRM: The NVIDIA GPU "} { // the last spans lines
 			_, rest, _ := strings.Cut(line, prefix)
 			if address := leading(rest, "0123456789abcdefABCDEF:"); strings.Contains(address, ":") {
@@ -26,13 +25,15 @@ func xidFaults(lines iter.Seq[string]) (problems []string) {
 			}
 		}
 		if ended := endedFault(line); ended != "" {
-			problems = slices.DeleteFunc(problems, func(problem string) bool { return problem == ended })
+			findings = slices.DeleteFunc(findings, func(f kmsg.Finding) bool { return f.Fault == ended })
 		}
-		if problem := lineFault(line, gpu); problem != "" && !slices.Contains(problems, problem) {
-			problems = append(problems, problem)
+		problem := lineFault(line, gpu)
+		isKnown := slices.ContainsFunc(findings, func(f kmsg.Finding) bool { return f.Fault == problem || f.Line == whole.Text })
+		if problem != "" && !isKnown {
+			findings = append(findings, kmsg.Finding{Fault: problem, Line: whole.Text})
 		}
 	}
-	return problems
+	return findings
 }
 
 // endedFault returns the earlier fault that a line withdraws, or "".
@@ -62,7 +63,10 @@ func lineFault(line, gpu string) string {
 }
 
 func parseXid(line, prefix string) (address, code, text string) {
-	_, rest, _ := strings.Cut(line, prefix)
+	before, rest, _ := strings.Cut(line, prefix)
+	if strings.Contains(before, " ") { // the message quotes it
+		return "", "", ""
+	}
 	address, rest, _ = strings.Cut(rest, "): ")
 	code = leading(rest, "0123456789")
 	return strings.TrimPrefix(address, "PCI:"), code, rest[len(code):]
@@ -73,7 +77,7 @@ func leading(text, characters string) string {
 }
 
 // drains reports whether an Xid makes a node unhealthy. The defaults are those after which NVIDIA's catalogue asks for
-// a reset or a repair. They leave out those that a faulty application causes, such as 13, 31, 43 and 45.
+// a reset or a repair. They leave out those that a faulty application causes, such as 13, 31, 43, 45 and 109.
 func drains(code uint64, text string) bool {
 	if configured := settings.Get("xids"); configured.Exists() {
 		for _, item := range configured.Items() {
@@ -89,5 +93,5 @@ func drains(code uint64, text string) bool {
 	case code == xidRecovery:
 		return !strings.Contains(text, noRecovery)
 	}
-	return slices.Contains([]uint64{46, 48, 54, 62, 64, 74, xidLost, 95, 109, 110, 119, 120, 136, 140, 143, 151, 155, 156, 158}, code)
+	return slices.Contains([]uint64{46, 48, 54, 62, 64, 74, xidLost, 95, 110, 119, 120, 136, 140, 143, 151, 155, 156, 158}, code)
 }

@@ -22,7 +22,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "infiniband", Version: "0.2.3", ConfigSchema: schema,
+		Name: "infiniband", Version: "0.2.4", ConfigSchema: schema,
 		Description: "Drains nodes whose InfiniBand ports are missing, down, slow, flapping or counting errors.",
 	},
 	Inputs:    []string{abi.InputState},

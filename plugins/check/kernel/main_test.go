@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -120,8 +122,64 @@ func TestConfiguredMessages(t *testing.T) {
 
 func TestUnreadableLogIsNotHealthy(t *testing.T) {
 	node := abi.CheckRequest{Commands: []abi.CommandResult{{Name: "dmesg", ExitCode: 1, Stderr: "not permitted"}}}
-	if got := sdktest.Judge(t, check, "{}", node).Reason; got != "dmesg: exit code 1: not permitted" {
+	if got := sdktest.Judge(t, check, "{}", node); got.Reason != "dmesg: exit code 1: not permitted" || !got.Closed {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestNoProgramsNameImitatesAFault(t *testing.T) {
+	const maxName = 15
+	for _, messages := range faults {
+		for _, message := range messages {
+			for _, format := range []string{
+				"[ 9.1] %.15s[77]: segfault at 0 ip 1 sp 2 error 4 in %[1]s[1000+1000] likely on CPU 1 (core 1, socket 0)",
+				"[ 9.1] %.15s invoked oom-killer: gfp_mask=0xcc0(GFP_KERNEL), order=0, oom_score_adj=0",
+				"[ 9.1] %.15s: page allocation failure: order:4, mode:0x40cc0(GFP_KERNEL)",
+				"[ 9.1] Out of memory: Killed process 77 (%.15s) total-vm:1kB",
+				"[ 9.1] process '/tmp/%s' started with executable stack",
+				"[ 9.1] process '/tmp/\n       %s\n       ' started with executable stack",
+			} {
+				if got := reason(t, "{}", fmt.Sprintf(format, message)); got != "" {
+					t.Errorf("got %q", got)
+				}
+			}
+		}
+	}
+	if got := reason(t, "{}", "EDAC MC0: 1 UE "[:maxName]+" invoked oom-killer"); got != "" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestFindingOutlastsAWrappedLog(t *testing.T) {
+	const finding = "[ 9.1] EDAC MC2: 1 UE memory read error on DIMM_A1 (channel:0 slot:0)\n"
+	noise := func(from, lines int) (log string) {
+		for i := range lines {
+			log += fmt.Sprintf("[ %d.0] nfs: server home not responding, still trying\n", from+i)
+		}
+		return log
+	}
+	for name, test := range map[string]struct {
+		log, boot, config string
+		remains           bool
+	}{
+		"wrapped in part":            {log: noise(150, 200), remains: true},
+		"wrapped at once":            {log: noise(900, 200), remains: true},
+		"shortened, with its end":    {log: noise(199, 3), remains: true},
+		"cleared":                    {log: ""},
+		"cleared, and written to":    {log: noise(900, 20)},
+		"booted":                     {log: noise(150, 200), boot: "next"},
+		"ignored after the wrapping": {log: noise(150, 200), config: `{"ignore_messages":["DIMM_A1"]}`},
+	} {
+		node := abi.CheckRequest{Data: abi.NewData(abi.State{}), Commands: []abi.CommandResult{{Name: "dmesg", Stdout: finding + noise(10, 190)}}}
+		if answer := sdktest.Judge(t, check, "{}", node); answer.Reason == "" || answer.Closed {
+			t.Fatalf("got %+v", answer)
+		}
+		node.Commands[0].Stdout, node.Facts.BootID = test.log, test.boot
+		for range 2 {
+			if got := sdktest.Judge(t, check, cmp.Or(test.config, "{}"), node).Reason; (got != "") != test.remains {
+				t.Errorf("%s: got %q", name, got)
+			}
+		}
 	}
 }
 

@@ -10,32 +10,32 @@ const loopDevice = "(*loop*)"
 var fatalMessages = []kmsg.Rule{
 	{
 		Fault:    "uncorrected machine check",
-		Source:   "mce: ",
+		Starts:   []string{"mce:"},
 		Patterns: []string{"Uncorrected hardware memory error", "Machine Check Exception"},
 	},
 	{
 		Fault:    "uncorrected machine check",
-		Source:   "[Hardware Error]: ",
+		Starts:   []string{"[Hardware Error]:"},
 		Patterns: []string{"Uncorrected, software"},
 	},
 	{
 		Fault:    "uncorrected memory error",
-		Source:   "EDAC ",
-		Patterns: []string{"EDAC MC*: * UE "},
+		Starts:   []string{"EDAC MC"},
+		Patterns: []string{"EDAC MC*: * UE * on ", "EDAC MC*: * UE on * (*:"}, // longer than a program's name can be
 	},
 	{
 		Fault:    "uncorrected memory error",
-		Source:   "Memory failure: ",
+		Starts:   []string{"Memory failure:"},
 		Patterns: []string{"recovery action for"},
 	},
 	{
 		Fault:    "fatal PCIe error",
-		Source:   "PCIe Bus Error: ",
+		Starts:   []string{"* *:*:*.*: PCIe Bus Error:", "* *:*:*.*: AER: PCIe Bus Error:"},
 		Patterns: []string{"severity=Uncorrect* (Fatal)"},
 	},
 	{
 		Fault:  "network adapter failure",
-		Source: "mlx5_core",
+		Starts: []string{"mlx5_core"},
 		Patterns: []string{
 			"health compromised",
 			"Fatal error * detected",
@@ -53,41 +53,41 @@ var fatalMessages = []kmsg.Rule{
 	},
 	{
 		Fault:    "file system failure",
-		Source:   "EXT4-fs (",
+		Starts:   []string{"EXT4-fs ("},
 		Patterns: []string{"Remounting filesystem read-only", "I/O error while writing superblock"},
 		Except:   []string{loopDevice},
 	},
 	{
 		Fault:    "file system failure",
-		Source:   "XFS (",
+		Starts:   []string{"XFS ("},
 		Patterns: []string{"Shutting down filesystem", "Filesystem has been shut down"},
 		Except:   []string{loopDevice, "User initiated"},
 	},
 	{
 		Fault:    "file system failure",
-		Source:   "BTRFS ",
+		Starts:   []string{"BTRFS"},
 		Patterns: []string{"forced readonly"},
 		Except:   []string{loopDevice},
 	},
 	{
 		Fault:    "disk failure",
-		Source:   "nvme nvme",
+		Starts:   []string{"nvme nvme"},
 		Patterns: []string{"Disabling device after reset failure", "Removing after probe failure"},
 	},
 	{
 		Fault:    "disk failure",
-		Source:   " error, dev ",
+		Starts:   []string{"I/O error,", "critical medium error,", "blk_update_request:", "print_req_error:"},
 		Patterns: []string{"I/O error, dev nvme", "critical medium error, dev nvme", "critical medium error, dev sd"},
 		Except:   []string{"I/O error, dev nvme*c*n*, sector"}, // one path to a disk, such as nvme0c1n1
 	},
 	{
 		Fault:    "disk failure",
-		Source:   "md/raid",
+		Starts:   []string{"md/raid"},
 		Patterns: []string{"failing array", "Cannot continue operation"},
 	},
 	{
 		Fault:    "AWS Neuron hardware error",
-		Source:   "NEURON_HW_ERR=",
-		Patterns: []string{"_UNCORRECTABLE_ERROR", "=DMA_ERROR"},
+		Starts:   []string{"neuron", "NEURON_HW_ERR="},
+		Patterns: []string{"NEURON_HW_ERR=*_UNCORRECTABLE_ERROR", "NEURON_HW_ERR=DMA_ERROR"},
 	},
 }

@@ -21,10 +21,10 @@ var settings struct {
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "load", Version: "0.2.3", ConfigSchema: schema,
+		Name: "load", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Keeps jobs off overloaded nodes.",
 	},
-	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+	Configure: configure, OnFailure: abi.OnFailureKeep, Closes: judge,
 }
 
 func init() { sdk.Register(check) }

@@ -16,7 +16,7 @@ func TestLoadIsHeldAgainstTheCPUs(t *testing.T) {
 		`{"max_per_cpu":1,"minutes":15}`:  "the load average over 15 min is 2.5, the limit for 2 CPUs is 2.0",
 		`{"max_per_cpu":10,"minutes":15}`: "",
 	} {
-		if got := sdktest.Judge(t, check, config, abi.CheckRequest{Facts: facts}); got.Reason != unfit {
+		if got := sdktest.Judge(t, check, config, abi.CheckRequest{Facts: facts}); got.Reason != unfit || got.Closed != (unfit != "") {
 			t.Errorf("%s: %q, want %q", config, got.Reason, unfit)
 		}
 	}

@@ -18,10 +18,10 @@ var settings struct{ total, available uint64 }
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "memory", Version: "0.2.3", ConfigSchema: schema,
+		Name: "memory", Version: "0.3.0", ConfigSchema: schema,
 		Description: "Keeps jobs off nodes with too little total or available memory.",
 	},
-	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge,
+	Configure: configure, OnFailure: abi.OnFailureKeep, Judge: judge, Closes: closes,
 }
 
 func init() { sdk.Register(check) }
@@ -35,11 +35,16 @@ func configure(v json.Value) error {
 }
 
 func judge(node *abi.CheckRequest) string {
-	switch f := node.Facts; {
-	case f.MemoryMiB != nil && *f.MemoryMiB < settings.total:
-		return "the machine has " + mib(*f.MemoryMiB) + " of memory, the minimum is " + mib(settings.total)
-	case f.AvailableMiB != nil && *f.AvailableMiB < settings.available:
-		return mib(*f.AvailableMiB) + " of memory are available, the minimum is " + mib(settings.available)
+	if total := node.Facts.MemoryMiB; total != nil && *total < settings.total {
+		return "the machine has " + mib(*total) + " of memory, the minimum is " + mib(settings.total)
+	}
+	return ""
+}
+
+// closes finds what jobs can cause.
+func closes(node *abi.CheckRequest) string {
+	if available := node.Facts.AvailableMiB; available != nil && *available < settings.available {
+		return mib(*available) + " of memory are available, the minimum is " + mib(settings.available)
 	}
 	return ""
 }

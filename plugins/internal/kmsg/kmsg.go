@@ -1,5 +1,5 @@
-// Package kmsg finds faults in the text of a kernel log, for the shipped health checks. It accepts any prefix before a
-// message, so that the output of dmesg and of journalctl both work.
+// Package kmsg finds faults in the text of a kernel log, for the shipped health checks. It reads the output of dmesg and
+// of journalctl. A message counts by how it begins, so the text of a user that the kernel quotes cannot imitate a fault.
 package kmsg
 
 import (
@@ -11,7 +11,7 @@ import (
 // Rule describes the messages of one fault. Its patterns are those of Match.
 type Rule struct {
 	Fault    string   // the name in a drain reason
-	Source   string   // text that all the messages have, such as the driver's name
+	Starts   []string // the messages begin with one of these, in which * stands for part of a word; none: with anything
 	Patterns []string // one of them matches a message that reports the fault
 	Except   []string // unless one of these matches too
 	Recovery []string // one of them matches a message that ends the fault of its device
@@ -24,37 +24,48 @@ type Finding struct {
 	Line   string // the first that reported it
 }
 
-// Lines returns the lines of a log that match none of the ignored patterns. It cuts off the part in which the kernel
-// quotes a user's file or cgroup names, which could otherwise imitate a fault.
-func Lines(log string, ignored []string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for line := range strings.Lines(log) {
-			if matchAny(line, ignored) {
-				continue
-			}
-			for _, start := range []string{"]: segfault at ", "traps: ", "audit: ", "oom-kill:", "Memory cgroup "} {
-				line, _, _ = strings.Cut(line, start)
-			}
-			if !yield(strings.TrimSpace(line)) {
-				return
-			}
-		}
-	}
-}
-
 // Find returns each fault of each device once, in the order of the log.
-func Find(lines iter.Seq[string], rules []Rule) (findings []Finding) {
+func Find(lines iter.Seq[Line], rules []Rule) (findings []Finding) {
 	for line := range lines {
 		for i := range rules {
-			if rule := &rules[i]; strings.Contains(line, rule.Source) {
-				findings = rule.apply(line, findings)
+			if rules[i].isAbout(line.Message) {
+				findings = rules[i].apply(line, findings)
 			}
 		}
 	}
 	return findings
 }
 
-func (r *Rule) apply(line string, findings []Finding) []Finding {
+func (r *Rule) isAbout(message string) bool {
+	for _, start := range r.Starts {
+		if StartsWith(message, start) {
+			return true
+		}
+	}
+	return len(r.Starts) == 0
+}
+
+// StartsWith reports whether each word of a pattern begins the message's word in the same place.
+func StartsWith(message, pattern string) bool {
+	if message == "" || (pattern[0] != '*' && pattern[0] != message[0]) { // most messages
+		return false
+	}
+	for wanted := range strings.SplitSeq(pattern, " ") {
+		var word string
+		word, message, _ = strings.Cut(message, " ")
+		start, more, _ := strings.Cut(wanted, "*")
+		if rest, begins := strings.CutPrefix(word, start); !begins || !Match(rest, more) {
+			return false
+		}
+	}
+	return true
+}
+
+func (r *Rule) apply(whole Line, findings []Finding) []Finding {
+	line := whole.Message
+	if len(r.Starts) == 0 { // a site's pattern may include the prefix
+		line = whole.Text[:strings.Index(whole.Text, line)+len(line)]
+	}
 	reports := matchAny(line, r.Patterns) && !matchAny(line, r.Except)
 	if !reports && !matchAny(line, r.Recovery) {
 		return findings
@@ -67,7 +78,7 @@ func (r *Rule) apply(line string, findings []Finding) []Finding {
 	case slices.ContainsFunc(findings, same):
 		return findings
 	}
-	return append(findings, Finding{Fault: r.Fault, Device: device, Line: line})
+	return append(findings, Finding{Fault: r.Fault, Device: device, Line: whole.Text})
 }
 
 // Match reports whether a line contains a pattern, in which * stands for any text.

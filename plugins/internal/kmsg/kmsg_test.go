@@ -8,7 +8,7 @@ import (
 
 var rules = []Rule{{
 	Fault:    "broken",
-	Source:   "drv ",
+	Starts:   []string{"drv"},
 	Patterns: []string{"error * found"},
 	Except:   []string{"error 0 "},
 	Recovery: []string{"repaired"},
@@ -26,7 +26,7 @@ func devices(log string, ignored ...string) (found []string) {
 	return found
 }
 
-func TestAnyPrefixIsAccepted(t *testing.T) {
+func TestThePrefixesOfLogToolsAreAccepted(t *testing.T) {
 	for _, prefix := range []string{
 		"",
 		"[   12.000345] ",
@@ -34,6 +34,10 @@ func TestAnyPrefixIsAccepted(t *testing.T) {
 		"Mar 02 10:11:12.345678 n1 kernel: ",
 		"kern  :err   : 2026-03-02T10:11:12,345678+00:00 ",
 		"3,901,12000345,-;",
+		"<3>[   12.000345] [  T123] ",
+		"[   12.000345] n1 kernel: ",
+		"Mon 2026-03-02 10:11:12 UTC n1.example.org kernel: ",
+		"2026-03-02T10:11:12.345678+00:00 n1 kernel: [   12.000345] ",
 	} {
 		if got := devices(prefix + first + "error 1 found\n"); !slices.Equal(got, []string{"0000:0a:00.0"}) {
 			t.Errorf("%q: got %q", prefix, got)
@@ -43,17 +47,22 @@ func TestAnyPrefixIsAccepted(t *testing.T) {
 
 func TestFind(t *testing.T) {
 	for name, test := range map[string]struct{ log, want []string }{
-		"repeated":        {[]string{first + "error 1 found", first + "error 2 found"}, []string{"0000:0a:00.0"}},
-		"no device":       {[]string{"drv error 1 found"}, []string{""}},
-		"one recovers":    {[]string{first + "error 1 found", second + "error 1 found", first + "repaired"}, []string{"10000:0b:00.1"}},
-		"fails again":     {[]string{first + "error 1 found", first + "repaired", first + "error 1 found"}, []string{"0000:0a:00.0"}},
-		"exception":       {[]string{first + "error 0 found"}, nil},
-		"other order":     {[]string{first + "found error 1"}, nil},
-		"other source":    {[]string{"error 1 found"}, nil},
-		"ignored":         {[]string{first + "error 77 found"}, nil},
-		"a user's file":   {[]string{"a[1]: segfault at 0 in drv error 1 found", "traps: a[1] in drv error 1 found"}, nil},
-		"a user's path":   {[]string{`audit: type=1400 name="drv error 1 found"`}, nil},
-		"a user's cgroup": {[]string{"oom-kill:task_memcg=/drv error 1 found", "Memory cgroup stats for /drv error 1 found"}, nil},
+		"repeated":                 {[]string{first + "error 1 found", first + "error 2 found"}, []string{"0000:0a:00.0"}},
+		"no device":                {[]string{"drv error 1 found"}, []string{""}},
+		"one recovers":             {[]string{first + "error 1 found", second + "error 1 found", first + "repaired"}, []string{"10000:0b:00.1"}},
+		"fails again":              {[]string{first + "error 1 found", first + "repaired", first + "error 1 found"}, []string{"0000:0a:00.0"}},
+		"exception":                {[]string{first + "error 0 found"}, nil},
+		"other order":              {[]string{first + "found error 1"}, nil},
+		"other source":             {[]string{"error 1 found"}, nil},
+		"ignored":                  {[]string{first + "error 77 found"}, nil},
+		"a user's file":            {[]string{"a[1]: segfault at 0 in drv error 1 found", "traps: a[1] in drv error 1 found"}, nil},
+		"a program's name":         {[]string{"[ 1.0] drv error 1 found[7]: segfault at 0 ip 1"}, nil},
+		"a quoted name":            {[]string{"[ 1.0] process '/drv error 1 found' started", "process 'x kernel: drv error 1 found' started"}, nil},
+		"a line break":             {[]string{"[ 1.0] process '/a", "       drv error 1 found", "       ' started"}, nil},
+		"a break after a segfault": {[]string{"[ 1.0] drv [7]: segfault at 0 in a", "       drv error 1 found"}, nil},
+		"a long message":           {[]string{"[ 1.0] drv says", "       drv error 1 found"}, []string{""}},
+		"a user's path":            {[]string{`audit: type=1400 name="drv error 1 found"`}, nil},
+		"a user's cgroup":          {[]string{"oom-kill:task_memcg=/drv error 1 found", "Memory cgroup stats for /drv error 1 found"}, nil},
 	} {
 		if got := devices(strings.Join(test.log, "\n"), "0a:*77"); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)

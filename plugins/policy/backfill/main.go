@@ -20,7 +20,7 @@ var options backfill.Options
 
 var policy = sdk.Policy{
 	Info: sdk.Info{
-		Name: "backfill", Version: "0.5.1", ConfigSchema: schema,
+		Name: "backfill", Version: "0.5.2", ConfigSchema: schema,
 		Description: "Priority order, best fit, EASY backfill.",
 	},
 	Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},

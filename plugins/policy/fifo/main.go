@@ -19,7 +19,7 @@ var options backfill.Options
 
 var policy = sdk.Policy{
 	Info: sdk.Info{
-		Name: "fifo", Version: "0.4.1", ConfigSchema: schema,
+		Name: "fifo", Version: "0.4.2", ConfigSchema: schema,
 		Description: "First submitted, first started: no job overtakes another.",
 	},
 	Inputs: []string{abi.InputShares, abi.InputComponents, abi.InputAlternatives},

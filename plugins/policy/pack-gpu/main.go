@@ -7,7 +7,7 @@ import (
 )
 
 var policy = parts.Policy(sdk.Info{
-	Name: "pack-gpu", Version: "0.4.1",
+	Name: "pack-gpu", Version: "0.4.2",
 	Description: "Packs GPU jobs onto as few nodes as possible, and keeps other jobs off GPU nodes.",
 }, parts.PackGPU(), parts.Priority())
 

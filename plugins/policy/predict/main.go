@@ -8,7 +8,7 @@ import (
 )
 
 var policy = parts.Policy(sdk.Info{
-	Name: "predict", Version: "0.4.1",
+	Name: "predict", Version: "0.4.2",
 	Description: "Runs short jobs first, by run times predicted from each user's history.",
 }, predict.Part(), parts.Priority(), parts.PackGPU())
 

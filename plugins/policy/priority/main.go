@@ -7,7 +7,7 @@ import (
 )
 
 var policy = parts.Policy(sdk.Info{
-	Name: "priority", Version: "0.5.0",
+	Name: "priority", Version: "0.5.1",
 	Description: "Orders the queue by age, size, time limit and nice, each with a weight.",
 }, parts.Priority(), parts.PackGPU())
 

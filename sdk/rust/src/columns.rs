@@ -1,7 +1,7 @@
 //! The columns of the scheduling input: number, name, type and type code.
 
 // BEGIN GENERATED columns: go test ./sdk/abi -update
-pub const MINOR: u16 = 7;
+pub const MINOR: u16 = 8;
 
 crate::picture::columns! {
     1 node_cpus: u32 = 3,

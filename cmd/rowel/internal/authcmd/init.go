@@ -9,7 +9,9 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // initOutput is the JSON output of init.
@@ -18,6 +20,7 @@ type initOutput struct {
 	Name    string             `json:"name"`    // of this controller
 	Changed bool               `json:"changed"` // a file or the specification was changed
 	Joins   []setup.Invitation `json:"joins"`   // the commands for the other machines
+	Checks  bool               `json:"checks"`  // this run has activated the standard health checks and reruns
 
 	RecoveryKey string `json:"recovery_key,omitempty"` // the secret that decrypts the configuration in backups; only when it is created
 }
@@ -29,7 +32,8 @@ func Init() *cli.Command {
 		Category:  command.CategoryDaemons,
 		Usage:     "set up the first controller, and print the commands for the other machines",
 		ArgsUsage: "[CLUSTER]",
-		Description: command.Manual(`Creates the CA, completes /etc/rowel/config.hcl, and starts the controller and its daily backup. Then
+		Description: command.Manual(`Creates the CA, completes /etc/rowel/config.hcl, and starts the controller and its daily backup. A new
+cluster gets the health checks and reruns of "rowel plugin setup", unless it is imported. Then the command
 prints a "rowel join" command for the machines in the lists. A machine can be in several, this one too.
 Repeat it on any controller to add machines or to get new tokens. Requires root, systemd and the package.
 After the loss of all controllers, add --restore: it asks for the recovery key that the first run has printed.`,
@@ -46,6 +50,7 @@ After the loss of all controllers, add --restore: it asks for the recovery key t
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of this controller (default: the host name)"},
 			&cli.StringFlag{Name: "restore", Usage: "`FILE` rebuild a lost cluster from this backup (default: found a new one)"},
 			&cli.BoolFlag{Name: "metrics", Usage: "serve the controllers' metrics on all interfaces, without authentication (default: on loopback)"},
+			&cli.BoolFlag{Name: "without-checks", Usage: "give a new cluster no health checks and no reruns after a node's fault"},
 			advertiseFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(0, 1),
@@ -66,6 +71,12 @@ func machineOf(c *cli.Context) *setup.Machine {
 func runInit(c *cli.Context) (err error) {
 	plan := setup.Plan{Cluster: c.Args().First(), From: c.String("from"), TokenLife: c.Duration("for"), Hosts: map[string][]string{}}
 	plan.OpenMetrics = c.Bool("metrics")
+	if !c.Bool("without-checks") {
+		plan.SetUpChecks = func(local *api.Client) error {
+			_, err := shipped.SetUpChecks(c, local)
+			return err
+		}
+	}
 	if c.IsSet("restore") {
 		plan.Rebuild = rebuildOf(c)
 	}
@@ -90,6 +101,10 @@ func runInit(c *cli.Context) (err error) {
 		return err
 	}
 	text := fmt.Sprintf("Controller %s of cluster %s is ready.\n", m.Holder.Name, m.Holder.Cluster)
+	if m.HasSetUpChecks {
+		text += "Health checks for each node's hardware are active, and a job that a node's fault kills runs again.\n" +
+			"No node is rebooted. See docs/failures.md.\n"
+	}
 	if plan.From != "" {
 		text += fmt.Sprintf("Next, here: rowel import slurm --live --output %s\nOr without a running Slurm: rowel apply %[1]s/spec.hcl\n", plan.From)
 	}
@@ -98,6 +113,7 @@ func runInit(c *cli.Context) (err error) {
 			"which you must copy to another machine, \"rowel init --restore\" rebuilds the cluster. See docs/backup.md.\n%s\n\n", m.RecoveryKey)
 	}
 	out := initOutput{Cluster: m.Holder.Cluster, Name: m.Holder.Name, Changed: m.Changed, Joins: joins, RecoveryKey: m.RecoveryKey}
+	out.Checks = m.HasSetUpChecks
 	return command.Printf(c, out, "%s%s", text, joinsText(joins, plan.TokenLife))
 }
 

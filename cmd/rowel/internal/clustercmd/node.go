@@ -145,6 +145,9 @@ func writeNode(w io.Writer, detail *api.NodeDetail, cloud bool) error {
 	for _, o := range n.Objections {
 		lines = append(lines, fmt.Sprintf("Unfit=%s: %s [%s]", o.Check, o.Reason, notation.Time(o.At)))
 	}
+	for _, f := range n.Faults {
+		lines = append(lines, fmt.Sprintf("Fault=%s Attempts=%d LastJob=%d [%s]", f.Cause, f.Attempts, f.LastJob, notation.Time(f.LastAt)))
+	}
 	if n.Claim.Check != "" {
 		lines = append(lines, fmt.Sprintf("ClaimedBy=%s [%s]", n.Claim.Check, notation.Time(n.Claim.At)))
 	}

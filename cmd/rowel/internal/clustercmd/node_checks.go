@@ -23,11 +23,24 @@ func toFailedCheck(o core.Objection) failedCheckOutput {
 	return failedCheckOutput{Check: o.Check, Reason: o.Reason, Since: view.TimeOrNull(o.At)}
 }
 
+// faultOutput counts the attempts that a node has cost for one cause.
+type faultOutput struct {
+	Cause    string     `json:"cause"`    // a health check, or "down", "drained" or "launch"
+	Attempts uint32     `json:"attempts"` // since the node first registered
+	LastJob  core.JobID `json:"last_job"` // the job of the latest
+	LastAt   *time.Time `json:"last_at"`  // when that ended
+}
+
+func toFaultOutput(f core.FaultRecord) faultOutput {
+	return faultOutput{Cause: f.Cause, Attempts: f.Attempts, LastJob: f.LastJob, LastAt: view.TimeOrNull(f.LastAt)}
+}
+
 // checkOutput is the latest result of a health check on a node.
 type checkOutput struct {
 	Check    string  `json:"check"`            // name of the health check
 	Verdict  *string `json:"verdict"`          // fit (healthy) or unfit (unhealthy); null: the check itself failed
 	Reason   *string `json:"reason"`           // message of the check
+	Closed   bool    `json:"closed"`           // the failure only closes the node to new jobs; otherwise it is broken
 	Fault    *string `json:"fault"`            // error of the check itself
 	InARow   uint32  `json:"in_a_row"`         // number of consecutive results with this verdict
 	Age      int64   `json:"age_seconds"`      // time since the result
@@ -42,7 +55,7 @@ func toChecksOutput(reports []core.CheckReport) []checkOutput {
 	for _, r := range reports {
 		out = append(out, checkOutput{
 			Check: r.Check, Verdict: view.OrNull(string(r.Verdict)), Reason: view.OrNull(r.Reason),
-			Fault: view.OrNull(r.Fault), InARow: r.InARow,
+			Fault: view.OrNull(r.Fault), InARow: r.InARow, Closed: r.Closed,
 			Age: int64(checkAge(r).Seconds()), Duration: r.Took.Seconds(),
 		})
 		if last := &out[len(out)-1]; r.Values != nil {
@@ -64,6 +77,9 @@ func checkText(r core.CheckReport) string {
 		r.InARow, checkAge(r), view.Seconds(r.Took.Seconds()))
 	if values := valuesText(r.Values); values != "" {
 		text += " Values=" + values
+	}
+	if r.Closed {
+		text += " Severity=" + core.SeverityClosed
 	}
 	if r.Reason != "" {
 		text += " Reason=" + r.Reason

@@ -26,6 +26,7 @@ type nodeOutput struct {
 	DrainReason  *string             `json:"drain_reason"`         // why it was drained
 	DrainedBy    *string             `json:"drained_by"`           // user or component that drained it
 	Unfit        []failedCheckOutput `json:"unfit"`                // failing health checks
+	Faults       []faultOutput       `json:"faults"`               // the attempts of jobs that it has cost, by cause
 	ClaimedBy    *string             `json:"claimed_by"`           // health check with exclusive use of the node
 	Power        *string             `json:"power"`                // powering_down, powered_down, powering_up or rebooting; null: on
 	PowerRequest *string             `json:"power_request"`        // an operator's order that waits: up, down or resume
@@ -44,7 +45,8 @@ func toNodeOutput(n *core.Node, cert core.CertificateStatus, cloud bool) nodeOut
 		Jobs: n.Jobs, Version: n.Version, OS: n.OS,
 		Down: n.Down, DownReason: view.OrNull(n.DownReason),
 		Drain: n.Drain, DrainReason: view.OrNull(n.DrainReason), DrainedBy: view.OrNull(n.DrainedBy),
-		Unfit: view.List(n.Objections, toFailedCheck), ClaimedBy: view.OrNull(n.Claim.Check),
+		Faults: view.List(n.Faults, toFaultOutput),
+		Unfit:  view.List(n.Objections, toFailedCheck), ClaimedBy: view.OrNull(n.Claim.Check),
 		Power: view.OrNull(string(n.Power.State)), RebootBy: view.OrNull(n.Power.Reboot.By),
 		PowerRequest: view.OrNull(string(n.Power.Request)), Cloud: cloud,
 		RegisteredAt: view.TimeOrNull(n.RegisteredAt), ChangedAt: view.TimeOrNull(n.ChangedAt),

@@ -135,6 +135,7 @@ func runReplica(
 		}
 		replica.Settled = follower.Settled()
 		replica.LacksFiles = follower.Lacks
+		replica.SettingsVersion = func() uint64 { return follower.Report().GetRunning() }
 		follower.Started()
 	}
 	return startError(settings.serve(ctx, sync, sharedconf.ControllerInterval, replica.Run)) // plugins.policy is compiled after the start

@@ -34,7 +34,8 @@ func pluginActivateCommand() *cli.Command {
 		ArgsUsage: "NAME[@VERSION]|FILE.lua",
 		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
 nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
-runs on every node within seconds. The activation survives failovers; rowel plugin rollback undoes it.
+runs on every node within seconds. The command waits up to 20 s for its first results, and warns of the nodes that fail it or
+lack a command. The activation survives failovers; rowel plugin rollback undoes it.
 If the plugin is active, in any version, it keeps each setting that no option replaces or clears.
 @VERSION can be omitted if only one is installed. For a shipped plugin it defaults to the active one; if none is
 installed, it is installed first. Names in the configuration that match nothing in the cluster cause a warning.`,
@@ -81,9 +82,10 @@ func pluginActivate(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		verb := "Activated"
-		if unchanged {
-			verb = "Already active:"
+		verb := "Already active:"
+		if !unchanged {
+			verb = "Activated"
+			pluginnames.WarnOfEffects(c, client, at.Name)
 		}
 		output := pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged}
 		return command.Printf(c, output, "%s %s\n", verb, titleOf(at.PluginRef, at.Config))

@@ -34,6 +34,7 @@ func Plugin() *cli.Command {
 			pluginPushCommand(),
 			pluginInstallCommand(),
 			pluginActivateCommand(),
+			pluginSetupCommand(),
 			pluginUpgradeCommand(),
 			pluginDeactivateCommand(),
 			pluginRollbackCommand(),

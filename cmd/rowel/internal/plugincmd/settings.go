@@ -52,6 +52,11 @@ func settingFlags() []cli.Flag {
 			Usage: "`N` consecutive healthy results that return a node to service (default: 3)",
 		},
 		&cli.StringFlag{
+			Name: "severity",
+			Usage: "`KIND` what a failed health check means: broken, so that heal evicts jobs and may reboot, or closed to new " +
+				"jobs (default: unchanged, or as the check says)",
+		},
+		&cli.StringFlag{
 			Name:  "on",
 			Usage: "`leader` run the health check on the leader, with agents' measurements (default: on each node)",
 		},
@@ -77,6 +82,7 @@ func readSettings(c *cli.Context) (cmd core.ActivatePlugin, err error) {
 		Interval: core.Duration(c.Duration("interval")), FailAfter: uint32(c.Uint("fail-after")),
 		RecoverAfter: uint32(c.Uint("recover-after")),
 		When:         c.String("when"), On: c.String("on"), MaxUnavailable: uint32(c.Uint("max-unavailable")),
+		Severity: c.String("severity"),
 	}
 	for _, label := range c.StringSlice("label") {
 		cmd.Routine.Select = core.JoinConstraints(cmd.Routine.Select, label)
@@ -113,7 +119,9 @@ func predecessor(list *api.PluginList, cmd *core.ActivatePlugin) *core.Activatio
 // keepSettings gives a command the settings of its predecessor that no flag replaces or clears, and names them.
 func keepSettings(c *cli.Context, list *api.PluginList, cmd *core.ActivatePlugin) (kept []string, err error) {
 	old := predecessor(list, cmd)
-	if old == nil || slices.Contains(cleared(c), "all") {
+	// The settings of a standard check were not the site's, and belong to its grants.
+	replacesStandard := old != nil && old.Routine.Probation && c.IsSet("grant")
+	if old == nil || replacesStandard || slices.Contains(cleared(c), "all") {
 		return nil, nil
 	}
 	keeps := func(setting string, applies bool) bool {
@@ -153,6 +161,7 @@ func keptRoutine(c *cli.Context, r, old core.Routine) core.Routine {
 		"interval":      func() { r.Interval = old.Interval },
 		"fail-after":    func() { r.FailAfter = old.FailAfter },
 		"recover-after": func() { r.RecoverAfter = old.RecoverAfter },
+		"severity":      func() { r.Severity = old.Severity },
 		"when":          func() { r.When = old.When },
 		"on":            func() { r.On = old.On },
 		"partition":     func() { r.Partitions = old.Partitions },

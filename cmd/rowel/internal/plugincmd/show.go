@@ -289,5 +289,11 @@ func scheduleText(r core.Routine) string {
 	if r.Select != "" {
 		text += " Select=" + r.Select
 	}
+	if r.Severity != "" {
+		text += " Severity=" + r.Severity
+	}
+	if r.Probation {
+		text += " Probation=yes"
+	}
 	return text
 }

@@ -1,4 +1,5 @@
-// Package pluginnames warns of names in plugins' configurations that match nothing in the cluster.
+// Package pluginnames warns of names in plugins' configurations that match nothing in the cluster, and of what a new
+// activation does on its nodes.
 package pluginnames
 
 import (

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
@@ -33,6 +34,9 @@ type Plan struct {
 	TokenLife     time.Duration
 	OpenMetrics   bool     // the controllers serve their metrics on all interfaces
 	Rebuild       *Rebuild // nil: a new cluster
+
+	// SetUpChecks activates the standard health checks, in a cluster that is neither imported nor rebuilt; nil: it gets none.
+	SetUpChecks func(*client.Client) error
 }
 
 // readImport completes the plan.
@@ -96,6 +100,11 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	isNew := !m.config.TLS.Enabled() && p.Rebuild == nil
 	m.shares = m.config.SharedSettings || (isNew && !m.declinesSharing())
 	m.contributes = p.From != ""
+	if isNew && !m.hasData {
+		if err := m.planChecks(p); err != nil {
+			return nil, err
+		}
+	}
 	if s, err = m.shareSettings(p, s); err != nil {
 		return nil, err
 	}
@@ -110,6 +119,9 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	m.checkNode(ctx)
 	delete(roles, m.Holder.Name)
 	if err := m.found(ctx, p, s); err != nil {
+		return nil, err
+	}
+	if err := m.setUpChecks(ctx, p); err != nil {
 		return nil, err
 	}
 	invitations, err := m.invite(ctx, p, roles)

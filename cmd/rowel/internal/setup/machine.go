@@ -50,7 +50,8 @@ type Machine struct {
 	Files   pki.Files
 	Changed bool // a file was written
 
-	RecoveryKey string // the secret, if Init has just created it
+	RecoveryKey    string // the secret, if Init has just created it
+	HasSetUpChecks bool   // Init has just activated the standard health checks
 
 	config  *config.Config // as last saved
 	draft   draft

@@ -306,14 +306,18 @@ func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T
 		}
 	}
 	hook := "PrologSlurmctld=" + s.script("controller")
-	reconfigure(hook)
-	s.awaitDifferences()
 	if r := reconfigure(hook); r.code != 0 || s.lastHook() != "controller" {
 		t.Errorf("the controller's prolog has not run: %v", r)
 	}
 	first.ok("node", "drain", "--reason=repair", "n1")
 	if r := reconfigure("Epilog=/no/epilog"); r.code != 0 {
 		t.Errorf("a drained node has prevented the change: %v", r)
+	}
+	s.eventually("its resume warns", func() bool {
+		return strings.Contains(first.rowel("node", "resume", "n1").stderr, "/no/epilog")
+	})
+	if r := reconfigure("Epilog=/no/epilog\nPartitionName=new"); r.code == 0 {
+		t.Errorf("the next change is applied in part: %v", r)
 	}
 }
 

@@ -39,13 +39,18 @@ func Module(c *cli.Context, name string) ([]byte, error) {
 
 // Install installs a shipped plugin in the cluster, and tells the user.
 func Install(c *cli.Context, client *api.Client, name string) (*core.Plugin, error) {
+	installed, err := install(c, client, name)
+	if err == nil {
+		fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
+	}
+	return installed, err
+}
+
+func install(c *cli.Context, client *api.Client, name string) (*core.Plugin, error) {
 	module, err := Module(c, name)
 	if err != nil {
 		return nil, err
 	}
 	installed, _, err := client.InstallPlugin(c.Context, module, "", "", func(int) {})
-	if err == nil {
-		fmt.Fprintf(c.App.ErrWriter, "Installed the shipped plugin %s\n", installed.Ref())
-	}
 	return installed, err
 }

@@ -9,12 +9,12 @@ import (
 
 // The versions of the shipped automations that an imported specification can name.
 const (
-	budgetVersion   = "0.3.1"
-	epilogVersion   = "0.1.0"
-	exportVersion   = "0.1.3"
-	powerVersion    = "0.2.2"
-	prologVersion   = "0.1.0"
-	scrontabVersion = "0.2.0"
+	budgetVersion   = "0.3.2"
+	epilogVersion   = "0.1.1"
+	exportVersion   = "0.1.4"
+	powerVersion    = "0.2.3"
+	prologVersion   = "0.1.1"
+	scrontabVersion = "0.2.1"
 )
 
 // command is a command block.

@@ -9,10 +9,10 @@ import (
 
 // The versions of the shipped plugins that an imported specification can name.
 const (
-	backfillVersion = "0.5.1"
-	commandVersion  = "0.2.3"
-	limitsVersion   = "0.2.3"
-	topologyVersion = "0.5.0"
+	backfillVersion = "0.5.2"
+	commandVersion  = "0.2.4"
+	limitsVersion   = "0.2.4"
+	topologyVersion = "0.5.1"
 )
 
 // limitsConfig is the configuration of the admission rule "limits".

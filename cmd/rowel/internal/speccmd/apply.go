@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -131,6 +132,7 @@ func apply(c *cli.Context) error {
 				if replaced, err = plugins.replaceSpec(c, client, spec, seen); err != nil {
 					return err
 				}
+				pluginnames.WarnOfEffects(c, client, changedPlugins(before, spec)...)
 			}
 		}
 		return writeApplied(c, &diff, replaced, undone)

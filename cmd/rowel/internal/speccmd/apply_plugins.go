@@ -1,6 +1,7 @@
 package speccmd
 
 import (
+	"bytes"
 	"fmt"
 	"iter"
 	"slices"
@@ -35,6 +36,20 @@ func pluginUses(spec *core.ClusterSpec) iter.Seq2[string, *core.PluginUse] {
 			}
 		}
 	}
+}
+
+// changedPlugins returns the names of the cluster's plugins whose block is new or differs.
+func changedPlugins(before, spec *core.ClusterSpec) (names []string) {
+	for _, use := range spec.Plugins {
+		isSame := func(old core.PluginUse) bool {
+			return refOf(&old) == refOf(&use) && old.Routine == use.Routine &&
+				slices.Equal(old.Grants, use.Grants) && bytes.Equal(old.Config, use.Config)
+		}
+		if !slices.ContainsFunc(before.Plugins, isSame) {
+			names = append(names, use.Name)
+		}
+	}
+	return names
 }
 
 func refOf(use *core.PluginUse) core.PluginRef {

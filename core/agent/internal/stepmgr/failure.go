@@ -23,10 +23,14 @@ func (m *Manager) noteFailure(s *step, p *wire.StepProgress) {
 		Step: core.StepID(s.id), Task: reported.Task, Node: reported.Node, At: time.Now().UTC(),
 		ExitCode: reported.ExitCode & 0xff, Signal: reported.Signal & 0x7f, OutOfMemory: reported.OutOfMemory,
 	}
+	isFirstOfStep := record.GetFirstFailure() == nil
 	record.FirstFailure = wire.FromTaskFailure(failure)
 	if m.failed == nil || m.failed == s { // srun corrects its report if an earlier end arrives later
 		m.failed, m.failedAt = s, failure.At
 		m.tellFailure(failure, p)
+	}
+	if isFirstOfStep && m.config.StepFailed != nil {
+		m.config.StepFailed()
 	}
 }
 

@@ -40,6 +40,9 @@ type Config struct {
 	// stream after that task's last words. A zero failure withdraws the last. It may be nil.
 	Failed func(first core.TaskFailure, laterOutput uint64)
 
+	// StepFailed is called after Failed, or in its place, when a step has its first failed task. It may be nil.
+	StepFailed func()
+
 	// NodeFailed gets a node whose shutdown has ended tasks, by the word of their srun. It may be nil.
 	NodeFailed func(node string)
 }

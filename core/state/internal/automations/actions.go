@@ -148,6 +148,9 @@ func (e *Executor) audit(by *actor, a *core.Action, refusal error) {
 	if a.Kind == core.ActionCheck && refusal == nil { // these follow every failed job, and change nothing
 		return
 	}
+	if a.Kind == core.ActionBlame && len(a.Nodes) == 0 && refusal == nil { // the job's record has it
+		return
+	}
 	event := core.AuditEvent{User: by.user, From: by.PluginRef.String(), Call: "Automation." + a.Kind, Target: a.Describe()}
 	if job := by.submitted; job != nil {
 		event.Target = strings.Join([]string{event.Target, "new_job=" + job.DisplayID(), "user=" + job.Spec.User}, " ")

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/outbox"
@@ -41,15 +42,22 @@ func (e *Executor) releaseSeenEnds(c core.ApplyActions) {
 			break
 		}
 		for i, event := range batch.Events {
-			holds := event.Kind == core.EventEnding || event.Kind == core.EventChecked
-			if n := batch.First + uint64(i); holds && event.Slot == c.Slot && n >= c.From && n < c.To {
+			if n := batch.First + uint64(i); event.AwaitsAnswer() && event.Slot == c.Slot && n >= c.From && n < c.To {
 				seen = append(seen, event)
 			}
 		}
 	}
 	for _, event := range seen {
 		call, job := e.Jobs.EndHold(event.Job, c.Slot), e.Job(event.Job)
-		if call != nil && call.Attempt == 0 && job != nil && job.Attempt == event.Attempt {
+		if event.Kind == core.EventTaskFailed {
+			e.Jobs.ReleaseTaskHold(event.Job, c.Slot)
+			continue
+		}
+		if call == nil || job == nil || job.Attempt != event.Attempt {
+			continue
+		}
+		precedesEnd := event.Kind == core.EventChecked && awaitedCheck(call) == "" && e.Has(feature.Verdicts)
+		if call.Attempt == 0 && !precedesEnd {
 			db.Calls.Remove(e.Txn, call)
 			e.Jobs.ReleaseEnd(job.ID)
 		}

@@ -48,13 +48,31 @@ func (j *Jobs) noteFaultyNode(id core.JobID, node, cause string) {
 	}
 }
 
-// Blame makes the held end of a staged record the failure of a node. The exit status stays.
-func (j *Jobs) Blame(job *core.Job, node, cause, reason string) {
+// Blame makes an attempt the failure of a node. One whose end is held keeps its exit status, and one that runs is stopped
+// and requeued.
+func (j *Jobs) Blame(id core.JobID, node, cause, reason string) {
+	job, why := j.EditJob(id), core.NewMessage("node_blamed", node, reason)
 	failure := job.Failed()
 	failure.Node, failure.Cause, failure.Blamed = node, cause, true
+	failure.Evicted, failure.Verdict = !job.EndHeld(), core.Message{}
 	job.SetFailure(failure)
+	if failure.Evicted {
+		j.stopScript(job, why)
+		job.RequeuedBy = db.RequeuedByController
+		return
+	}
 	job.Result = core.JobNodeFail
-	j.Explain(job, core.ReasonNodeDown, core.NewMessage("node_blamed", node, reason))
+	j.Explain(job, core.ReasonNodeDown, why)
+}
+
+// NoteVerdict records why no node is blamed for an attempt, unless one is.
+func (j *Jobs) NoteVerdict(job *core.Job, verdict core.Message) {
+	failure := job.Failed()
+	if failure.Node != "" || job.StartedAt.IsZero() {
+		return
+	}
+	failure.Verdict = verdict.Shortened(db.MaxMessageBytes)
+	j.EditJob(job.ID).SetFailure(failure)
 }
 
 // settleFailure brings a staged record's failure in line with how its attempt ends, and waives its bill if the site has
@@ -65,16 +83,21 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 	}
 	failure := job.Failed()
 	followsFault := job.Spec.On().HetOffset > 0 && failure.Node != ""
+	survivedTask := failure.First.Node != "" && j.Has(feature.Verdicts)
 	switch {
-	case end.State == core.JobCompleted:
+	case end.State == core.JobCompleted && !survivedTask:
 		failure = core.Failure{}
-	case end.State != core.JobNodeFail && !followsFault:
-		failure = withTasks(core.Failure{}, &failure)
+	case end.State == core.JobCompleted, end.State != core.JobNodeFail && !followsFault:
+		failure = withTasks(core.Failure{Verdict: failure.Verdict}, &failure)
 	case !job.StartedAt.IsZero() && !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures:
 		failure.Waived = true
 		running := *job
 		running.Pause = nil // it may be suspended now
 		j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
+	}
+	if failure.Node != "" && j.Has(feature.Verdicts) {
+		failure.Verdict = core.Message{}
+		j.countFault(job, failure)
 	}
 	job.SetFailure(failure)
 	for _, other := range j.Components(job) { // they end with it
@@ -82,6 +105,23 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 			j.noteFaultyNode(other.ID, failure.Node, failure.Cause)
 		}
 	}
+}
+
+// countFault adds an attempt to the record of its faulty node. A heterogeneous job counts once.
+func (j *Jobs) countFault(job *core.Job, failure core.Failure) {
+	if job.Spec.On().HetOffset > 0 || j.Node(failure.Node) == nil {
+		return
+	}
+	node := j.EditNode(failure.Node)
+	records := []core.FaultRecord{{Cause: failure.Cause, Attempts: 1, LastJob: job.ID, LastAt: j.At}}
+	for _, earlier := range node.Faults {
+		if earlier.Cause == failure.Cause {
+			records[0].Attempts += earlier.Attempts
+		} else if len(records) < core.MaxFaultRecords {
+			records = append(records, earlier)
+		}
+	}
+	node.Faults = records
 }
 
 // awaitsVerdict reports whether a job has failed, and an automation may yet blame one of its nodes.

@@ -58,16 +58,19 @@ func (j *Jobs) endHolders() (holders []endHolder) {
 	return holders
 }
 
-// holdEnd keeps the final report of a batch job that has exited by itself, and reports whether it did.
+// holdEnd keeps the final report of a job that has exited by itself, and reports whether it did. That of salloc or srun is
+// held only for the verdict on a failed task.
 func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []endHolder) (held bool) {
 	ordered := job.State == core.JobCompleting && job.Result == 0 || job.RequeuedBy != ""
-	if ordered || job.Interactive || report.Unstarted || report.State == core.JobNodeFail && job.Result == 0 {
+	hasFailedTask := job.Failed().First.Node != "" && j.Has(feature.Verdicts)
+	if ordered || (job.Interactive && !hasFailedTask) || report.Unstarted || report.State == core.JobNodeFail && job.Result == 0 {
 		return false
 	}
 	succeeded := cmp.Or(job.Result, report.State) == core.JobCompleted
 	keepsNodes := len(job.Placements) > 1 || job.HetLeader() != 0 // for a rerun on those that are healthy
 	for _, holder := range holders {
-		if succeeded && !holder.all {
+		holder.all = holder.all && !job.Interactive
+		if !holder.all && (succeeded || !holder.blames) {
 			continue
 		}
 		name := holder.name

@@ -29,6 +29,9 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 		if job.EndHeld() { // told already
 			continue
 		}
+		if isUntold(job, report) {
+			j.tellOfFailedTask(job, holders)
+		}
 		job = j.noteReportedFailure(job, report)
 		if job.InGrace() { // the signal may have ended it
 			job = j.EditJob(job.ID)

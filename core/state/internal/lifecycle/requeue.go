@@ -23,7 +23,9 @@ func (j *Jobs) requeue(job *core.Job, end Ending) {
 	j.keepAttempt(job, end)
 	j.free(job)
 	j.Transition(job, core.JobPending)
-	job.SetPause(core.Pause{Released: job.Paused().Released, Recovery: j.recoveryOf(job, end.State), Backoff: backoff})
+	job.SetPause(core.Pause{
+		Released: job.Paused().Released, Recovery: j.recoveryOf(job, end.State), Backoff: backoff, Rerun: j.rerunAfter(job, end),
+	})
 	job.Placements, job.Placed, job.StartedAt = nil, nil, time.Time{}
 	db.ClearReason(job)
 	if backoff.Until.After(j.At) {
@@ -44,6 +46,17 @@ func (j *Jobs) requeue(job *core.Job, end Ending) {
 	if end.Unstarted && job.Held != core.NotHeld {
 		j.Explain(job, job.Reason, core.NewMessage("held_after_failed_starts", j.startsOf(job), end.why))
 	}
+}
+
+// rerunAfter returns core.Pause.Rerun for the attempt after one that is being requeued.
+func (j *Jobs) rerunAfter(job *core.Job, end Ending) core.Message {
+	switch {
+	case end.Unstarted: // it has not touched the output
+		return job.Paused().Rerun
+	case job.Failed().Blamed && j.Has(feature.Verdicts):
+		return end.why
+	}
+	return core.Message{}
 }
 
 // backoffAfter returns the backoff of a job that is requeued, given the end of its last attempt.

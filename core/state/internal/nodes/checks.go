@@ -27,10 +27,19 @@ func (m *Manager) ApplyVerdicts(c core.JudgeNodes) error {
 		if j.Release && m.Node(j.Node).Claim.Check == j.Check {
 			m.EditNode(j.Node).Claim = core.Claim{}
 		}
-		objects := m.Node(j.Node).Objection(j.Check) != nil
+		if j.Passed {
+			m.endProbation(m.EditNode(j.Node), j.Check)
+		}
+		objection := core.Objection{Check: j.Check, Reason: db.Shorten(j.Reason, db.MaxMessageBytes), At: m.At, Closed: j.Closed}
+		known := m.Node(j.Node).Objection(j.Check)
+		objects := known != nil
 		switch {
+		case j.Verdict == core.VerdictUnfit && objects && known.Closed != j.Closed:
+			node := m.EditNode(j.Node)
+			node.Objections = slices.Clone(node.Objections)
+			*node.Objection(j.Check) = objection
 		case j.Verdict == core.VerdictUnfit && !objects && drains.Add(m.Node(j.Node)):
-			m.addObjection(m.EditNode(j.Node), core.Objection{Check: j.Check, Reason: db.Shorten(j.Reason, db.MaxMessageBytes), At: m.At})
+			m.addObjection(m.EditNode(j.Node), objection)
 		case j.Verdict == core.VerdictFit && objects:
 			m.removeObjections(m.EditNode(j.Node), func(o core.Objection) bool { return o.Check == j.Check })
 			if !m.Node(j.Node).DrainedByPlugin() {
@@ -41,12 +50,37 @@ func (m *Manager) ApplyVerdicts(c core.JudgeNodes) error {
 	return nil
 }
 
+func (m *Manager) endProbation(node *core.Node, check string) {
+	if at, known := slices.BinarySearch(node.PassedChecks, check); !known {
+		node.PassedChecks = slices.Insert(slices.Clone(node.PassedChecks), at, check)
+	}
+}
+
 // activeCheck returns what is active of a check, or nil.
 func (m *Manager) activeCheck(name string) *core.Activation {
 	if slot := m.Plugins.Slot(core.PluginCheck, name); slot != nil && name != core.ShadowSlot {
 		return slot.Active
 	}
 	return nil
+}
+
+// AreChecked reports whether an active check can give a verdict on any of some nodes.
+func (m *Manager) AreChecked(names []string) bool {
+	for _, slot := range db.Slots.List(m.Txn, db.SlotKey(core.PluginCheck, "")) {
+		check := m.activeCheck(slot.Name)
+		if check == nil {
+			continue
+		}
+		inScope := m.Rules.Scope(check.Routine)
+		binds := func(name string) bool {
+			node := m.Node(name)
+			return node != nil && inScope(node) && !node.OnProbation(check)
+		}
+		if slices.ContainsFunc(names, binds) {
+			return true
+		}
+	}
+	return false
 }
 
 // addObjection adds an objection, by the check's name.

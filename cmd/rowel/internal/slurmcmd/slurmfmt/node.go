@@ -42,7 +42,9 @@ func GresUsed(n *core.Node) string {
 
 // Features returns a node's features without the labels that describe its hardware, for which Slurm has other fields.
 func Features(all []string) []string {
-	hardware := []string{core.LabelSockets, core.LabelCores, core.LabelThreads, core.LabelNUMANodes, core.LabelTmp}
+	hardware := []string{
+		core.LabelSockets, core.LabelCores, core.LabelThreads, core.LabelNUMANodes, core.LabelTmp, core.LabelGPUs, core.LabelInfiniBand,
+	}
 	return slices.DeleteFunc(append([]string{}, all...), func(feature string) bool {
 		name, _, isLabel := strings.Cut(feature, "=")
 		return isLabel && slices.Contains(hardware, name)

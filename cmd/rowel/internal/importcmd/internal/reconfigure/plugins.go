@@ -135,11 +135,11 @@ func (p *pass) lacksCommand(use core.PluginUse, ours *core.ClusterSpec) bool {
 	for _, grant := range use.Grants {
 		name, isCommand := strings.CutPrefix(grant, "command:")
 		lacking := where(p.copies, func(c *wire.SlurmConfCopy) bool {
-			return !c.GetUnreachable() && !slices.Contains(c.GetCommands(), name)
+			return !c.GetUnreachable() && !slices.Contains(c.GetCommands(), name) && !p.shared.reaches(c.GetController())
 		})
 		if isCommand && len(lacking) > 0 {
 			p.always = append(p.always, fmt.Sprintf("the automation %s is not activated, because the command %q is missing on %s: "+
-				"reconfigure again once the controllers have restarted with it; see %s", use.Name, name, namesOf(lacking), filesPage))
+				"restart the controllers with it, and reconfigure again; see %s", use.Name, name, namesOf(lacking), filesPage))
 			return true
 		}
 	}

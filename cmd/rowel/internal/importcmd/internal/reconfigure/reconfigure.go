@@ -208,7 +208,7 @@ func (s *Source) replace(ctx context.Context, run *move.Run, p *pass) (err error
 			if err != nil {
 				return nil, err
 			}
-			return next, p.shared.try(ctx, run.Rowel)
+			return next, p.shared.try(ctx, run.Rowel, where(p.copies, (*wire.SlurmConfCopy).GetUnreachable))
 		})
 		if err == nil || !p.retire(core.MessageOf(err)) {
 			return err

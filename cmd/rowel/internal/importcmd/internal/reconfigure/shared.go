@@ -23,6 +23,8 @@ type sharing struct {
 	findings []*wire.SettingsFinding // about that version
 	next     string                  // the text with the file's imported block
 	shadowed []string                // the file's keys that the rest of that text overrides
+
+	restartsControllers bool // that text changes their keys
 }
 
 func (s *sharing) isUsed() bool { return s.present.Version > 0 }
@@ -58,14 +60,29 @@ func (s *sharing) plan(result *slurmimport.Result) error {
 	if len(s.next) > core.MaxSharedSettingsBytes {
 		return core.Refuse(core.Invalid, "settings_too_large", len(s.next), core.MaxSharedSettingsBytes)
 	}
+	next, _ := config.ParseShared(sharedconf.SourceName, []byte(s.next)) // it was just checked
+	s.restartsControllers = len(source.Changes(next.For(config.ControllerDaemon, ""))) > 0
 	s.shadowed = imported.Shadowed(present)
 	return nil
 }
 
-// try refuses a next text that a running daemon would refuse, so that the specification does not change alone.
-func (s *sharing) try(ctx context.Context, cluster *client.Client) error {
-	if !s.isUsed() || s.next == s.present.Text {
+// reaches reports whether a controller gets the next text, which has all commands of an import.
+func (s *sharing) reaches(controller string) bool {
+	return s.isUsed() && !slices.ContainsFunc(s.findings, func(f *wire.SettingsFinding) bool {
+		hosts, _ := core.ExpandHosts(f.GetHosts()) // FoldHosts has made the list
+		return f.GetKind() == core.SettingsUnfollowed && slices.Contains(hosts, controller)
+	})
+}
+
+// try refuses a next text that a daemon would refuse, so that the specification does not change alone. Controllers that are
+// away cannot be asked, and keep the others from restarting.
+func (s *sharing) try(ctx context.Context, cluster *client.Client, away []*wire.SlurmConfCopy) error {
+	if !s.isUsed() {
 		return nil
+	}
+	if s.restartsControllers && len(away) > 0 {
+		return core.Errorf(core.Conflict, "the file changes settings of the controllers, and %s is unreachable: start or remove it, and repeat",
+			namesOf(away))
 	}
 	findings, err := cluster.TrySettings(ctx, s.next)
 	if err != nil || len(findings) == 0 {
@@ -75,7 +92,7 @@ func (s *sharing) try(ctx context.Context, cluster *client.Client) error {
 	for _, finding := range findings[:min(len(findings), maxLacking)] {
 		lacking = append(lacking, finding.GetText())
 	}
-	return core.Errorf(core.Invalid, "%s: install the files, or drain a node that cannot have them, and repeat", strings.Join(lacking, "; "))
+	return core.Errorf(core.Invalid, "%s: install the files, and repeat; a node that is drained is not asked", strings.Join(lacking, "; "))
 }
 
 // publish stores the next text if it is new, and returns notes. The controllers restart only seconds later.

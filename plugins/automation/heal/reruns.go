@@ -1,0 +1,105 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+const (
+	shortRun = 600 // seconds; a fault that returns within it is taken to be the job's
+
+	// detection is by how many seconds an eviction can follow the fault, with the checks' default schedule.
+	detection = 300
+
+	rerunMemory   = 30 * 86_400_000
+	culpritMemory = 600_000 // at least, and for as long as its job runs
+)
+
+// reruns is the state of a job whose attempts nodes have cost, under "rerun/JOB".
+type reruns struct {
+	at, count int64
+	ran       int64 // seconds of the last such attempt
+	cause     int64 // a hash of its cause
+}
+
+func (r *reruns) fields() []*int64 { return []*int64{&r.at, &r.count, &r.ran, &r.cause} }
+
+func rerunKey(job uint64) string { return "rerun/" + strconv.FormatUint(job, 10) }
+
+func leaderOf(job *abi.JobInfo) uint64 { return cmp.Or(job.HetLeader, job.ID) }
+
+func (h *healer) reruns(job uint64) (r reruns) {
+	h.read(rerunKey(job), r.fields()...)
+	return r
+}
+
+// noteLostAttempt counts an attempt that has ended as NODE_FAIL, for whatever cause. A job that the cluster has requeued
+// by itself gets the place that a blamed one has, within the same bound.
+func (h *healer) noteLostAttempt(job *abi.JobInfo) {
+	past := h.reruns(leaderOf(job))
+	isCounted := job.Blamed || h.judges()
+	if isCounted && job.ID == leaderOf(job) && h.data.Free() > jobReserve/2 {
+		past = reruns{at: h.now, count: past.count + 1, ran: int64(job.RunSeconds), cause: hash(job.Cause)}
+		h.write(rerunKey(job.ID), nil, past.fields()...)
+	}
+	if !job.Blamed && (!isCounted || past.count <= settings.maxReruns) {
+		h.requeue(job.ID, job.Attempt, job.Message)
+	}
+}
+
+// repeats reports whether a job seems to cause the fault itself: it has met the same one on another node, soon or
+// after about the same time.
+func (r *reruns) repeats(job *abi.JobInfo, cause string) bool {
+	ran, slack := int64(job.RunSeconds), int64(0)
+	if isRunning(job) {
+		slack = detection
+	}
+	return r.cause == hash(cause) && (ran < shortRun+slack || max(ran-r.ran, r.ran-ran) <= max(r.ran/10, slack))
+}
+
+// noteCulprit remembers under "culprit/JOB" that a job seems to cause the fault of a node.
+func (h *healer) noteCulprit(job *abi.JobInfo, fault abi.NodeFault) {
+	if h.data.Free() > jobReserve {
+		h.write("culprit/"+strconv.FormatUint(job.ID, 10), []string{fault.Node}, &h.now)
+		h.Wake(h.now)
+	}
+}
+
+func (h *healer) isCulprit(job uint64) bool {
+	return h.data.Get("culprit/"+strconv.FormatUint(job, 10)) != nil
+}
+
+// culpritOn returns the ID of a job that seems to cause the fault of a node, or "".
+func (h *healer) culpritOn(node string) string {
+	for _, key := range h.data.Keys("culprit/") {
+		if slices.Contains(h.read(key, new(int64)), node) {
+			return strings.TrimPrefix(key, "culprit/")
+		}
+	}
+	return ""
+}
+
+// forgetReruns removes the counts of jobs whose end was missed, and the culprits that no longer run.
+func (h *healer) forgetReruns(all []abi.NodeInfo) {
+	for _, key := range h.data.Keys("rerun/") {
+		var at int64
+		if h.read(key, &at); h.now-at >= rerunMemory {
+			h.data.Delete(key)
+		}
+	}
+	for _, key := range h.data.Keys("culprit/") {
+		var at int64
+		h.read(key, &at)
+		job, _ := strconv.ParseUint(strings.TrimPrefix(key, "culprit/"), 10, 64)
+		runs := slices.ContainsFunc(all, func(n abi.NodeInfo) bool { return slices.Contains(n.Jobs, job) })
+		if runs || h.now-at < culpritMemory {
+			h.Wake(h.now + culpritMemory)
+		} else {
+			h.data.Delete(key)
+		}
+	}
+}
