@@ -62,7 +62,8 @@ func newManualShell(t *testing.T, examples []manualExample, with manualVersions)
 	bash := exec.Command("bash", "-u", "-o", "pipefail")
 	bash.Dir, bash.SysProcAttr = work, &syscall.SysProcAttr{Setpgid: true}
 	bash.Env = append(os.Environ(), "PATH="+bin+":"+filepath.Dir(with.commands)+":"+os.Getenv("PATH"),
-		"ROWEL_ADDR="+newManualCluster(t, examples, with.daemons), "ROWEL_LOGIN="+filepath.Join(s.dir, "login.json"),
+		"ROWEL_ADDR="+newManualCluster(t, examples, with.daemons, s.dir), "ROWEL_LOGIN="+filepath.Join(s.dir, "login.json"),
+		"kernel_logs="+s.dir,
 		"ROWEL_CODE_CACHE="+testguest.CodeCache(t), "GOPROXY=off", "GOFLAGS=-trimpath",
 		"TMPDIR="+temporary, "TZ=UTC", "USER=root", "no_proxy=127.0.0.1", "repository="+repository,
 		"build_flags="+os.Getenv("GOFLAGS")) // with which the repository's packages are already compiled
@@ -88,8 +89,8 @@ func newManualShell(t *testing.T, examples []manualExample, with manualVersions)
 }
 
 // newManualCluster starts a controller with TLS in strict mode, and the nodes n1 to n4 with 8 CPUs, 8 GiB and 2 GPUs each.
-// It returns the address of the controller's socket.
-func newManualCluster(t *testing.T, examples []manualExample, binary string) string {
+// Their kernel logs are the files NODE.log in kernelLogs. It returns the address of the controller's socket.
+func newManualCluster(t *testing.T, examples []manualExample, binary, kernelLogs string) string {
 	settings := map[string]string{}
 	for _, example := range examples {
 		if example.daemon != "" && example.needs == nil {
@@ -100,7 +101,9 @@ func newManualCluster(t *testing.T, examples []manualExample, binary string) str
 	c.secure.signs = true
 	c.form(1, "", "bootstrap { strict = true }\n"+settings["controller"])
 	c.secure.signs = false
+	settings["agent"] += fmt.Sprintf("\ncommand \"rowel-dmesg\" { argv = [%q] }\n", writeFile(t, kernelLogs, "dmesg", kernelLog, 0o755))
 	for _, name := range []string{"n1", "n2", "n3", "n4"} {
+		writeFile(t, kernelLogs, name+".log", "", 0o644)
 		// addAgent closes the last block, so the page's blocks stand between "agent" and an empty one.
 		c.addAgent(name, 8, `gres = "gpu:a100:2"`, `labels = { threads_per_core = "1" }`, "}", settings["agent"], "log {")
 	}

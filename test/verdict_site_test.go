@@ -186,3 +186,9 @@ func loseNode(t testing.TB, agent *process) {
 	}
 	eventually(t, hangTimeout, "the node's jobs have ended", func() bool { return !slices.ContainsFunc(shims, alive) })
 }
+
+// awaitOutput returns once a command's output has a text.
+func (c *cluster) awaitOutput(text string, args ...string) {
+	c.t.Helper()
+	eventually(c.t, hangTimeout, fmt.Sprintf("%q prints %q", args, text), func() bool { return strings.Contains(c.rowel(args...), text) })
+}

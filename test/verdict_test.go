@@ -108,9 +108,11 @@ func TestUsersBugFailsOnceWithItsFirstFailure(t *testing.T) {
 	if ended := s.finish(dependent, hangTimeout); ended.State != core.JobCancelled {
 		t.Errorf("the dependent job ended %s", ended.State)
 	}
-	if runs := strings.Count(s.contents("probes"), "\n"); runs != 4 {
-		t.Errorf("the check has run %d times, want once more on each of the two nodes", runs)
+	// The failed task asks for a run on both nodes, and so does the job's end, unless it can share that run.
+	if runs := strings.Count(s.contents("probes"), "\n"); runs < 4 || runs > 6 {
+		t.Errorf("the check has run %d times, want once or twice more on each of the two nodes", runs)
 	}
+	wantInOrder(t, "the verdict", s.rowel("explain", id.String()), "No node is blamed", "the checks of its nodes passed")
 	s.wantLines("sinfo -h -o %t:%D", "idle:2")
 	if _, warnings, code := cli(t, s.cluster, "", "sbatch", "--hold", "--requeue=expedite", "--wrap", "true"); code != 0 || warnings != "" {
 		t.Errorf("sbatch --requeue=expedite: exit %d with %q", code, warnings)

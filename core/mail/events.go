@@ -106,7 +106,8 @@ func ofJob(was, job *core.Job) []news {
 		all = append(all, news{event: began, job: job})
 	}
 	waitsAgain := job.State == core.JobPending && (was.State.Allocated() || job.Attempt > was.Attempt)
-	runsAgain := job.State != core.JobPending && was.State.Allocated() && job.Attempt > was.Attempt // between two looks
+	newStarts := min(startsOf(job)-startsOf(was), int(job.Attempt)-int(was.Attempt)) // between two looks
+	runsAgain := job.State != core.JobPending && ((was.State.Allocated() && job.Attempt > was.Attempt) || newStarts > 1)
 	if (waitsAgain || runsAgain) && wants(job, requeued) {
 		all = slices.Insert(all, 0, news{event: requeued, job: job})
 	}
@@ -122,6 +123,13 @@ func ofJob(was, job *core.Job) []news {
 		}
 	}
 	return all
+}
+
+func startsOf(job *core.Job) int {
+	if job.Attempt == 0 {
+		return 0
+	}
+	return int(job.Restarts()) + 1
 }
 
 // endOf tells a failure from any other end.

@@ -45,7 +45,7 @@ const (
 	EventPower    = "power"  // NodeInfo.Power or PowerRequest changed, its command has ended, or it is due to power down
 	EventWanted   = "wanted" // a job waits for this node, which is powered down or idle
 
-	EventUnhealthy = "unhealthy"
+	EventUnhealthy = "unhealthy" // since ABI 1.8 also when the check's severity on the node may have changed
 	EventHealthy   = "healthy"
 
 	// An automation always gets these two, about its own actions.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -176,4 +177,19 @@ func (m *Manager) enforceScope(check *core.Activation, nodes []*core.Node) {
 func (m *Manager) FollowCheck(slot *core.PluginSlot) {
 	m.ForgetChecks()
 	m.enforceScope(slot.Active, m.AllNodes())
+	if slot.Active == nil || !m.Has(feature.Verdicts) || !m.Outbox.Automated() {
+		return
+	}
+	for _, node := range m.AllNodes() { // the severity may have changed
+		if objection := node.Objection(slot.Name); objection != nil && hasSeverity(slot) {
+			event := core.AutomationEvent{Kind: core.EventUnhealthy, Node: node.Name, Check: slot.Name, Reason: objection.Reason}
+			m.Events = append(m.Events, event)
+		}
+	}
+}
+
+// hasSeverity reports whether the site has chosen one for an active check, now or in a former activation.
+func hasSeverity(slot *core.PluginSlot) bool {
+	isChosen := func(a core.Activation) bool { return a.Routine.Severity != "" }
+	return isChosen(*slot.Active) || slices.ContainsFunc(slot.Before, isChosen)
 }

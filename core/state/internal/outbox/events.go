@@ -84,7 +84,8 @@ func (box *Outbox) NoteNode(old, node *core.Node) {
 	note(stepped || due || node.Power.Request != old.Power.Request, core.EventPower, "", "")
 	note(node.Power.Wanted && (!old.Power.Wanted || node.Power.Job != old.Power.Job), core.EventWanted, "", "")
 	for _, o := range node.Objections {
-		note(old.Objection(o.Check) == nil, core.EventUnhealthy, o.Check, o.Reason)
+		before := old.Objection(o.Check)
+		note(before == nil || before.Closed != o.Closed, core.EventUnhealthy, o.Check, o.Reason)
 	}
 	for _, o := range old.Objections {
 		note(node.Objection(o.Check) == nil, core.EventHealthy, o.Check, "")

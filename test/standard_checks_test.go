@@ -1,0 +1,37 @@
+package test
+
+import (
+	"fmt"
+	"testing"
+)
+
+// kernelLog stands in for dmesg: it prints the file NODE.log, and fails without one.
+const kernelLog = "#!/bin/sh\nexec cat \"$(dirname \"$0\")/$SLURMD_NODENAME.log\"\n"
+
+const memoryError = "[ 9.1] EDAC MC2: 1 UE memory read error on DIMM_A1 (channel:0 slot:0)\n"
+
+func TestStandardCheckBindsOnlyWhereItHasPassed(t *testing.T) {
+	t.Parallel()
+	c := &cluster{t: t, dir: t.TempDir()}
+	c.form(1, "", "")
+	dmesg := writeFile(t, c.dir, "dmesg", kernelLog, 0o755)
+	writeFile(t, c.dir, "n1.log", memoryError, 0o644)
+	writeFile(t, c.dir, "n2.log", "", 0o644)
+	for _, name := range []string{"n1", "n2"} {
+		c.addAgent(name, 1, fmt.Sprintf("}\ncommand \"rowel-dmesg\" {\nargv = [%q]", dmesg))
+	}
+	c.rowel("plugin", "setup")
+	c.awaitOutput("check kernel fails on n1, and only warns", "status")
+	c.awaitOutput("Verdict=fit", "node", "show", "n2")
+	wantInOrder(t, "a repetition", c.rowel("plugin", "setup"), "Already set up")
+
+	c.wantAttempts(c.sbatch("exit 1", "-wn1"), "FAILED|n1|")
+	c.wantAttempts(c.sbatch("cp n1.log n2.log; exit 1", "-wn2", "--no-requeue"), "NODE_FAIL|n2|n2")
+	c.wantLines("sinfo -h -N -o %N:%t", "n1:idle n2:drain")
+
+	c.rowel("plugin", "activate", "kernel", "--fail-after", "1")
+	c.awaitOutput("n1:drain", "sinfo", "-h", "-N", "-o", "%N:%t")
+	_, warnings, _ := cli(t, c, "", "plugin", "activate", "heal", "--grant=action:check", "--grant=action:blame",
+		"--grant=action:requeue", "--grant=action:drain", "--grant=action:resume", "--grant=action:reboot")
+	wantInOrder(t, "the grant to reboot", warnings, "n[1-2] cannot run it")
+}
