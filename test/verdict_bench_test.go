@@ -1,10 +1,13 @@
 package test
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 )
 
@@ -42,4 +45,66 @@ func BenchmarkFailingArray(b *testing.B) {
 	b.ReportMetric(without.Seconds()/with.Seconds(), "xWithout")
 	b.ReportMetric(float64(controllerTime(judged)-judgedBefore)/float64(controllerTime(plain)-plainBefore), "xControllerCPU")
 	b.ReportMetric(float64(strings.Count(judged.contents("probes"), "\n")-earlier)/float64(jobs*b.N), "checks/job")
+}
+
+// BenchmarkHangToRerun compares the time from a rank's crash until the rerun, for a job whose other ranks hang and for one
+// that exits. The hanging ranks end at SIGTERM, so kill_wait adds nothing.
+func BenchmarkHangToRerun(b *testing.B) {
+	run := func(start func(checkedSite, int, string, string, ...string) core.JobID) time.Duration {
+		s := newCheckedSite(b, 1, 3, "")
+		s.activateHeal("", rerunGrants)
+		start(s, 2, "n2", loseGPU)
+		began := time.Now()
+		s.touch("crash")
+		s.awaitFile("events", "rerun", 2)
+		return time.Since(began)
+	}
+	var exiting, hanging time.Duration
+	for b.Loop() {
+		exiting += run(checkedSite.startTraining)
+		hanging += run(checkedSite.startHanging)
+	}
+	b.ReportMetric(exiting.Seconds()/float64(b.N), "exit-s")
+	b.ReportMetric(hanging.Seconds()/exiting.Seconds(), "xExit")
+}
+
+// BenchmarkStandardChecks compares two idle agents, of which one runs all three standard checks on a kernel log of 256 KiB.
+// They run 60 times as often as by default, and the CPU time is scaled back. It includes that of the commands.
+func BenchmarkStandardChecks(b *testing.B) {
+	const speedUp, period = 60, 20 * time.Second
+	start := func() (*cluster, *process) {
+		c := &cluster{t: b, dir: b.TempDir()}
+		c.form(1, "", "")
+		dmesg := writeFile(b, c.dir, "dmesg", kernelLog, 0o755)
+		const line = "[   12.345678] pci 0000:3b:00.0: reg 0x10: [mem 0xb7000000-0xb7ffffff]\n"
+		writeFile(b, c.dir, "n1.log", strings.Repeat(line, 256<<10/len(line)), 0o644)
+		labels := `labels = { has_gpus = "1", has_infiniband = "1" }`
+		return c, c.addAgent("n1", 1, labels, fmt.Sprintf("}\ncommand \"rowel-dmesg\" {\nargv = [%q]", dmesg))
+	}
+	_, plain := start()
+	c, checked := start()
+	c.rowel("plugin", "setup")
+	for _, name := range []string{"kernel", "gpu", "infiniband"} {
+		c.rowel("plugin", "activate", name, "--interval", (time.Minute / speedUp).String())
+	}
+	usedMore := func() time.Duration { return usedBy(b, checked.daemon()) - usedBy(b, plain.daemon()) }
+	before := usedMore()
+	for b.Loop() {
+		time.Sleep(period)
+	}
+	b.ReportMetric(100*(usedMore()-before).Seconds()/b.Elapsed().Seconds()/speedUp, "%core")
+	b.ReportMetric(residentMB(b, checked.daemon())-residentMB(b, plain.daemon()), "more-MB")
+}
+
+func residentMB(t testing.TB, pid int) float64 {
+	t.Helper()
+	statm, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var size, pages int
+	if _, err := fmt.Sscan(string(statm), &size, &pages); err != nil {
+		t.Fatal(err)
+	}
+	return float64(pages*os.Getpagesize()) / 1e6
 }

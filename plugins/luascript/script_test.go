@@ -52,6 +52,7 @@ func TestMistakesInAScriptAreErrorsWithTheirLine(t *testing.T) {
 		declared("gate", "grants = {'read:/'},", ""):               "a.lua:1: a rule declares no grants",
 		declared("gate", "on_failure = 'keep',", ""):               `a.lua:1: invalid on_failure "keep": use allow or deny`,
 		declared("automation", "on_failure = 'x',", ""):            "a.lua:1: an automation has no on_failure",
+		declared("check", "severity = 'mild',", ""):                `a.lua:1: invalid severity "mild"`,
 		declared("gate", "config = {files = 1},", ""):              "a.lua:1: invalid key files in config",
 		declared("gate", "names = {n = 'node'},", ""):              "a.lua:1: names.n: config has no such",
 		declared("gate", "config = {f = print},", ""):              "a.lua:1: config.f: expected a string",
@@ -149,6 +150,8 @@ func TestScriptsReachTheirInputsAndData(t *testing.T) {
 			local function count(n) return call {commands = {{name = "count", stdout = n}}, facts = {running = {{id = 9}}}} end
 			expect(count(5), {verdict = "fit", values = {jobs = {[9] = {errors = 5}}}})
 			expect(count(6), {verdict = "unfit", reason = "new errors"})`,
+
+		declared("check", `severity = "closed",`, `return "it is full"`): `expect(call {}, {verdict = "unfit", closed = true})`,
 
 		declared("gate", `inputs = {"feed:r*", "state:budget", "state"},`, `
 			assert(seen == nil and rowel.feed("rest") == nil)

@@ -49,3 +49,31 @@ func TestInputOfABI17HasTheAges(t *testing.T) {
 		t.Errorf("opened %+v, %v", opened, err)
 	}
 }
+
+func TestMembersOfABI18KeepTheirNames(t *testing.T) {
+	stored, err := os.ReadFile("testdata/1.8/members.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	type messages struct {
+		Answer  CheckAnswer
+		Facts   Facts
+		Request AutomationRequest
+	}
+	var got messages
+	if err := json.Unmarshal(stored, &got); err != nil {
+		t.Fatal(err)
+	}
+	want := messages{
+		Answer: CheckAnswer{Closed: true},
+		Facts:  Facts{OtherFilesystems: []Filesystem{{Path: "/dev/shm"}}},
+		Request: AutomationRequest{
+			Grants: []string{GrantActionPrefix + ActionBlame},
+			Events: []Event{{Kind: EventTaskFailed, Job: &JobInfo{EndHeld: true}, Faults: []NodeFault{{Closed: true}}}},
+			Nodes:  []NodeInfo{{Closed: []string{"disk"}}},
+		},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +stored):\n%s", diff)
+	}
+}

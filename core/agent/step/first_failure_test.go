@@ -24,3 +24,22 @@ func TestTrailKnowsWhatFollowedATasksLastErrorMessage(t *testing.T) {
 		t.Errorf("after a silent rank: %+v, and after old words: %+v", silent, old)
 	}
 }
+
+func TestTrailPrefersATasksFirstErrorToItsLaunchersFooter(t *testing.T) {
+	var trail trail
+	write := func(text string) { trail.note(&wire.TaskOutput{Rank: 1, Error: true, Data: []byte(text)}, 0, false) }
+	const rest, footer = "stopping the workers\n", "ChildFailedError: train.py FAILED\n"
+	write("Traceback:\nKeyError: 'lr'\n" + rest)
+	write(footer)
+	if got := trail.since(1, time.Now().Add(30*time.Second)); got.errors != uint64(len(rest+footer)) {
+		t.Errorf("after the first error: %+v", got)
+	}
+
+	old := trail.first[1]
+	old.at = old.at.Add(-errorGap - time.Second)
+	trail.first[1] = old
+	write("OSError: a new series\nbye\n")
+	if got := trail.since(1, time.Now()); got.errors != uint64(len("bye\n")) {
+		t.Errorf("after an error that was survived long ago: %+v", got)
+	}
+}
