@@ -246,7 +246,7 @@ func (b *rebuilder) executionOf(l *life) Execution {
 	gap := ""
 	switch {
 	case l.Ran && l.State == core.JobPreempted:
-		gap = "they were preempted for good, so they run only as long as they did"
+		run.Preempted, gap = true, "they were preempted for good, so they run only as long as they did"
 	case l.Ran && l.State.Terminal():
 	case l.Ran:
 		run.Background, gap = true, "they were still running, so their run times are estimated, and their waits do not count"

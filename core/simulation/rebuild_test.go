@@ -214,7 +214,7 @@ func TestRebuildEstimatesWhatTheRecordLacks(t *testing.T) {
 		"completed": {record: Record{Started: onDay(7), Ended: onDay(21)}, want: Execution{Time: 2 * week}},
 		"preempted for good": {
 			record: Record{State: core.JobPreempted, Started: onDay(7), Ended: onDay(21)},
-			want:   Execution{Time: 2 * week, Fails: true},
+			want:   Execution{Time: 2 * week, Fails: true, Preempted: true},
 			gap:    "they were preempted for good, so they run only as long as they did",
 		},
 		"running": {

@@ -68,7 +68,10 @@ func (h *History) runTimes(start time.Time, halfLife time.Duration) (keys []usag
 			keys, sums[key] = append(keys, key), &seconds{}
 		}
 		end := r.Started.Add(r.Elapsed)
-		if sums[key].counted += decayed(r.Started, end, h.UsageAt, halfLife); r.State.Terminal() && !r.end().After(start) {
+		sums[key].counted += decayed(r.Started, end, h.UsageAt, halfLife)
+		hasEnded := r.State.Terminal() && !r.end().After(start)
+		// The replay bills a job that ran at the start itself, but one without nodes only from then on.
+		if hasEnded || (r.Nodes == "" && r.Started.Before(start)) {
 			sums[key].ended += decayed(r.Started, end, start, halfLife)
 		}
 	}

@@ -65,8 +65,9 @@ func TestEarlierUsageCombinesRecordsAndBills(t *testing.T) {
 	h := historyOf(
 		Record{ID: 1, Request: ann, Started: epoch, Ended: onDay(7), CPUs: 1},
 		Record{ID: 2, Request: ann, Started: epoch, Ended: onDay(7), CPUs: 1},
-		Record{ID: 3, Request: ann, Started: epoch, Ended: onDay(14), CPUs: 4}, // the replay bills it
-		Record{ID: 4, Request: ann, Started: epoch, Elapsed: week, CPUs: 8},    // likewise
+		Record{ID: 3, Request: ann, Started: epoch, Ended: onDay(14), CPUs: 4, Nodes: "n1"},                                  // the replay bills it
+		Record{ID: 4, Request: ann, Started: epoch, Elapsed: week, CPUs: 8, Nodes: "n2"},                                     // likewise
+		Record{ID: 7, Request: testJob{user: "fay", account: "lab"}.submission(), Started: epoch, Ended: onDay(14), CPUs: 1}, // but not without nodes
 		Record{ID: 5, Request: ann, Submit: onDay(7), Ran: true, State: core.JobCompleted, Elapsed: week, CPUs: 16},
 		Record{ID: 6, Request: bob, Started: epoch, Ended: onDay(7), CPUs: 1, Partition: "big"},
 	)
@@ -89,6 +90,7 @@ func TestEarlierUsageCombinesRecordsAndBills(t *testing.T) {
 		{Account: "lab", User: "bob", Seconds: uint64(math.Floor(3 * 2 * lastWeek))},
 		{Account: "lab", User: "cy", Seconds: 2 * 1000},
 		{Account: "lab", User: "eve", Seconds: core.MaxAmount},
+		{Account: "lab", User: "fay", Seconds: uint64(math.Floor(lastWeek))},
 	}})
 }
 

@@ -92,6 +92,9 @@ type Execution struct {
 	// Background jobs take resources, but no wait counts: the record lacks their start or their end.
 	Background bool
 
+	// Preempted means that it was preempted for good in the record, so that Time is only a part of its work.
+	Preempted bool
+
 	// MilliGPU is as in Job.
 	MilliGPU uint32
 

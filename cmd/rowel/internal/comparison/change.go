@@ -47,7 +47,7 @@ func falseMarkOdds(runs int) int {
 type certainty string
 
 // certainties has that of each figure of a group.
-type certainties struct{ finished, lost, wait, completion certainty }
+type certainties struct{ finished, work, lost, wait, completion certainty }
 
 func (d difference) certainty() certainty {
 	switch {
@@ -65,6 +65,7 @@ func (in *Input) certaintiesOf(jobs selection) certainties {
 	}
 	return certainties{
 		finished:   in.differenceOfSums(finishedJobs, jobs.all).certainty(),
+		work:       in.differenceOfSums(finishedCPUHours, jobs.all).certainty(),
 		lost:       in.differenceOfSums(lostCPUHours, jobs.all).certainty(),
 		wait:       in.differenceOfMeans(waitFromEligibility, jobs.compared).certainty(),
 		completion: in.differenceOfMeans(timeToCompletion, jobs.completed).certainty(),

@@ -102,7 +102,11 @@ func (r *Report) Doubts() (sentences []string) {
 	if r.UnknownDefaults > 0 {
 		sentences = append(sentences, fmt.Sprintf("The change replaces a default, and the record does not show whether %s with that value "+
 			"asked for it. They get a new default memory, and keep their time limit, QOS, account and partition. "+
-			"So their refusals or gains may not be real.", counted(r.UnknownDefaults, "job")))
+			"So their refusals or gains may not be real, and a shorter default time may kill some.", counted(r.UnknownDefaults, "job")))
+	}
+	if r.PreemptedJobs > 0 && r.Changed != "" && !r.Optional {
+		sentences = append(sentences, fmt.Sprintf("The record has %s that preemption ended for good. The replay runs them no longer than recorded, "+
+			"and counts none as finished. With less preemption, they would run on and delay other jobs.", counted(r.PreemptedJobs, "job")))
 	}
 	if r.MovedTimeouts > 0 {
 		sentences = append(sentences, fmt.Sprintf("The change moves the time limit of %s that timed out in the record. "+
@@ -161,6 +165,9 @@ func (w *Withdrawn) sentence() string {
 	if w.Refused > 0 {
 		effects = append(effects, "refuses "+counted(w.Refused, "job"))
 	}
+	if w.Blocked > 0 {
+		effects = append(effects, "no longer starts "+counted(w.Blocked, "job"))
+	}
 	of := ""
 	if accounts := slices.DeleteFunc(slices.Clone(w.Accounts), func(name string) bool { return name == "" }); len(accounts) > 0 {
 		of = " (" + listed(accounts) + ")"
@@ -171,11 +178,10 @@ func (w *Withdrawn) sentence() string {
 
 // listed names the first of some groups.
 func listed(names []string) string {
-	text := strings.Join(names[:min(len(names), namedGroups)], ", ")
-	if len(names) > namedGroups {
-		text += " and others"
+	if len(names) <= namedGroups+1 {
+		return strings.Join(names, ", ")
 	}
-	return text
+	return strings.Join(names[:namedGroups], ", ") + " and others"
 }
 
 // ExemptJobs returns the total of Exempt.
@@ -238,24 +244,35 @@ func (r *Report) Verdict() string {
 // namedGroups is how many groups a sentence names.
 const namedGroups = 3
 
-// winnersAndLosers speaks of accounts or, if there are not several, of users.
+// winnersAndLosers speaks of accounts, and of users if there are not several accounts or none of them loses.
 func (r *Report) winnersAndLosers() string {
-	noun, groups := "account", r.Accounts
-	if len(groups) < 2 {
-		noun, groups = "user", r.Users
+	if len(r.Accounts) < 2 {
+		return outcomesOf("user", r.Users)
 	}
+	text, losers := outcomesOf("account", r.Accounts), titlesWith(loses, r.Users)
+	if len(losers) > 0 && len(titlesWith(loses, r.Accounts)) == 0 {
+		text += fmt.Sprintf(" But it is worse for %s (%s).", counted(len(losers), "user"), listed(losers))
+	}
+	return text
+}
+
+func titlesWith(outcome string, groups []Group) (titles []string) {
+	for _, g := range groups {
+		if g.Outcome == outcome {
+			titles = append(titles, g.Title())
+		}
+	}
+	return titles
+}
+
+func outcomesOf(noun string, groups []Group) string {
 	var parts []string
 	for _, kind := range []struct{ outcome, words string }{
 		{outcome: loses, words: "is worse for"},
 		{outcome: mixed, words: "is both better and worse for"},
 		{outcome: gains, words: "is better for"},
 	} {
-		var names []string
-		for _, g := range groups {
-			if g.Outcome == kind.outcome {
-				names = append(names, g.Title())
-			}
-		}
+		names := titlesWith(kind.outcome, groups)
 		if len(names) == 0 {
 			continue
 		}
@@ -284,7 +301,7 @@ func (g *Group) effects() []effect {
 		effects = append(effects, effect{text: "the mean wait changes by " + signedDuration(g.Change.EligibleSeconds), certainty: g.sure.wait})
 	}
 	if g.completionDiffers() {
-		text := "the mean time to completion changes by " + signedDuration(g.Change.CompletionSeconds)
+		text := "the mean time to completion changes by " + signedDuration(g.laterCompletion())
 		effects = append(effects, effect{text: text, certainty: g.sure.completion})
 	}
 	return effects
@@ -296,6 +313,9 @@ func (g *Group) workEffects() (effects []effect) {
 		effects = append(effects, effect{text: moreOrFewer(more) + " job finishes", certainty: g.sure.finished})
 	} else if math.Abs(more) >= 0.05 {
 		effects = append(effects, effect{text: moreOrFewer(more) + " jobs finish", certainty: g.sure.finished})
+	}
+	if more := g.moreWork(); math.Abs(more) >= 0.05 {
+		effects = append(effects, effect{text: moreOrFewer(more) + " CPU hours of work finish", certainty: g.sure.work})
 	}
 	if more := g.moreLost(); math.Abs(more) >= 0.05 {
 		effects = append(effects, effect{text: moreOrFewer(more) + " CPU hours are lost", certainty: g.sure.lost})
@@ -312,9 +332,9 @@ func moreOrFewer(more float64) string {
 
 // completionDiffers reports whether the change of the time to completion says more than that of the wait.
 func (g *Group) completionDiffers() bool {
-	c := g.Change
-	if c == nil || g.Simulated.CompletionSeconds == nil {
-		return false
+	var wait float64
+	if g.Change != nil {
+		wait = g.Change.EligibleSeconds
 	}
-	return math.Abs(c.CompletionSeconds-c.EligibleSeconds) > max(math.Abs(c.EligibleSeconds)/4, 1)
+	return g.Simulated.CompletionSeconds != nil && math.Abs(g.laterCompletion()-wait) > max(math.Abs(wait)/4, 1)
 }

@@ -26,7 +26,7 @@ func TestVerdictNamesAccountsAndListsTheLargestChangesFirst(t *testing.T) {
 	expect(t, "the users, the jobs that gain, those that lose", fmt.Sprint(order, gainers, losers), "[f e d c b a h g] [e d c b a] [h]")
 	_, names, _ := strings.Cut(r.Verdict(), "chance. ")
 	expect(t, "the verdict", names,
-		"It is worse for 1 account (of-f), is both better and worse for 1 account (of-e) and is better for 4 accounts (of-d, of-c, of-b and others).")
+		"It is worse for 1 account (of-f), is both better and worse for 1 account (of-e) and is better for 4 accounts (of-d, of-c, of-b, of-a).")
 	expect(t, "without a record", r.Conclusion[2], "The workload has no recorded waits, so nothing shows how close the replay is to a real cluster.")
 }
 

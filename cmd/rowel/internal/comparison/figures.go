@@ -43,7 +43,7 @@ type Fates struct {
 
 func fatesOf(run *simulation.Replayed, jobs []job) (f Fates) {
 	for _, j := range jobs {
-		switch run.Outcomes[j.number].Fate {
+		switch fateOf(run, j) {
 		case simulation.FateFinished:
 			f.Finished++
 		case simulation.FateKilled:
@@ -57,6 +57,15 @@ func fatesOf(run *simulation.Replayed, jobs []job) (f Fates) {
 		}
 	}
 	return f
+}
+
+// fateOf counts a job as killed whose recorded run was cut short by a preemption, since no replay knows the rest of it.
+func fateOf(run *simulation.Replayed, j job) simulation.Fate {
+	fate := run.Outcomes[j.number].Fate
+	if fate == simulation.FateFinished && j.run.Preempted {
+		return simulation.FateKilled
+	}
+	return fate
 }
 
 // measure is a figure of one job in one run.
@@ -75,7 +84,11 @@ func timeToCompletion(run *simulation.Replayed, j job) float64 {
 }
 
 func lostCPUHours(run *simulation.Replayed, j job) float64 {
-	return run.Outcomes[j.number].LostCPUSeconds / 3600
+	lost := run.Outcomes[j.number].LostCPUSeconds / 3600
+	if j.run.Preempted { // a side that lets it run longer is not worse for it
+		return max(lost, j.cpuHours())
+	}
+	return lost
 }
 
 func finishedJobs(run *simulation.Replayed, j job) float64 {
@@ -95,7 +108,7 @@ func starts(run *simulation.Replayed, j job) bool {
 }
 
 func finishes(run *simulation.Replayed, j job) bool {
-	return run.Outcomes[j.number].Fate == simulation.FateFinished
+	return fateOf(run, j) == simulation.FateFinished
 }
 
 // always returns the jobs for which a condition holds in every run of some sides, each of which may be nil.
@@ -165,7 +178,7 @@ func (s *Side) spreadOf(jobs []job) *Spread {
 type selection struct {
 	all       []job
 	compared  []job // they start in every run, and in the record
-	completed []job // they also finish in every run
+	completed []job // they also finish in every run, or are estimated jobs that do
 }
 
 // waitsOf returns a side's figures. started has the jobs of its means from submission.

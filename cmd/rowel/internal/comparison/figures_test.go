@@ -15,7 +15,7 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 	}
 	expect(t, "all jobs", r.All, Group{
 		Name: "all jobs", Jobs: 5, CPUHours: 480, Compared: 3, Outcome: chance,
-		sure: certainties{finished: mayBe, lost: mayBe, wait: mayBe, completion: mayBe},
+		sure: certainties{finished: mayBe, work: mayBe, lost: mayBe, wait: mayBe, completion: mayBe},
 		Recorded: &Waits{
 			MeanSeconds: hours(76), LeastSeconds: hours(76), HighestSeconds: hours(76), LongestSeconds: hours(501),
 			FromEligibility: spread(20, 20, 30, 20, 20), CompletionSeconds: new(hours(45)), FinishedCPUHours: 480,
@@ -40,8 +40,8 @@ func TestMeansBesideEachOtherHaveTheSameJobs(t *testing.T) {
 			"That distance is no forecast of Rowel's waits, so treat all waits here as rough.",
 		"The baseline does not start 1 of the 5 jobs. Their load is missing, and the means leave them out.",
 		"With only 2 runs of each side, one chance difference in 3 is marked as beyond chance. Use --runs 5 before you decide.",
-		"Under new, 1 fewer job finishes, 7 more CPU hours are lost and the mean wait changes by -2.0 h, which may be chance. " +
-			"It changes nothing for any user beyond chance.",
+		"Under new, 1 fewer job finishes, 96 fewer CPU hours of work finish, 7 more CPU hours are lost and the mean wait changes by -2.0 h, " +
+			"which may be chance. It changes nothing for any user beyond chance.",
 	})
 	expect(t, "the distance", r.Fidelity.Distance(), "42%")
 	expect(t, "the stuck jobs", r.Acceptance.NeverStarted, []Count{{Text: "Resources", Jobs: 1}})

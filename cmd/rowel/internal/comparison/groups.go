@@ -27,7 +27,8 @@ type Group struct {
 // selectFrom returns the jobs that the record and some sides have in common.
 func (in *Input) selectFrom(jobs []job, sides ...*Side) selection {
 	compared := always(starts, jobs, append(sides, in.recorded)...)
-	return selection{all: jobs, compared: compared, completed: always(finishes, compared, sides...)}
+	estimated := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool { return !j.isEstimated() })
+	return selection{all: jobs, compared: compared, completed: always(finishes, slices.Concat(compared, estimated), sides...)}
 }
 
 func (in *Input) groupOf(name string, jobs []job) Group {
@@ -39,6 +40,9 @@ func (in *Input) groupOf(name string, jobs []job) Group {
 	if known := always(starts, jobs, in.recorded); in.recorded != nil && len(known) > 0 {
 		inRecord := selected
 		inRecord.all = known
+		if slices.ContainsFunc(selected.completed, job.isEstimated) { // the record lacks their ends
+			inRecord.completed = nil
+		}
 		g.Recorded = new(in.recorded.waitsOf(inRecord, always(starts, inBaseline, in.recorded)))
 		g.Recorded.Runs = nil
 	}
@@ -98,12 +102,12 @@ func compareGroups(a, b Group) int {
 }
 
 func (g *Group) weight() []float64 {
-	var beyondChance, delay float64
+	beyondChance, delay := 0.0, math.Abs(g.laterCompletion())
 	if g.Outcome != chance && g.Outcome != "" {
 		beyondChance = 1
 	}
 	if c := g.Change; c != nil {
-		delay = max(math.Abs(c.EligibleSeconds), math.Abs(c.CompletionSeconds))
+		delay = max(delay, math.Abs(c.EligibleSeconds))
 	}
 	return []float64{beyondChance, math.Abs(g.moreFinished()), delay, g.CPUHours}
 }
@@ -116,6 +120,25 @@ func (g *Group) more(count func(Fates) int) float64 {
 		return 0
 	}
 	return g.Changed.meanCount(count) - g.Simulated.meanCount(count)
+}
+
+// laterCompletion returns the change of the mean time to completion, which a group of only estimated jobs has too.
+func (g *Group) laterCompletion() float64 {
+	switch {
+	case g.Change != nil:
+		return g.Change.CompletionSeconds
+	case g.Changed != nil && g.Changed.CompletionSeconds != nil:
+		return *g.Changed.CompletionSeconds - *g.Simulated.CompletionSeconds
+	}
+	return 0
+}
+
+// moreWork returns how many more CPU hours the jobs have that finish under the change, on average.
+func (g *Group) moreWork() float64 {
+	if g.Changed == nil {
+		return 0
+	}
+	return g.Changed.FinishedCPUHours - g.Simulated.FinishedCPUHours
 }
 
 // moreLost returns how many more CPU hours are lost under the change, on average.

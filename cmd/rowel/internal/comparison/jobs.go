@@ -59,8 +59,10 @@ func (in *Input) estimatedJobs() iter.Seq[job] {
 	}
 }
 
-// affectedJobs returns the estimated jobs that gain or lose work in some run of a comparison. That work counts, although
-// their waits do not. It leaves out those that their users cancelled while pending, which no side can finish.
+func (j job) isEstimated() bool { return j.run.Background }
+
+// affectedJobs returns the estimated jobs that gain or lose work in some run of a comparison, or end earlier or later in
+// all. That counts, although their waits do not. It leaves out those that their users cancelled while pending, which no side can finish.
 func (in *Input) affectedJobs() (affected []job) {
 	if in.Changed == nil {
 		return nil
@@ -71,7 +73,10 @@ func (in *Input) affectedJobs() (affected []job) {
 			return run.Outcomes[j.number].Fate != runs[0].Outcomes[j.number].Fate || lostCPUHours(run, j) > 0
 		}
 		loses := func(run *simulation.Replayed) bool { return !finishes(run, j) }
-		if j.run.Cancel.IsZero() && (slices.ContainsFunc(runs, differs) || (in.ranAtStart(j) && slices.ContainsFunc(runs, loses))) {
+		changesWork := slices.ContainsFunc(runs, differs) || (in.ranAtStart(j) && slices.ContainsFunc(runs, loses))
+		end := in.differenceOfSums(timeToCompletion, []job{j})
+		changesEnd := (end.above || end.below) && !slices.ContainsFunc(runs, loses)
+		if j.run.Cancel.IsZero() && (changesWork || changesEnd) {
 			affected = append(affected, j)
 		}
 	}
@@ -86,7 +91,8 @@ func (in *Input) ranAtStart(j job) bool {
 type Withdrawn struct {
 	Started  int      `json:"started"`  // only under the change, until their cancellation
 	Refused  int      `json:"refused"`  // only under the change
-	Accounts []string `json:"accounts"` // of both
+	Blocked  int      `json:"blocked"`  // accepted on both sides, but started only in the baseline
+	Accounts []string `json:"accounts"` // of all these
 }
 
 // withdrawnJobs returns nil if there are none.
@@ -105,14 +111,15 @@ func (in *Input) withdrawnJobs() *Withdrawn {
 	}
 	started := always(ran, always(unstarted, cancelled, &in.Simulated), in.Changed)
 	turnedAway := always(refused, always(accepted, cancelled, &in.Simulated), in.Changed)
-	for _, j := range slices.Concat(started, turnedAway) {
+	blocked := always(has(simulation.FateCancelled), always(ran, cancelled, &in.Simulated), in.Changed)
+	for _, j := range slices.Concat(started, turnedAway, blocked) {
 		w.Accounts = append(w.Accounts, j.request.Parts[0].Spec.Account)
 	}
 	if len(w.Accounts) == 0 {
 		return nil
 	}
 	slices.Sort(w.Accounts)
-	w.Started, w.Refused, w.Accounts = len(started), len(turnedAway), slices.Compact(w.Accounts)
+	w.Started, w.Refused, w.Blocked, w.Accounts = len(started), len(turnedAway), len(blocked), slices.Compact(w.Accounts)
 	return &w
 }
 

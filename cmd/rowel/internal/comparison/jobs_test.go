@@ -91,12 +91,32 @@ func TestShorterWaitIsAGainUnlessTheJobEndsWorse(t *testing.T) {
 func TestWorkOfAJobThatHadNotEndedCountsIfTheSidesDiffer(t *testing.T) {
 	w := weekly("ann bob")
 	w.Requests[0].Runs[0].Started, w.Requests[0].Runs[0].Background = time.Time{}, true
-	expect(t, "the jobs without a difference", compare(w, "9 5", "7 3").All.Jobs, 1)
+	expect(t, "the jobs without a difference", compare(w, "9 5, 7 5", "7 3, 9 3").All.Jobs, 1)
+	for _, later := range []string{"9 3, 9 3", "1+8 3, 1+8 3"} {
+		ann := compare(w, "1 3, 1 3", later).Users[0]
+		expect(t, "a later end", append(ann.Notes(), ann.Outcome), []string{"completion +8.0 h", "loses"})
+	}
 
 	r := compare(w, "w 3, w 3, w 3", "1 5, 1 5, 1 5")
 	expect(t, "the users", []string{r.Users[0].Name, r.Users[0].Outcome, r.Users[1].Outcome}, []string{"ann", "gains", "loses"})
 	expect(t, "the unfinished and the missing jobs", []int{r.Unfinished, r.Missing()}, []int{1, 0})
 	expect(t, "the outcome of a refusal", compare(w, "1 3, 1 3", "r 3, r 3").Users[0].Outcome, "loses")
+}
+
+func TestJobThatWasPreemptedForGoodNeverFinishes(t *testing.T) {
+	w := weekly("ann bob")
+	w.Requests[0].Runs[0].Preempted = true
+	r := compare(w, "1k 3, 1k 3", "1 3, 1 3")
+	expect(t, "the fates", r.All.Changed.Runs[0], Fates{Finished: 1, Killed: 1})
+	expect(t, "the lost work", []float64{r.All.Simulated.LostCPUHours, r.All.Changed.LostCPUHours}, []float64{96, 96})
+	expect(t, "the doubt", strings.HasPrefix(r.Conclusion[0], "The record has 1 job that preemption ended for good."), true)
+}
+
+func TestUserWhoLosesIsNamedIfNoAccountDoes(t *testing.T) {
+	w := weekly("ann bob cy")
+	w.Requests[1].Parts[0].Spec.Account = "of-ann"
+	const want = "It changes nothing for any account beyond chance. But it is worse for 1 user (ann)."
+	expect(t, "the verdict", compare(w, "3 3 3, 3 3 3", "5 1 3, 5 1 3").winnersAndLosers(), want)
 }
 
 func TestJobThatItsUserHadCancelledIsNamedApart(t *testing.T) {
@@ -106,6 +126,7 @@ func TestJobThatItsUserHadCancelledIsNamedApart(t *testing.T) {
 	r := compare(w, "c 3, c 3", "1k 5, 1k 5")
 	expect(t, "the jobs", []int{r.All.Jobs, r.Withdrawn.Started, r.Withdrawn.Refused}, []int{1, 1, 0})
 	expect(t, "the refused ones", compare(w, "c 3, c 3", "r 3, r 3").Withdrawn.Refused, 1)
+	expect(t, "the blocked ones", compare(w, "1k 3, 1k 3", "c 3, c 3").Withdrawn.Blocked, 1)
 	expect(t, "a difference by chance", compare(w, "c 3, 1k 3", "1k 3, 1k 3").Withdrawn, nil)
 }
 

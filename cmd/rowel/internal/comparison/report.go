@@ -89,9 +89,10 @@ type Report struct {
 
 	neverRan []Fates // of those of Unfinished that were pending, in each run of the baseline
 
-	SharingJobs        int `json:"sharing_jobs"`         // jobs that may share their CPUs in the baseline's first run
-	ChangedSharingJobs int `json:"changed_sharing_jobs"` // likewise under the change
-	MovedTimeouts      int `json:"moved_timeouts"`       // jobs that timed out in the record, and get another time limit from the change
+	SharingJobs        int `json:"sharing_jobs"`             // jobs that may share their CPUs in the baseline's first run
+	ChangedSharingJobs int `json:"changed_sharing_jobs"`     // likewise under the change
+	PreemptedJobs      int `json:"preempted_jobs,omitempty"` // jobs that were preempted for good in the record
+	MovedTimeouts      int `json:"moved_timeouts"`           // jobs that timed out in the record, and get another time limit from the change
 
 	GuessedRanks []string `json:"guessed_ranks,omitempty"` // removed partitions whose unknown tier or priority may matter
 
@@ -149,6 +150,11 @@ func New(in *Input) *Report {
 		r.GuessedRanks = guessed
 	}
 	r.RuleErrors, r.SharingJobs = in.Simulated.Runs[0].RuleErrors, in.Simulated.Runs[0].SharingJobs
+	for _, j := range jobs {
+		if j.run.Preempted {
+			r.PreemptedJobs++
+		}
+	}
 	affected := in.affectedJobs()
 	r.addGroups(in, slices.Concat(affected, jobs))
 	r.Withdrawn = in.withdrawnJobs()

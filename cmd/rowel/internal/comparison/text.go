@@ -185,7 +185,7 @@ func (g Group) Notes() []string {
 		notes = append(notes, e.text)
 	}
 	if g.completionDiffers() {
-		notes = append(notes, "completion "+signedDuration(g.Change.CompletionSeconds))
+		notes = append(notes, "completion "+signedDuration(g.laterCompletion()))
 	}
 	return notes
 }
