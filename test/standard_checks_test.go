@@ -2,6 +2,10 @@ package test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -9,6 +13,31 @@ import (
 const kernelLog = "#!/bin/sh\nexec cat \"$(dirname \"$0\")/$SLURMD_NODENAME.log\"\n"
 
 const memoryError = "[ 9.1] EDAC MC2: 1 UE memory read error on DIMM_A1 (channel:0 slot:0)\n"
+
+func TestKernelFindingOutlastsAWrappedLogButNotAClearedOne(t *testing.T) {
+	t.Parallel()
+	c := &cluster{t: t, dir: t.TempDir()}
+	c.form(1, "", "")
+	noise := func(second int) string { return strings.Repeat(fmt.Sprintf("[ %d.0] eth0: link is up\n", second), 500) }
+	dmesg := writeFile(t, c.dir, "dmesg", kernelLog, 0o755)
+	writeFile(t, c.dir, "n1.log", noise(1)+memoryError, 0o644)
+	c.addAgent("n1", 1, fmt.Sprintf("}\ncommand \"rowel-dmesg\" {\nargv = [%q]", dmesg))
+	c.rowel("plugin", "activate", "kernel", "--grant=command:rowel-dmesg", "--interval=1s")
+	c.awaitOutput("Verdict=unfit", "node", "show", "n1")
+
+	if err := os.Rename(writeFile(t, c.dir, "next", noise(10), 0o644), filepath.Join(c.dir, "n1.log")); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, hangTimeout, "the check has run several times", func() bool {
+		shown := c.rowel("node", "show", "n1")
+		if !strings.Contains(shown, "Verdict=unfit") {
+			t.Fatalf("the finding has vanished:\n%s", shown)
+		}
+		return regexp.MustCompile(`InARow=([6-9]|\d\d)`).MatchString(shown)
+	})
+	writeFile(t, c.dir, "n1.log", "", 0o644)
+	c.awaitOutput("Verdict=fit", "node", "show", "n1")
+}
 
 func TestStandardCheckBindsOnlyWhereItHasPassed(t *testing.T) {
 	t.Parallel()

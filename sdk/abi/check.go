@@ -9,7 +9,7 @@ type CheckRequest struct {
 	// Commands has the results of the granted commands that this node defines. It requires InputCommands.
 	Commands []CommandResult `json:"commands,omitempty"`
 
-	Data *Data `json:"-"` // the feeds, and the check's state on this node
+	Data *Data `json:"-"` // the feeds, and the check's state on this node; in a guest it is nil, and its methods work
 }
 
 // Facts holds the agent's measurements of its node. Unavailable measurements are omitted.

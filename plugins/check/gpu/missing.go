@@ -34,9 +34,6 @@ func expectedGPUs(facts *abi.Facts, driver string, attached int) int {
 
 // mostInThisBoot returns the highest reading since the node booted, which it keeps in the state as "BOOT_ID COUNT".
 func mostInThisBoot(node *abi.CheckRequest, key string, reading uint64) uint64 {
-	if node.Data == nil {
-		return reading
-	}
 	if boot, number, _ := strings.Cut(string(node.Data.Get(key)), " "); boot == node.Facts.BootID {
 		reading = max(reading, count(number))
 	}

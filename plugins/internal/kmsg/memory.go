@@ -33,9 +33,6 @@ type Log struct {
 // Open returns the log that a command has printed. The check must have the input abi.InputState.
 func Open(node *abi.CheckRequest, command *abi.CommandResult, ignored []string) *Log {
 	l := &Log{node: node, key: "log/" + command.Name, text: command.Stdout, ignored: ignored}
-	if node.Data == nil {
-		return l
-	}
 	heading, kept, _ := strings.Cut(string(node.Data.Get(l.key)), "\n")
 	words := strings.Split(heading, " ") // the boot, the size of the log, and a hash of its last line
 	if len(words) != 3 || words[0] != node.Facts.BootID {
@@ -80,9 +77,6 @@ func (l *Log) Lines() iter.Seq[Line] {
 
 // Keep replaces the kept lines by those of the present findings.
 func (l *Log) Keep(findings []Finding) {
-	if l.node.Data == nil {
-		return
-	}
 	if len(findings) == 0 {
 		l.node.Data.Delete(l.key)
 		return
