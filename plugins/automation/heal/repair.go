@@ -26,6 +26,7 @@ const (
 	notRebooted
 	suspected // not kept out, but tested once it is idle
 	evicted   // not kept out: its jobs are evicted, and heal may not reboot it
+	asked     // not kept out: the jobs that may cause its fault have had their verdict
 )
 
 // Whether a node's failure is its own. A shared one does not count against it.
@@ -82,6 +83,7 @@ func (r *repair) close() { *r = repair{reboots: r.reboots, firstReboot: r.firstR
 
 // noteNode handles an event of a node. What to do about it depends on the other nodes, which only a timer call shows.
 func (h *healer) noteNode(info *abi.NodeInfo) {
+	h.acquitCulprits(info)
 	n := h.nodeOf(info)
 	if n.failed != 0 || n.phase != inService || n.unhealthy || n.DrainedBy == self {
 		h.Wake(h.now)

@@ -61,10 +61,10 @@ func (r *reruns) repeats(job *abi.JobInfo, cause string) bool {
 	return r.cause == hash(cause) && (ran < shortRun+slack || max(ran-r.ran, r.ran-ran) <= max(r.ran/10, slack))
 }
 
-// noteCulprit remembers under "culprit/JOB" that a job seems to cause the fault of a node.
+// noteCulprit remembers under "culprit/JOB" that a job seems to cause one fault of a node.
 func (h *healer) noteCulprit(job *abi.JobInfo, fault abi.NodeFault) {
 	if h.data.Free() > jobReserve {
-		h.write("culprit/"+strconv.FormatUint(job.ID, 10), []string{fault.Node}, &h.now)
+		h.write("culprit/"+strconv.FormatUint(job.ID, 10), []string{fault.Node, fault.Cause}, &h.now)
 		h.Wake(h.now)
 	}
 }
@@ -73,14 +73,37 @@ func (h *healer) isCulprit(job uint64) bool {
 	return h.data.Get("culprit/"+strconv.FormatUint(job, 10)) != nil
 }
 
-// culpritOn returns the ID of a job that seems to cause the fault of a node, or "".
-func (h *healer) culpritOn(node string) string {
+// culpritOf returns the ID of a job that seems to cause a fault, or "".
+func (h *healer) culpritOf(fault abi.NodeFault) string {
 	for _, key := range h.data.Keys("culprit/") {
-		if slices.Contains(h.read(key, new(int64)), node) {
+		if slices.Equal(h.read(key, new(int64)), []string{fault.Node, fault.Cause}) {
 			return strings.TrimPrefix(key, "culprit/")
 		}
 	}
 	return ""
+}
+
+// acquitCulprits forgets those whose fault a node no longer has, so that they are not named for a later one.
+func (h *healer) acquitCulprits(info *abi.NodeInfo) {
+	for _, key := range h.data.Keys("culprit/") {
+		fault := h.read(key, new(int64))
+		if len(fault) == 2 && fault[0] == info.Name && !slices.Contains(slices.Concat(info.Unhealthy, info.Failing), fault[1]) {
+			h.data.Delete(key)
+		}
+	}
+}
+
+// askAboutSuspects asks for a verdict on those jobs of a broken node that have met its fault before, and reports whether there
+// are any. If one of them causes it, a repair would only harm the other jobs.
+func (h *healer) askAboutSuspects(n *node) (hasAsked bool) {
+	for _, job := range n.Jobs[:min(len(n.Jobs), abi.MaxActions/4)] {
+		cause := h.reruns(job).cause
+		if h.judges() && slices.ContainsFunc(n.checks, func(check string) bool { return hash(check) == cause }) {
+			h.askForEviction(job, n)
+			hasAsked = true
+		}
+	}
+	return hasAsked
 }
 
 // forgetReruns removes the counts of jobs whose end was missed, and the culprits that no longer run.

@@ -79,6 +79,9 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 		case !isDue:
 		case len(h.Actions) > abi.MaxActions/2:
 			h.Wake(h.now)
+		case n.cause == 0 && h.askAboutSuspects(n):
+			n.cause, n.due = asked, h.now+evictionAnswer
+			h.Wake(n.due)
 		case !h.may(abi.ActionReboot) && n.cause != evicted: // its check keeps it out of service
 			n.cause = evicted
 			h.evict(n)

@@ -35,19 +35,23 @@ func (h *healer) checkNodesOf(job *abi.JobInfo, tag string) {
 	}
 }
 
-// evict asks for a verdict on each job of a broken node. Jobs that were rerun come first, so that the others can be told
-// if one of them causes the fault. Without the grants, it only requeues them.
+// evict asks for a verdict on each job of a broken node. Without the grants, it only requeues them.
 func (h *healer) evict(n *node) {
-	jobs := slices.Clone(n.Jobs[:min(len(n.Jobs), abi.MaxActions/4)])
-	slices.SortStableFunc(jobs, func(a, b uint64) int { return int(h.reruns(b).count - h.reruns(a).count) })
-	for _, job := range jobs {
+	for _, job := range n.Jobs[:min(len(n.Jobs), abi.MaxActions/4)] {
 		if h.judges() {
-			// The result has the known fault, even if the checks take longer.
-			h.Do(abi.Action{Kind: abi.ActionCheck, Job: job, Nodes: []string{n.Name}, Seconds: 1, Tag: forRepair})
+			h.askForEviction(job, n)
 		} else {
 			h.requeue(job, 0, "node "+n.Name+" is unhealthy")
 		}
 	}
+}
+
+// evictionAnswer is how long the verdict of askForEviction takes at most, in milliseconds.
+const evictionAnswer = 3000
+
+func (h *healer) askForEviction(job uint64, n *node) {
+	// The result has the known fault, even if the checks take longer.
+	h.Do(abi.Action{Kind: abi.ActionCheck, Job: job, Nodes: []string{n.Name}, Seconds: 1, Tag: forRepair})
 }
 
 // decide gives the verdict on a job whose nodes were checked.
@@ -117,7 +121,7 @@ func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.
 		return "the job runs on, since it cannot be requeued"
 	case past.repeats(job, fault.Cause):
 		h.noteCulprit(job, fault)
-		return "this job, " + strconv.FormatUint(job.ID, 10) + ", seems to cause the fault, which its last attempt has met too"
+		return "this job, " + strconv.FormatUint(job.ID, 10) + ", has met it twice, and seems to cause the fault unless all nodes have it"
 	case h.isShared(job, faults, fault.Cause):
 		return "other nodes have the same fault, as in a shared outage"
 	case slices.ContainsFunc(faults, func(f abi.NodeFault) bool { return f.InService }):
@@ -132,8 +136,8 @@ func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.
 
 func (h *healer) blame(job *abi.JobInfo, fault abi.NodeFault) {
 	reason := describe(fault)
-	if culprit := h.culpritOn(fault.Node); culprit != "" {
-		reason = "job " + culprit + " seems to cause the fault; " + reason
+	if culprit := h.culpritOf(fault); culprit != "" {
+		reason += "; job " + culprit + " has met this fault twice, and may cause it"
 	}
 	h.Do(abi.Action{
 		Kind: abi.ActionBlame, Job: job.ID, Attempt: job.Attempt, Nodes: []string{fault.Node}, Reason: sentence(reason),

@@ -202,9 +202,34 @@ func TestRunningCulpritIsNamedAndItsNodeIsLeftAlone(t *testing.T) {
 
 	victim := training(func(job *abi.JobInfo) { job.ID = 8 })
 	blame := c.Send(abi.Event{Kind: abi.EventChecked, Job: victim, Faults: []abi.NodeFault{faultOf("n1", "fs")}}).Actions[0]
-	if !strings.Contains(blame.Reason, "job 7 seems to cause") || !strings.Contains(c.verdict, "7, seems to cause") {
+	if !strings.Contains(blame.Reason, "job 7 has met this fault twice") || !strings.Contains(c.verdict, "7, has met it twice") {
 		t.Errorf("the culprit is told %q, and its neighbour %q", c.verdict, blame.Reason)
 	}
+
+	namesIt := func(cause string) bool {
+		event := abi.Event{Kind: abi.EventChecked, Job: victim, Faults: []abi.NodeFault{faultOf("n1", cause)}}
+		return strings.Contains(c.Send(event).Actions[0].Reason, "job 7")
+	}
+	if namesIt("kernel") {
+		t.Error("it is named for another check")
+	}
+	c.change(1, func(n *abi.NodeInfo) { n.Unhealthy, n.Failing, n.Jobs = nil, nil, nil })
+	if namesIt("fs") {
+		t.Error("it is named after the node has recovered")
+	}
+}
+
+func TestJobThatHasMetANodesFaultBeforeIsJudgedBeforeItsNeighbours(t *testing.T) {
+	c := judging(t, `{"settle_seconds": 0}`)
+	c.checked(training(running, ranFor(700)), faultOf("n2", "fs"))
+	c.does("", "blame n2", "requeue 7")
+	c.Nodes[1].Jobs = []uint64{8, 7}
+	c.change(1, fail)
+	c.pass(time.Second)
+	c.does("", "check n1") // for one job, and without a drain
+	c.checked(training(running, ranFor(800)), faultOf("n1", "fs"))
+	c.pass(time.Hour)
+	c.does("job 7 on n1")
 }
 
 func TestNoJobIsRerunDuringAnOutageOfItsCheck(t *testing.T) {
