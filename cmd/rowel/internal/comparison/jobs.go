@@ -52,7 +52,8 @@ func (in *Input) estimatedJobs() iter.Seq[job] {
 	return func(yield func(job) bool) {
 		number := -1
 		for request, run := range in.Workload.Jobs() {
-			if number++; run.Background && !yield(job{request: request, run: run, number: number}) {
+			number++
+			if run.Background && !yield(job{request: request, run: run, number: number}) {
 				return
 			}
 		}

@@ -3,6 +3,7 @@ package configcmd
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -189,6 +190,11 @@ func rollback(c *cli.Context, cluster *client.Client) error {
 func publish(c *cli.Context, cluster *client.Client, present core.SharedSettings, next string, store func() error) error {
 	out := publishOutput{Version: present.Version, Diff: sharedconf.Diff(present.Version, present.Text, next), Differences: []difference{}}
 	out.Changed = next != present.Text
+	// A reconfiguration changes such a command together with the automation that runs it.
+	if changed := sharedconf.ChangedImportedCommands(present.Text, next); len(changed) > 0 && present.Version > 0 {
+		return core.Errorf(core.Conflict, "this would add or remove the command %s of slurm.conf without its automation: "+
+			`change slurm.conf, and run "scontrol reconfigure"`, strings.Join(changed, ", "))
+	}
 	if !c.Bool("json") {
 		if _, err := io.WriteString(c.App.Writer, printableLines(out.Diff)); err != nil {
 			return err

@@ -309,9 +309,15 @@ func TestReconfigurationDrainsForANewStateAndRefusesAMissingProgram(t *testing.T
 	if r := reconfigure(hook); r.code != 0 || s.lastHook() != "controller" {
 		t.Errorf("the controller's prolog has not run: %v", r)
 	}
+	if r := first.rowel("config", "rollback"); !strings.Contains(r.stderr, "the command prolog of slurm.conf") {
+		t.Errorf("a rollback has left the automation without its command: %v", r)
+	}
 	first.ok("node", "drain", "--reason=repair", "n1")
 	if r := reconfigure("Epilog=/no/epilog"); r.code != 0 {
 		t.Errorf("a drained node has prevented the change: %v", r)
+	}
+	if r := first.rowel("config", "rollback", "--dry-run"); r.code == 0 {
+		t.Errorf("a rollback would restore the command without its automation: %v", r)
 	}
 	s.eventually("its resume warns", func() bool {
 		return strings.Contains(first.rowel("node", "resume", "n1").stderr, "/no/epilog")

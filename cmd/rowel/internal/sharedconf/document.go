@@ -102,6 +102,31 @@ func ChangesImport(present, next string) bool {
 	return blockOf(present) != "" && blockOf(present) != blockOf(next)
 }
 
+// ChangedImportedCommands returns the controllers' commands from slurm.conf that only one of two documents defines.
+func ChangedImportedCommands(present, next string) []string {
+	before, importedBefore := controllerCommands(present)
+	after, importedAfter := controllerCommands(next)
+	return slices.DeleteFunc(slices.Concat(importedBefore, importedAfter), func(name string) bool {
+		return slices.Contains(before, name) == slices.Contains(after, name)
+	})
+}
+
+// controllerCommands returns the names of the controllers' commands, and those of them that only the imported block has.
+func controllerCommands(document string) (all, imported []string) {
+	shared, err := config.ParseShared(SourceName, []byte(document))
+	if err != nil {
+		return nil, nil
+	}
+	own := shared.SiteFor(config.ControllerDaemon, "").Commands
+	for _, command := range shared.For(config.ControllerDaemon, "").Commands {
+		all = append(all, command.Name)
+		if !slices.ContainsFunc(own, func(c config.Command) bool { return c.Name == command.Name }) {
+			imported = append(imported, command.Name)
+		}
+	}
+	return all, imported
+}
+
 func appendBlock(document, block string) string {
 	if strings.TrimSpace(document) == "" {
 		return block

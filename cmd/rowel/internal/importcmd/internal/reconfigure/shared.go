@@ -81,7 +81,8 @@ func (s *sharing) try(ctx context.Context, cluster *client.Client, away []*wire.
 		return nil
 	}
 	if s.restartsControllers && len(away) > 0 {
-		return core.Errorf(core.Conflict, "the file changes settings of the controllers, and %s is unreachable: start or remove it, and repeat",
+		return core.Errorf(core.Conflict, "the file changes settings of the controllers, and %s is unreachable: "+
+			"repeat once it runs again, or is removed",
 			namesOf(away))
 	}
 	findings, err := cluster.TrySettings(ctx, s.next)
