@@ -59,3 +59,12 @@ func (f *failingAttempts) take(now time.Time) (due []*wire.FailingAttempt) {
 	}
 	return due
 }
+
+// sendFailing reports the running jobs whose tasks have failed, if any is due.
+func (c *session) sendFailing() error {
+	due := c.agent.failing.take(time.Now())
+	if len(due) == 0 {
+		return nil
+	}
+	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Failing: due}}})
+}

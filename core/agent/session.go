@@ -224,15 +224,6 @@ func (c *session) sendSteps() error {
 	return nil
 }
 
-// sendFailing reports the running jobs whose tasks have failed, if any is due.
-func (c *session) sendFailing() error {
-	due := c.agent.failing.take(time.Now())
-	if len(due) == 0 {
-		return nil
-	}
-	return c.send(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Failing: due}}})
-}
-
 func (c *session) sendReports() error {
 	if err := c.sendFailing(); err != nil {
 		return err

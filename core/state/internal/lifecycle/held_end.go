@@ -63,7 +63,8 @@ func (j *Jobs) endHolders() (holders []endHolder) {
 func (j *Jobs) holdEnd(job *core.Job, report core.JobReport, holders []endHolder) (held bool) {
 	ordered := job.State == core.JobCompleting && job.Result == 0 || job.RequeuedBy != ""
 	hasFailedTask := job.Failed().First.Node != "" && j.Has(feature.Verdicts)
-	if ordered || (job.Interactive && !hasFailedTask) || report.Unstarted || report.State == core.JobNodeFail && job.Result == 0 {
+	isNodeFailure := report.Unstarted || (report.State == core.JobNodeFail && job.Result == 0)
+	if ordered || isNodeFailure || (job.Interactive && !hasFailedTask) {
 		return false
 	}
 	succeeded := cmp.Or(job.Result, report.State) == core.JobCompleted
