@@ -205,18 +205,6 @@ func TestRunningCulpritIsNamedAndItsNodeIsLeftAlone(t *testing.T) {
 	if !strings.Contains(blame.Reason, "job 7 has met this fault twice") || !strings.Contains(c.verdict, "7, has met it twice") {
 		t.Errorf("the culprit is told %q, and its neighbour %q", c.verdict, blame.Reason)
 	}
-
-	namesIt := func(cause string) bool {
-		event := abi.Event{Kind: abi.EventChecked, Job: victim, Faults: []abi.NodeFault{faultOf("n1", cause)}}
-		return strings.Contains(c.Send(event).Actions[0].Reason, "job 7")
-	}
-	if namesIt("kernel") {
-		t.Error("it is named for another check")
-	}
-	c.change(1, func(n *abi.NodeInfo) { n.Unhealthy, n.Failing, n.Jobs = nil, nil, nil })
-	if namesIt("fs") {
-		t.Error("it is named after the node has recovered")
-	}
 }
 
 func TestJobThatHasMetANodesFaultBeforeIsJudgedBeforeItsNeighbours(t *testing.T) {

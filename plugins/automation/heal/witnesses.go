@@ -45,7 +45,8 @@ func withSimilarNodes(to *abi.NodeInfo, partition string, all []abi.NodeInfo) []
 	for i := 0; i < len(all) && len(nodes) <= witnesses; i++ {
 		n := &all[i]
 		isSimilar := n.Name != to.Name && (n.GPUs > 0) == (to.GPUs > 0) && slices.Contains(n.Partitions, partition)
-		if isSimilar && !n.Down && n.Power == "" && n.DrainedBy == "" && len(n.Unhealthy) == 0 {
+		isInService := !n.Down && n.Power == "" && n.DrainedBy == "" && len(n.Unhealthy) == 0
+		if isSimilar && isInService {
 			nodes = append(nodes, n.Name)
 		}
 	}

@@ -82,3 +82,41 @@ func FuzzFind(f *testing.F) {
 		}
 	})
 }
+
+func TestMessageOfALine(t *testing.T) {
+	for line, want := range map[string]string{
+		"[ 1.0] drv: killed in process evil":   "drv: killed",
+		"[ 1.0] [drm:amdgpu_0] reset failed":   "[drm:amdgpu_0] reset failed",
+		"[word] is no time":                    "[word] is no time",
+		"[ 1.0]":                               "",
+		"a-b-cT1:2:3 is no time":               "a-b-cT1:2:3 is no time",
+		"Sept 1 long-host-name kernel: drv":    "drv",
+		"comm: kernel: drv":                    "comm: kernel: drv",
+		"'x kernel: drv":                       "'x kernel: drv",
+		"ordinary words before n1 kernel: drv": "ordinary words before n1 kernel: drv",
+	} {
+		if got := slices.Collect(Lines(line, nil)); len(got) != 1 || got[0].Message != want {
+			t.Errorf("%q: got %q, want %q", line, got, want)
+		}
+	}
+	if got := slices.Collect(Lines("   the rest of a wrapped message", nil)); len(got) != 1 {
+		t.Errorf("a log that begins with a continuation: got %q", got)
+	}
+}
+
+func TestStartsWithComparesWordByWord(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"EDAC MC*:": true, "* MC0": true, "EDAC": true, "EDAC PCI": false, "EDAC MC*!": false, "MC0": false, "Ext4": false,
+	} {
+		if got := StartsWith("EDAC MC0: 1 UE", pattern); got != want {
+			t.Errorf("%q: got %t", pattern, got)
+		}
+	}
+}
+
+func TestRulesWithoutAStartSeeThePrefixAndFindTheirOwnFault(t *testing.T) {
+	own := []Rule{{Fault: "a", Patterns: []string{"n1 kernel: hot"}}, {Fault: "b", Patterns: []string{"hot"}}}
+	if got := Find(Lines("Mar 02 10:11:12 n1 kernel: hot 1:2:3.4 beef: x:y:z.0: \n", nil), own); len(got) != 2 || got[0].Device != "" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+func onlyOn(node string) func(*abi.JobInfo) {
+	return func(job *abi.JobInfo) { job.Nodes, job.Partition = []string{node}, "main" }
+}
+
+func lost(job *abi.JobInfo) { job.State, job.EndHeld, job.Cause = "NODE_FAIL", false, "fs" }
+
+// wantActions compares actions, apart from warnings and texts.
+func wantActions(t *testing.T, what string, got []abi.Action, want ...abi.Action) {
+	t.Helper()
+	var bare []abi.Action
+	for _, a := range got {
+		if a.Kind != abi.ActionWarn {
+			a.Reason = ""
+			bare = append(bare, a)
+		}
+	}
+	if diff := cmp.Diff(want, bare); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func TestActionsOfAVerdictNameTheAttempt(t *testing.T) {
+	c := judging(t, `{"check_seconds": 9, "keep_seconds": 5}`)
+	send := func(kind string, job *abi.JobInfo, faults ...abi.NodeFault) []abi.Action {
+		return c.Send(abi.Event{Kind: kind, Job: job, Faults: faults}).Actions
+	}
+	wantActions(t, "a failed task", send(abi.EventTaskFailed, training(running)),
+		abi.Action{Kind: abi.ActionCheck, Job: 7, Attempt: 1, Seconds: 9, Tag: afterTask})
+	wantActions(t, "a job without nodes", send(abi.EventTaskFailed, training(func(job *abi.JobInfo) { job.Nodes = nil })))
+	wantActions(t, "an end that is final", send(abi.EventEnding, training(func(job *abi.JobInfo) { job.EndHeld = false })))
+	outOfMemory := func(job *abi.JobInfo) { job.State = "OUT_OF_MEMORY" }
+	wantActions(t, "a lack of memory", send(abi.EventEnding, training(firstOn("n2", 1), outOfMemory)))
+
+	blame := abi.Action{Kind: abi.ActionBlame, Job: 7, Attempt: 1, Nodes: []string{"n2"}, Cause: "fs"}
+	requeue := abi.Action{Kind: abi.ActionRequeue, Job: 7, Attempt: 1, Ahead: true, KeepSeconds: 5, WithPrevious: true}
+	suspended := func(job *abi.JobInfo) { job.State = "SUSPENDED" }
+	wantActions(t, "a suspended job", send(abi.EventChecked, training(running, suspended), faultOf("n2", "fs")), blame, requeue)
+	interactive := func(job *abi.JobInfo) { job.Interactive = true }
+	wantActions(t, "a failed allocation", send(abi.EventChecked, training(interactive), faultOf("n2", "fs")), blame)
+	wantActions(t, "a running allocation", send(abi.EventChecked, training(running, interactive), faultOf("n2", "fs")),
+		abi.Action{Kind: abi.ActionBlame, Job: 7, Attempt: 1})
+}
+
+func TestOnlyARunningJobOfOneNodeWaitsForWitnesses(t *testing.T) {
+	component := func(job *abi.JobInfo) { job.HetLeader = 7 }
+	for _, job := range []*abi.JobInfo{training(running), training(onlyOn("n2")), training(running, onlyOn("n2"), component)} {
+		c := judging(t, "")
+		c.apply(c.Send(abi.Event{Kind: abi.EventChecked, Job: job, Faults: []abi.NodeFault{faultOf("n2", "fs")}, Tag: afterTask}))
+		c.does("", "blame n2", "requeue 7")
+	}
+}
+
+func TestWitnessesAreSimilarNodesInService(t *testing.T) {
+	job := training(running, onlyOn("n0"))
+	ask := func(c *cluster) []abi.Action {
+		c.Send(abi.Event{Kind: abi.EventChecked, Job: job, Faults: []abi.NodeFault{faultOf("n0", "fs")}, Tag: afterTask})
+		return c.Advance(time.Second).Actions
+	}
+	c := judging(t, `{"check_seconds": 9}`)
+	wantActions(t, "a job that has left", ask(c))
+
+	c.Nodes[0].Jobs = []uint64{7}
+	c.Nodes[1].Partitions = []string{"other"}
+	c.Nodes[2].GPUs = 1
+	c.Nodes[3].Unhealthy = []string{"gpu"}
+	c.Nodes[4].DrainedBy = "ann"
+	c.Nodes[5].Power = abi.PoweredDown
+	c.Nodes[6].Down = true
+	wantActions(t, "the check", ask(c),
+		abi.Action{Kind: abi.ActionCheck, Job: 7, Attempt: 1, Seconds: 9, Tag: withWitness, Nodes: []string{"n0", "n7"}})
+	wantActions(t, "a later call", c.Advance(time.Second).Actions)
+	wantActions(t, "a fault of a witness alone",
+		c.Send(abi.Event{Kind: abi.EventChecked, Job: job, Faults: []abi.NodeFault{faultOf("n7", "fs")}, Tag: withWitness}).Actions)
+
+	c.Nodes = c.Nodes[1:]
+	wantActions(t, "a node that was removed", ask(c))
+}
+
+func TestEvictionAsksForAVerdictOnEachJob(t *testing.T) {
+	c := judging(t, `{"settle_seconds": 0}`)
+	c.Nodes[1].Jobs = []uint64{8, 9}
+	fail(&c.Nodes[1])
+	c.apply(c.Send(abi.Event{Kind: abi.EventUnhealthy, Node: &c.Nodes[1]}))
+	c.pass(time.Second)
+	c.does("", "drain n1")
+	ask := func(job uint64) abi.Action {
+		return abi.Action{Kind: abi.ActionCheck, Job: job, Nodes: []string{"n1"}, Seconds: 1, Tag: forRepair}
+	}
+	wantActions(t, "the repair", c.Advance(time.Second).Actions, ask(8), ask(9), abi.Action{Kind: abi.ActionReboot, Nodes: []string{"n1"}})
+}
+
+func TestComponentsLoseOneAttemptTogetherAndOldCountsExpire(t *testing.T) {
+	c := judging(t, `{"max_reruns": 2}`)
+	lose := func(id uint64) {
+		c.Send(abi.Event{Kind: abi.EventRequeued, Job: training(lost, func(job *abi.JobInfo) { job.ID, job.HetLeader = id, 7 })})
+	}
+	lose(7)
+	lose(8)
+	c.checked(training(), faultOf("n2", "gpu"))
+	c.does("", "blame n2", "requeue 7")
+	c.checked(training(), faultOf("n2", "kernel"))
+	c.does("")
+
+	c.Advance(rerunMemory * time.Millisecond)
+	c.change(3, fail) // for a timer call
+	c.done = nil
+	c.checked(training(), faultOf("n2", "kernel"))
+	c.does("", "blame n2", "requeue 7")
+}
+
+func TestCulpritIsNamedOnlyWhileItsFaultLasts(t *testing.T) {
+	for name, test := range map[string]struct {
+		then    func(*cluster)
+		cause   string
+		isNamed bool
+	}{
+		"at once":               {then: func(*cluster) {}, cause: "fs", isNamed: true},
+		"another check":         {then: func(*cluster) {}, cause: "kernel"},
+		"its node recovers":     {then: func(c *cluster) { c.change(1, succeed) }, cause: "fs"},
+		"another node recovers": {then: func(c *cluster) { c.change(2, succeed) }, cause: "fs", isNamed: true},
+		"minutes later":         {then: func(c *cluster) { c.pass(5 * time.Minute) }, cause: "fs", isNamed: true},
+		"long after its end":    {then: func(c *cluster) { c.pass(20 * time.Minute) }, cause: "fs"},
+	} {
+		c := judging(t, "")
+		c.checked(training(), faultOf("n2", "fs"))
+		c.checked(training(), faultOf("n1", "fs"))
+		test.then(c)
+		victim := training(func(job *abi.JobInfo) { job.ID = 8 })
+		blame := c.Send(abi.Event{Kind: abi.EventChecked, Job: victim, Faults: []abi.NodeFault{faultOf("n1", test.cause)}}).Actions[0]
+		if strings.Contains(blame.Reason, "job 7") != test.isNamed {
+			t.Errorf("%s: the reason is %q", name, blame.Reason)
+		}
+	}
+}
