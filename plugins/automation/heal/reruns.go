@@ -24,9 +24,43 @@ type reruns struct {
 	at, count int64
 	ran       int64 // seconds of the last such attempt
 	cause     int64 // a hash of its cause
+
+	node, finding int64 // hashes of the last node that was blamed, and of what its check has found
 }
 
-func (r *reruns) fields() []*int64 { return []*int64{&r.at, &r.count, &r.ran, &r.cause} }
+func (r *reruns) fields() []*int64 {
+	return []*int64{&r.at, &r.count, &r.ran, &r.cause, &r.node, &r.finding}
+}
+
+// findingOf tells the faults of one check apart, by the first words of a reason that are no measurement, device or node.
+func findingOf(node, reason string) int64 {
+	const enough = 3
+	words := slices.DeleteFunc(strings.Fields(reason), func(word string) bool {
+		return strings.ContainsAny(word, "0123456789") || strings.TrimRight(word, ":,") == node
+	})
+	return hash(strings.Join(words[:min(len(words), enough)], " "))
+}
+
+// noteBlame remembers the fault for which a job is about to be rerun.
+func (h *healer) noteBlame(job *abi.JobInfo, fault abi.NodeFault) {
+	past := h.reruns(leaderOf(job))
+	past.at, past.node, past.finding = h.now, hash(fault.Node), findingOf(fault.Node, fault.Reason)
+	h.write(rerunKey(leaderOf(job)), nil, past.fields()...)
+}
+
+// companionOf returns the ID of another job that has lost an attempt to the same fault of the same node, or "".
+func (h *healer) companionOf(job uint64) string {
+	own := h.reruns(job)
+	for _, key := range h.data.Keys("rerun/") {
+		var other reruns
+		h.read(key, other.fields()...)
+		isTogether := other.node == own.node && max(other.at-own.at, own.at-other.at) <= 1000*detection
+		if key != rerunKey(job) && own.node != 0 && other.finding == own.finding && isTogether {
+			return strings.TrimPrefix(key, "rerun/")
+		}
+	}
+	return ""
+}
 
 func rerunKey(job uint64) string { return "rerun/" + strconv.FormatUint(job, 10) }
 
@@ -43,7 +77,10 @@ func (h *healer) noteLostAttempt(job *abi.JobInfo) {
 	past := h.reruns(leaderOf(job))
 	isCounted := job.Blamed || h.judges()
 	if isCounted && job.ID == leaderOf(job) && h.data.Free() > jobReserve/2 {
-		past = reruns{at: h.now, count: past.count + 1, ran: int64(job.RunSeconds), cause: hash(job.Cause)}
+		past.at, past.count, past.ran, past.cause = h.now, past.count+1, int64(job.RunSeconds), hash(job.Cause)
+		if !job.Blamed {
+			past.node, past.finding = 0, 0
+		}
 		h.write(rerunKey(job.ID), nil, past.fields()...)
 	}
 	if !job.Blamed && (!isCounted || past.count <= settings.maxReruns) {
@@ -53,12 +90,25 @@ func (h *healer) noteLostAttempt(job *abi.JobInfo) {
 
 // repeats reports whether a job seems to cause the fault itself: it has met the same one on another node, soon or
 // after about the same time.
-func (r *reruns) repeats(job *abi.JobInfo, cause string) bool {
+func (r *reruns) repeats(job *abi.JobInfo, fault abi.NodeFault) bool {
+	isSame := r.cause == hash(fault.Cause) && (r.finding == 0 || r.finding == findingOf(fault.Node, fault.Reason))
 	ran, slack := int64(job.RunSeconds), int64(0)
 	if isRunning(job) {
 		slack = detection
 	}
-	return r.cause == hash(cause) && (ran < shortRun+slack || max(ran-r.ran, r.ran-ran) <= max(r.ran/10, slack))
+	return isSame && (ran < shortRun+slack || max(ran-r.ran, r.ran-ran) <= max(r.ran/10, slack))
+}
+
+// verdictOnRepetition is the verdict on a job whose fault repeats.
+func (h *healer) verdictOnRepetition(job *abi.JobInfo) string {
+	if other := h.companionOf(leaderOf(job)); other != "" {
+		return "the fault has come back, and may be caused by this job or by job " + other + ", which shared its last faulty node"
+	}
+	name := strconv.FormatUint(job.ID, 10)
+	if job.ArrayID != 0 {
+		name = strconv.FormatUint(job.ArrayID, 10) + "_" + strconv.FormatUint(uint64(job.ArrayIndex), 10)
+	}
+	return "this job, " + name + ", has met it twice, and seems to cause the fault unless all nodes have it"
 }
 
 // noteCulprit remembers under "culprit/JOB" that a job seems to cause one fault of a node.

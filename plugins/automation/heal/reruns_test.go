@@ -144,3 +144,60 @@ func TestCulpritIsNamedOnlyWhileItsFaultLasts(t *testing.T) {
 		}
 	}
 }
+
+func found(node, reason string) abi.NodeFault {
+	return abi.NodeFault{Node: node, Cause: "fs", Reason: reason}
+}
+
+func TestOnlyTheSameFindingCountsAsARepetition(t *testing.T) {
+	for second, isRerun := range map[string]bool{
+		"n1: GPU 3: Xid 48 at 12.5 s":           false,
+		"n1: GPU 0: 2 uncorrectable ECC errors": true,
+	} {
+		c := judging(t, "")
+		element := func(job *abi.JobInfo) { job.ArrayID, job.ArrayIndex = 5, 2 }
+		c.checked(training(element), found("n2", "n2: GPU 0: Xid 79 at 9.1 s"))
+		c.checked(training(element), found("n1", second))
+		if (len(c.done) == 4) != isRerun || strings.Contains(c.verdict, "this job, 5_2,") == isRerun {
+			t.Errorf("%s: actions %q and the verdict %q", second, c.done, c.verdict)
+		}
+	}
+}
+
+func TestJobsThatSharedAFaultyNodeAreSuspectedTogether(t *testing.T) {
+	for _, node := range []string{"n2", "n3"} {
+		c := judging(t, "")
+		c.checked(training(), faultOf("n2", "fs"))
+		c.checked(training(func(job *abi.JobInfo) { job.ID = 8 }), faultOf(node, "fs"))
+		c.checked(training(), faultOf("n1", "fs"))
+		if strings.Contains(c.verdict, "this job or by job 8") != (node == "n2") {
+			t.Errorf("with job 8 on %s, the verdict is %q", node, c.verdict)
+		}
+	}
+}
+
+func TestOutageStopsOnlyRerunsForItsFindingAndWhileItSpreads(t *testing.T) {
+	for name, test := range map[string]struct {
+		after   time.Duration
+		reason  string
+		isRerun bool
+	}{
+		"the same, at once": {reason: "memory error at 0x2"},
+		"another finding":   {reason: "disk has failed", isRerun: true},
+		"an hour later":     {after: time.Hour, reason: "memory error at 0x2", isRerun: true},
+	} {
+		c := judging(t, "")
+		for node := 4; node < 8; node++ {
+			c.change(node, func(n *abi.NodeInfo) {
+				fail(n)
+				n.Reason = "check fs: memory error at 0x1"
+			})
+		}
+		c.pass(test.after)
+		c.done = nil
+		c.checked(training(onlyOn("n2")), found("n2", test.reason))
+		if (len(c.done) > 0) != test.isRerun {
+			t.Errorf("%s: actions %q and the verdict %q", name, c.done, c.verdict)
+		}
+	}
+}

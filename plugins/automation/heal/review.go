@@ -97,7 +97,7 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 			h.store(n.Name, n.repair)
 		}
 	}
-	h.noteOutages(outages.checks)
+	h.noteOutages(nodes, outages.checks)
 	h.warn(nodes, outages.checks)
 }
 

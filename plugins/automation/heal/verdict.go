@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -119,10 +120,10 @@ func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.
 		return "the job runs on, since no check finds one of its nodes broken"
 	case isRunning(job) && (job.NoRequeue || job.Interactive):
 		return "the job runs on, since it cannot be requeued"
-	case past.repeats(job, fault.Cause):
+	case past.repeats(job, fault):
 		h.noteCulprit(job, fault)
-		return "this job, " + strconv.FormatUint(job.ID, 10) + ", has met it twice, and seems to cause the fault unless all nodes have it"
-	case h.isShared(job, faults, fault.Cause):
+		return h.verdictOnRepetition(job)
+	case h.isShared(job, faults, fault):
 		return "other nodes have the same fault, as in a shared outage"
 	case slices.ContainsFunc(faults, func(f abi.NodeFault) bool { return f.InService }):
 		return "a faulty node stays in service, since the drain limit is reached"
@@ -146,6 +147,7 @@ func (h *healer) blame(job *abi.JobInfo, fault abi.NodeFault) {
 	if job.NoRequeue || job.Interactive {
 		return
 	}
+	h.noteBlame(job, fault)
 	h.requeue(job.ID, job.Attempt, "node "+fault.Node+" has failed: "+reason)
 	h.Actions[len(h.Actions)-1].WithPrevious = true
 }
@@ -168,15 +170,38 @@ func describe(fault abi.NodeFault) string {
 }
 
 // isShared reports whether faults look like an outage, in which a rerun would fail again.
-func (h *healer) isShared(job *abi.JobInfo, faults []abi.NodeFault, cause string) bool {
+func (h *healer) isShared(job *abi.JobInfo, faults []abi.NodeFault, fault abi.NodeFault) bool {
 	failing := 0
-	for _, fault := range faults {
-		if fault.Cause == cause {
+	for _, other := range faults {
+		if other.Cause == fault.Cause {
 			failing++
 		}
 	}
-	return failing >= max(2, (len(job.Nodes)+1)/2) || slices.Contains(strings.Fields(string(h.data.Get("outages"))), cause)
+	outages := h.read("outages")
+	isSpreading := slices.Contains(outages, fault.Cause) || slices.Contains(outages, outageOf(fault.Cause, fault.Node, fault.Reason))
+	return failing >= max(2, (len(job.Nodes)+1)/2) || isSpreading
 }
 
-// noteOutages stores the checks that have an outage, for the calls that see no nodes.
-func (h *healer) noteOutages(checks []string) { h.write("outages", checks) }
+func outageOf(check, node, reason string) string {
+	return check + "/" + strconv.FormatInt(findingOf(node, reason), 10)
+}
+
+// noteOutages stores, for the calls that see no nodes, the faults that several nodes of an outage have just begun to show.
+// An older outage has drained its nodes, and says nothing about the next. A check's name stands for an unknown finding.
+func (h *healer) noteOutages(nodes []*node, checks []string) {
+	counts := map[string]int{}
+	for _, n := range nodes {
+		for _, check := range n.checks {
+			if !slices.Contains(checks, check) || h.now-n.failed >= n.window() {
+				continue
+			}
+			if _, reason, isKnown := strings.Cut(n.Reason, "check "+check+": "); isKnown {
+				counts[outageOf(check, n.Name, reason)]++
+			} else {
+				counts[check]++
+			}
+		}
+	}
+	maps.DeleteFunc(counts, func(_ string, count int) bool { return count < 2 })
+	h.write("outages", slices.Sorted(maps.Keys(counts)))
+}
