@@ -63,7 +63,7 @@ func TestAutomationsSurviveAFailover(t *testing.T) {
 	c.rowel("plugin", "activate", c.install(t, testguest.File(t, "plugins/check/command")).String(), "--grant", "command:probe",
 		"--interval", "1s", "--fail-after", "1", "--recover-after", "1")
 	c.automate(t, "export", "")
-	c.automate(t, "heal", `{"settle_seconds": 1}`)
+	c.activateHeal(`{"settle_seconds": 1}`, repairGrants)
 	c.automate(t, "power", `{"exclude_nodes": ["n1", "n2"], "idle_seconds": 3}`)
 	c.automate(t, "budget", `{"period": "never", "accounts": {"lab": {"cpu_hours": 1.5}}}`)
 	c.automate(t, "idle", `{"partitions": ["watched"], "interval_seconds": 1, "warn_seconds": 0, "grace_seconds": 5, "cpu_percent": 50}`)

@@ -86,7 +86,7 @@ func heal(t *testing.T, s site) {
 	}
 	controller.sh(t, block(t, checks, "--grant command:nhc")+"rowel plugin activate command --interval 2s")
 	controller.deactivateLater(t, "command")
-	controller.activate(t, "heal", `{"test_command": "burn-in"}`, append(grantsOf(t, "heal"), "node-command:burn-in")...)
+	controller.activate(t, "heal", `{"test_command": "burn-in"}`, append(grantsOf(t, "heal"), "action:reboot", "node-command:burn-in")...)
 	controller.sh(t, asUser("sbatch -J moved -w n001 --chdir /tmp --wrap '[ -e /var/log/tested ] || sleep 600'"))
 	controller.until(t, "squeue -h -o %T", "RUNNING")
 	s.machines["n001"].sh(t, "touch /run/broken")
