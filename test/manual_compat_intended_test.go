@@ -45,6 +45,26 @@ var intendedDifferences = []intendedDifference{
 		status: "65", prints: "no such file",
 		reason: "the page's backup was refused",
 	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel apply network.hcl`,
+		status: "0", prints: "is from an earlier release and not installed",
+		reason: "the shipped plugins have new versions",
+	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel status`,
+		status: "0", prints: "outdated shipped plugins",
+		reason: "the command has installed its own version of a shipped plugin",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel plugin activate heal`,
+		status: "0", prints: "cannot run it",
+		reason: "activation warns of a command that the nodes lack",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel explain 1`,
+		status: "0", prints: "No node is blamed",
+		reason: "explain states the verdict on every failure",
+	},
 }
 
 func isIntended(release string, shell int, typed string, got commandOutcome) bool {
