@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // The event that a seed adds to users' bugs, to jobs that fill a disk or overload their nodes, and to slow checks.
@@ -95,11 +96,9 @@ func (w *world) run(event uint64) (attempts []*core.Job) {
 }
 
 func TestHealDoesNoHarm(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	found, seeds := askShippedChecks(t), uint64(48)
-	if testing.Short() {
-		seeds = 2 * kindsOfEvent
-	}
 	var evictions, reboots int
 	for seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

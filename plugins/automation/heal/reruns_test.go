@@ -1,11 +1,10 @@
 package main
 
 import (
+	"reflect"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/sdk/abi"
 )
@@ -26,8 +25,8 @@ func wantActions(t *testing.T, what string, got []abi.Action, want ...abi.Action
 			bare = append(bare, a)
 		}
 	}
-	if diff := cmp.Diff(want, bare); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", what, diff)
+	if !reflect.DeepEqual(bare, want) {
+		t.Errorf("%s: got %+v, want %+v", what, bare, want)
 	}
 }
 
