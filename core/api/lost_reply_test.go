@@ -32,7 +32,8 @@ import (
 // them and whose receivers deduplicate. ApplySlurmConf is a step of Reload, between controllers. A purge is not in the log,
 // and its repetition deletes nothing else.
 var noWrites = regexp.MustCompile(`HistoryPurgeService/|QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
-	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|Sync|RecordEvents|ApplySlurmConf)$|HistoryService/`)
+	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|Sync|RecordEvents|ApplySlurmConf)$|` +
+	`HistoryService/|SettingsService/Try(Here)?$`)
 
 // What populate creates.
 const (

@@ -94,7 +94,9 @@ func (s site) awaitHealthy(t *testing.T) {
 	t.Helper()
 	for _, name := range controllers {
 		s.machines[name].until(t, `rowel status; rowel status --json |
-			jq -e '.controller.ready == "ok" and (.warnings | all(contains("root_tokens_act_for_others")))' # the import sets that key
+			jq -e '.controller.ready == "ok" and (.warnings | all(
+				contains("root_tokens_act_for_others") or # the import sets that key
+				contains("dmesg: read kernel buffer failed")))' # a namespace may not read it
 			rowel member list --json | jq -e '[.members[] | select(.voter)] | length == 3'`)
 	}
 }
