@@ -143,6 +143,17 @@ type Pause struct {
 	Rerun Message
 }
 
+// RerunForNode returns the node for whose fault an automation has had the job run again, or "".
+func (j *Job) RerunForNode() string {
+	if j.Pause == nil || j.Pause.Rerun.Code() != "node_blamed" {
+		return ""
+	}
+	if arguments, _ := j.Pause.Rerun.Parts(); len(arguments) > 0 {
+		return arguments[0]
+	}
+	return ""
+}
+
 // NextAttempt holds the changes to a started job that take effect when it is requeued.
 type NextAttempt struct {
 	Held   Hold

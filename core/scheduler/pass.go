@@ -36,8 +36,8 @@ func (s *Scheduler) cycleScope(a assignment, view *state.View, now time.Time) el
 	return scope
 }
 
-// maxPasses bounds how often one cycle repeats a policy's pass for the rules that count running jobs. The
-// next cycle continues.
+// maxPasses bounds how often one cycle repeats a policy's pass for the rules that count running jobs, or to keep
+// reruns apart. The next cycle continues.
 const maxPasses = 64
 
 // scheduleFully repeats a policy's first pass until the rules have accepted a whole plan.
@@ -171,6 +171,10 @@ func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, pl
 	plan.Starts = s.dropAvoided(q, r.view, plan.Starts)
 	keepWholeJobs(r.view, &plan)
 	s.review(ctx, p, r.view, &plan)
+	if apart := q.StartsApart(plan.Starts); apart < len(plan.Starts) {
+		plan.Starts, plan.Preempts = plan.Starts[:apart], nil
+		p.gates.Unfinished = true
+	}
 	if ctx.Err() != nil {
 		return err
 	}

@@ -95,6 +95,61 @@ func (w *world) run(event uint64) (attempts []*core.Job) {
 	return slices.Concat(slices.Collect(w.store.View().AttemptsEndedSince(0)), slices.Collect(w.store.View().Terminal()))
 }
 
+// crash has the jobs of a node fail with it.
+func (w *world) crash(node string, jobs ...core.JobID) {
+	w.faulty[node] = true
+	for slices.ContainsFunc(jobs, func(id core.JobID) bool { return w.job(id).Attempt < 2 }) {
+		w.step()
+	}
+}
+
+func TestRerunsOfOneNodesJobsGoToDifferentNodes(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	w := newWorld(t, 0, askShippedChecks(t))
+	w.checkTime = 0
+	var jobs []core.JobID
+	for range 4 {
+		id := w.submit(1, func(spec *core.JobSpec) { spec.CPUsPerTask = 1 })
+		w.jobs[id], jobs = behaviour{run: time.Hour}, append(jobs, id)
+	}
+	nodesInUse := func() map[string]bool {
+		nodes := map[string]bool{}
+		for _, id := range jobs {
+			nodes[w.job(id).NodeNames()[0]] = true
+		}
+		return nodes
+	}
+	w.step()
+	if nodes := nodesInUse(); len(nodes) != 1 {
+		t.Fatalf("the jobs begin on %v", nodes)
+	}
+	w.crash(w.job(jobs[0]).NodeNames()[0], jobs...)
+	if nodes := nodesInUse(); len(nodes) != len(jobs) {
+		t.Errorf("the reruns share the nodes %v", nodes)
+	}
+}
+
+func TestRerunsShareANodeRatherThanWait(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	w := newWorld(t, 0, askShippedChecks(t))
+	w.checkTime = 0
+	w.jobs[w.submit(14)] = behaviour{run: time.Hour}
+	w.step()
+	var jobs []core.JobID
+	for range 4 {
+		id := w.submit(1, func(spec *core.JobSpec) { spec.CPUsPerTask = 1 })
+		w.jobs[id], jobs = behaviour{run: time.Hour}, append(jobs, id)
+	}
+	w.step()
+	began := w.now
+	w.crash(w.job(jobs[0]).NodeNames()[0], jobs...)
+	if took := w.now.Sub(began); took > 3*tick {
+		t.Errorf("the reruns have started after %v", took)
+	}
+}
+
 func TestHealDoesNoHarm(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

@@ -62,7 +62,7 @@ type Candidate struct {
 	Count     uint32    // how many times it may start, at most Allowed
 	Record    uint32    // as in Entry
 	Override  int8      // see cluster.Override
-	Ranks     *[]uint32 // a gate's rank of each node, lowest first; nil: none
+	Ranks     *[]uint32 // of each node, by a gate or for a rerun; the lowest is used first. nil: none
 
 	// Alternative numbers the candidates of a job that has several, from 1. It is 0 for the only one.
 	Alternative uint32

@@ -40,6 +40,8 @@ type Queue struct {
 	freed    freed
 	parts    partClaims
 	licenses licenseClaims
+
+	reruns rerunGroups
 }
 
 // Update assesses the pending jobs of a scope.
@@ -50,6 +52,7 @@ func (q *Queue) Update(scope Scope) {
 	q.parts = partClaims{takers: q.parts.takers[:0]}
 	q.Priorities, q.now = scope.Source.Priorities(scope.Now).With(scope.Site), scope.Now
 	q.Updates++
+	q.reruns = nil
 	all := q.markChanges(sameRules, rebuilt)
 	if rescored {
 		q.reweigh()
@@ -255,6 +258,11 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 	c.Request, c.Job, c.ID, c.Submitted = &r.cohort.request, r.job, r.id, r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
 	c.Override, c.Ranks = r.override, nil
+	if r.recovering {
+		if group := q.rerunsOf(r.job); group != nil {
+			c.Ranks = group.ranks
+		}
+	}
 	if r.cohort.hasVariants() && q.Backfill.Of(r.id) != nil {
 		q.honourReservation(c, q.variantsOfCohort(r.cohort))
 	}
