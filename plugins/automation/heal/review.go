@@ -17,6 +17,7 @@ type node struct {
 	unhealthy bool     // one of them keeps it out of service
 	confirmed bool     // and the last run of one has failed, as far as that is known
 	paused    bool     // one of them has an outage
+	array     string   // that seems to cause its fault, so it is not repaired; empty: none
 }
 
 // isNamed reports whether the configuration names a check. Such a check's failure always counts as a broken node.
@@ -49,9 +50,16 @@ func (n *node) deadline() int64 { return max(n.since, n.IdleSince) + settings.te
 
 func (n *node) underRepair() bool { return n.phase != inService && n.phase != keptOut }
 
+// isAvailable reports whether a repair of the node would interrupt neither an operator's work nor a power step.
+func (n *node) isAvailable() bool {
+	isOn := n.Power == "" && n.PowerRequest == "" && !n.Down
+	return isOn && n.phase == inService && n.DrainedBy == ""
+}
+
 // review takes each node as far as the state of all allows. If events were lost, tests are repeated.
 func (h *healer) review(all []abi.NodeInfo, behind bool) {
 	nodes := h.track(all)
+	h.followTrails(nodes)
 	outages := h.findOutages(all, nodes)
 	free := settings.maxRepairs
 	if free < 0 {
@@ -73,8 +81,8 @@ func (h *healer) review(all []abi.NodeInfo, behind bool) {
 	}
 	slices.SortStableFunc(nodes, func(a, b *node) int { return cmp.Compare(a.failed, b.failed) })
 	for _, n := range nodes {
-		available := n.phase == inService && n.DrainedBy == "" && n.Power == "" && n.PowerRequest == "" && !n.Down
-		isDue := available && n.confirmed && !n.paused && !h.awaitsJob(n, nodes) && outages.settled(n)
+		hasOwnFault := n.confirmed && !n.paused && n.array == ""
+		isDue := n.isAvailable() && hasOwnFault && !h.awaitsJob(n, nodes) && outages.settled(n)
 		switch {
 		case !isDue:
 		case len(h.Actions) > abi.MaxActions/2:
@@ -147,13 +155,15 @@ func (h *healer) track(all []abi.NodeInfo) (nodes []*node) {
 
 // warn tells the operator of outages, and of the nodes that stay out of service.
 func (h *healer) warn(nodes []*node, outages []string) {
-	var paused, unbooted, out, slow, tripped []string
+	var paused, unbooted, out, slow, tripped, arrays []string
 	for _, n := range nodes {
 		described := n.Name + " (" + strings.ToValidUTF8(n.Reason[:min(len(n.Reason), 160)], "") + ")"
 		if at := slices.IndexFunc(n.Jobs, h.isCulprit); at >= 0 {
 			tripped = append(tripped, "job "+strconv.FormatUint(n.Jobs[at], 10)+" on "+n.Name)
 		}
 		switch {
+		case n.array != "":
+			arrays = append(arrays, "array "+n.array+" on "+n.Name)
 		case n.phase == keptOut && n.cause == notRebooted:
 			unbooted = append(unbooted, described)
 		case n.phase == keptOut:
@@ -172,6 +182,7 @@ func (h *healer) warn(nodes []*node, outages []string) {
 			warnings = append(warnings, text+strings.Join(names, ", "))
 		}
 	}
+	add("an array seems to cause the faults of its nodes, so they are not repaired; hold or cancel it: ", arrays, 3)
 	add("many nodes fail the check "+strings.Join(outages, ", ")+" together, so their repairs are paused; look for a shared cause: ", paused, 5)
 	add("nodes were not rebooted, and stay drained until an operator resumes them: ", unbooted, 1)
 	add("nodes are kept out until an operator resumes them: ", out, 2)

@@ -114,12 +114,15 @@ func likeliestFault(job *abi.JobInfo, faults []abi.NodeFault, tag string) (best 
 
 // whyNoBlame returns why a job keeps its attempt or its own result in spite of a fault, or "".
 func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.NodeFault) string {
-	past := h.reruns(leaderOf(job))
-	switch {
-	case isRunning(job) && !isBroken(fault):
+	if isRunning(job) && !isBroken(fault) {
 		return "the job runs on, since no check finds one of its nodes broken"
+	}
+	past, isOfAccusedArray := h.reruns(leaderOf(job)), h.extendTrail(job, fault)
+	switch {
 	case isRunning(job) && (job.NoRequeue || job.Interactive):
 		return "the job runs on, since it cannot be requeued"
+	case isOfAccusedArray:
+		return verdictOnArray(job)
 	case past.repeats(job, fault):
 		h.noteCulprit(job, fault)
 		return h.verdictOnRepetition(job)

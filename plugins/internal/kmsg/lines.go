@@ -88,7 +88,9 @@ func isTimeAndHost(words []string) bool {
 	const maxName = 4 // of a month, a day or a time zone
 	for i, word := range words {
 		isHost := i == len(words)-1
-		if strings.HasSuffix(word, ":") || strings.ContainsAny(word, `'"`) || (!isHost && !hasDigit(word) && len(word) > maxName) {
+		isOfMessage := strings.HasSuffix(word, ":") || strings.ContainsAny(word, `'"`)
+		isTooLongForDate := !isHost && !hasDigit(word) && len(word) > maxName
+		if isOfMessage || isTooLongForDate {
 			return false
 		}
 	}

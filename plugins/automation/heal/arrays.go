@@ -1,0 +1,80 @@
+package main
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rowelhq/rowel/sdk/abi"
+)
+
+// The elements of an array run one script. If they meet the same fault on one node after another, the array counts as a
+// job that trips a check, although no element has met it twice.
+
+// chanceNodes is how many nodes may fail alike under one array by chance.
+const chanceNodes = 2
+
+// trail lists the nodes on which the elements of an array have met one fault, under "array/ID".
+type trail struct {
+	reruns // of the last element
+	check  string
+	nodes  []string
+}
+
+func (h *healer) trail(key string) (t trail) {
+	if words := h.read(key, t.fields()...); len(words) > 0 {
+		t.check, t.nodes = words[0], words[1:]
+	}
+	return t
+}
+
+func (t *trail) accuses() bool { return len(t.nodes) > chanceNodes }
+
+// end returns until when a further fault extends the trail.
+func (t *trail) end() int64 { return t.at + 1000*max(shortRun, 2*t.ran) }
+
+// extendTrail notes the fault that an element has met, and reports whether its array seems to cause it.
+func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault) (isAccused bool) {
+	if job.ArrayID == 0 || !isCheck(fault.Cause) || h.data.Free() < jobReserve {
+		return false
+	}
+	key := "array/" + strconv.FormatUint(job.ArrayID, 10)
+	t := h.trail(key)
+	continues := t.repeats(job, fault) && (h.now < t.end() || t.accuses())
+	if !continues && t.accuses() {
+		return false
+	}
+	if !continues {
+		t = trail{check: fault.Cause}
+	}
+	t.at, t.ran = h.now, int64(job.RunSeconds)
+	t.cause, t.finding = hash(fault.Cause), findingOf(fault.Node, fault.Reason)
+	if !slices.Contains(t.nodes, fault.Node) && len(t.nodes) < enough {
+		t.nodes = append(t.nodes, fault.Node)
+	}
+	h.write(key, append([]string{t.check}, t.nodes...), t.fields()...)
+	h.Wake(h.now)
+	return t.accuses()
+}
+
+func verdictOnArray(job *abi.JobInfo) string {
+	return "elements of array " + strconv.FormatUint(job.ArrayID, 10) +
+		" have met this fault on several nodes, and seem to cause it unless all nodes have it"
+}
+
+// followTrails sets the array of each node that still has a fault which an array seems to cause. It forgets the trails
+// that have ended, once their nodes have recovered.
+func (h *healer) followTrails(nodes []*node) {
+	for _, key := range h.data.Keys("array/") {
+		t, isNeeded := h.trail(key), false
+		for _, n := range nodes {
+			hasFault := slices.Contains(n.Unhealthy, t.check) || slices.Contains(n.Failing, t.check)
+			if t.accuses() && hasFault && slices.Contains(t.nodes, n.Name) {
+				n.array, isNeeded = strings.TrimPrefix(key, "array/"), true
+			}
+		}
+		if h.after(t.end()) && !isNeeded {
+			h.data.Delete(key)
+		}
+	}
+}
