@@ -4,6 +4,8 @@
 // A node starts nothing while it has as many open verdicts as its limit. The limit begins at one. It doubles whenever
 // verdicts end that had reached it, so that jobs which fail by themselves soon follow each other quickly again.
 //
+// A broken node that the drain limit keeps in service gets its verdicts at once. It rests after each failed job instead.
+//
 // Nothing here is in the log: the open verdicts follow from the state, and a new leader begins with the lowest limits.
 package pacing
 
@@ -25,10 +27,15 @@ const (
 	// slowCheck is after how long without a verdict the limit counts as one higher, and again whenever that time has
 	// doubled. One user's failure then does not idle a node for as long as a slow check takes.
 	slowCheck = 10 * time.Second
+
+	// rest is for how long a broken node starts nothing after a job has failed there.
+	rest = time.Minute
 )
 
 // Pacer is for one goroutine. The zero value is ready.
 type Pacer struct {
+	IsBroken func(node string) bool // reports whether the last run of a check has found that; nil: never
+
 	nodes map[string]*pace
 }
 
@@ -50,7 +57,7 @@ func (p *Pacer) pausedBy(open map[string]map[core.JobID]bool, now time.Time) map
 		p.nodes = map[string]*pace{}
 	}
 	for name, node := range p.nodes {
-		if len(node.open) == 0 && now.Sub(node.since) >= memory {
+		if len(node.open) == 0 && now.Sub(node.since) >= memory && !p.rests(name, now) {
 			delete(p.nodes, name)
 		}
 	}
@@ -61,11 +68,15 @@ func (p *Pacer) pausedBy(open map[string]map[core.JobID]bool, now time.Time) map
 	}
 	paused := map[string]bool{}
 	for name, node := range p.nodes {
-		if node.follow(open[name], now) {
+		if node.follow(open[name], now) || p.rests(name, now) {
 			paused[name] = true
 		}
 	}
 	return paused
+}
+
+func (p *Pacer) rests(node string, now time.Time) bool {
+	return now.Sub(p.nodes[node].since) < rest && p.IsBroken != nil && p.IsBroken(node)
 }
 
 // follow takes the jobs whose verdict is open now, and reports whether the node is paused.

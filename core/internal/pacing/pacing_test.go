@@ -62,6 +62,24 @@ func TestLimitThatWasNotReachedStays(t *testing.T) {
 	}
 }
 
+func TestBrokenNodeRestsAfterEachFailedJob(t *testing.T) {
+	isBroken := true
+	s := site{Pacer: Pacer{IsBroken: func(string) bool { return isBroken }}, now: time.Unix(1000, 0)}
+	lost := 0
+	for range 150 {
+		lost += s.failUntilPaused()
+		s.pass()
+		s.now = s.now.Add(time.Second)
+	}
+	if lost != 3 {
+		t.Errorf("%d jobs are lost in 150 s", lost)
+	}
+	isBroken = false
+	if s.isPaused() {
+		t.Error("the node rests after its check has passed")
+	}
+}
+
 func TestQuietNodeForgetsItsLimit(t *testing.T) {
 	for quiet, want := range map[time.Duration]int{memory - time.Millisecond: 2, memory: 1} {
 		var s site

@@ -9,17 +9,20 @@ import (
 )
 
 // The elements of an array run one script. If they meet the same fault on one node after another, the array counts as a
-// job that trips a check, although no element has met it twice.
+// job that trips a check. A large array meets real faults too, so that needs proof: an element has met the fault again in
+// its rerun. Without reruns, elements must have met it on fresh nodes, while none has succeeded.
 
-// chanceNodes is how many nodes may fail alike under one array by chance.
+// chanceNodes is how many nodes one element can cost.
 const chanceNodes = 2
 
 // trail lists the nodes on which the elements of an array have met one fault, under "array/ID".
 type trail struct {
-	reruns // of the last element
+	reruns // of the last element; its count is that of the proofs
 	check  string
 	nodes  []string
 }
+
+func trailKey(job *abi.JobInfo) string { return "array/" + strconv.FormatUint(job.ArrayID, 10) }
 
 func (h *healer) trail(key string) (t trail) {
 	if words := h.read(key, t.fields()...); len(words) > 0 {
@@ -28,33 +31,47 @@ func (h *healer) trail(key string) (t trail) {
 	return t
 }
 
-func (t *trail) accuses() bool { return len(t.nodes) > chanceNodes }
+func (t *trail) accuses() bool { return t.count > 0 && len(t.nodes) > chanceNodes }
 
 // end returns until when a further fault extends the trail.
 func (t *trail) end() int64 { return t.at + 1000*max(shortRun, 2*t.ran) }
 
 // extendTrail notes the fault that an element has met, and reports whether its array seems to cause it.
-func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault) (isAccused bool) {
+func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault, hasMetItBefore bool) (isAccused bool) {
 	if job.ArrayID == 0 || !isCheck(fault.Cause) || h.data.Free() < jobReserve {
 		return false
 	}
-	key := "array/" + strconv.FormatUint(job.ArrayID, 10)
-	t := h.trail(key)
-	continues := t.repeats(job, fault) && (h.now < t.end() || t.accuses())
-	if !continues && t.accuses() {
+	t := h.trail(trailKey(job))
+	wasAccused := t.accuses()
+	continues := t.repeats(job, fault) && (h.now < t.end() || wasAccused)
+	if !continues && wasAccused {
 		return false
 	}
 	if !continues {
 		t = trail{check: fault.Cause}
 	}
+	isFreshNode := !slices.Contains(t.nodes, fault.Node)
+	if hasMetItBefore || (job.NoRequeue && continues && isFreshNode && job.Start >= t.at) {
+		t.count = 1
+	}
 	t.at, t.ran = h.now, int64(job.RunSeconds)
 	t.cause, t.finding = hash(fault.Cause), findingOf(fault.Node, fault.Reason)
-	if !slices.Contains(t.nodes, fault.Node) && len(t.nodes) < enough {
+	if isFreshNode && len(t.nodes) < enough {
 		t.nodes = append(t.nodes, fault.Node)
 	}
-	h.write(key, append([]string{t.check}, t.nodes...), t.fields()...)
+	h.write(trailKey(job), append([]string{t.check}, t.nodes...), t.fields()...)
 	h.Wake(h.now)
+	if t.accuses() && isFreshNode && h.may(abi.ActionHold) {
+		h.Do(abi.Action{Kind: abi.ActionHold, Job: job.ArrayID, Reason: sentence(verdictOnArray(job) + ": " + describe(fault))})
+	}
 	return t.accuses()
+}
+
+// acquitArray forgets the faults of an array of which an element has succeeded, unless it is accused already.
+func (h *healer) acquitArray(job *abi.JobInfo) {
+	if t := h.trail(trailKey(job)); t.check != "" && !t.accuses() && job.Start >= t.at {
+		h.data.Delete(trailKey(job))
+	}
 }
 
 func verdictOnArray(job *abi.JobInfo) string {

@@ -1,40 +1,70 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/sdk/abi"
+	"github.com/rowelhq/rowel/sdk/sdktest"
 )
 
 // elementOn returns an element of array 5 that has failed after a minute.
-func elementOn(node string, id uint64) *abi.JobInfo {
-	return training(onlyOn(node), ranFor(60), func(job *abi.JobInfo) { job.ID, job.ArrayID = id, 5 })
+func elementOn(node string, id uint64, edits ...func(*abi.JobInfo)) *abi.JobInfo {
+	element := func(job *abi.JobInfo) { job.ID, job.ArrayID = id, 5 }
+	return training(append([]func(*abi.JobInfo){onlyOn(node), ranFor(60), element}, edits...)...)
 }
 
-func TestArrayIsAccusedFromItsThirdNode(t *testing.T) {
+func startedLate(job *abi.JobInfo) { job.Start = 1 << 60 }
+
+func (c *cluster) accusesArray() bool { return strings.Contains(c.verdict, "elements of array 5") }
+
+func TestArrayIsAccusedAfterAnElementHasMetItsFaultTwice(t *testing.T) {
+	succeeds := func(c *cluster) {
+		done := elementOn("n7", 19, startedLate, func(job *abi.JobInfo) { job.State = "COMPLETED" })
+		c.apply(c.Send(abi.Event{Kind: abi.EventEnded, Job: done}))
+	}
 	for name, test := range map[string]struct {
-		pause     time.Duration
+		second    uint64
+		then      func(*cluster)
 		third     abi.NodeFault
 		isAccused bool
 	}{
-		"the same fault":  {third: faultOf("n3", "fs"), isAccused: true},
-		"the same node":   {third: faultOf("n2", "fs")},
-		"another check":   {third: faultOf("n3", "gpu")},
-		"another finding": {third: found("n3", "something else")},
-		"a dead node":     {third: faultOf("n3", abi.CauseDown)},
-		"an hour later":   {third: faultOf("n3", "fs"), pause: time.Hour},
+		"the same fault":       {second: 11, third: faultOf("n3", "fs"), isAccused: true},
+		"three elements":       {second: 12, third: faultOf("n3", "fs")},
+		"the same node":        {second: 11, third: faultOf("n2", "fs")},
+		"another check":        {second: 11, third: faultOf("n3", "gpu")},
+		"another finding":      {second: 11, third: found("n3", "something else")},
+		"a dead node":          {second: 11, third: faultOf("n3", abi.CauseDown)},
+		"an hour later":        {second: 11, third: faultOf("n3", "fs"), then: func(c *cluster) { c.pass(time.Hour) }},
+		"a success in between": {second: 11, third: faultOf("n3", "fs"), then: succeeds},
 	} {
 		c := judging(t, "")
 		c.checked(elementOn("n1", 11), faultOf("n1", "fs"))
-		c.checked(elementOn("n2", 12), faultOf("n2", "fs"))
-		c.does("", "blame n1", "requeue 11", "blame n2", "requeue 12")
-		c.pass(test.pause)
+		c.checked(elementOn("n2", test.second), faultOf("n2", "fs"))
+		if test.then != nil {
+			test.then(c)
+		}
+		c.done = nil
 		c.checked(elementOn(test.third.Node, 13), test.third)
-		isNamed := strings.Contains(c.verdict, "elements of array 5")
-		if isNamed != test.isAccused || (len(c.done) == 0) != test.isAccused {
+		if c.accusesArray() != test.isAccused || (len(c.done) == 0) != test.isAccused {
 			t.Errorf("%s: actions %q and the verdict %q", name, c.done, c.verdict)
+		}
+	}
+}
+
+func TestArrayWithoutRerunsIsHeldOnlyIfItsFaultsFollowOneAnother(t *testing.T) {
+	for isSequence, start := range map[bool]func(*abi.JobInfo){true: startedLate, false: func(*abi.JobInfo) {}} {
+		c := &cluster{Runner: sdktest.Automate(t, automation, "", "action:check", "action:blame", "action:hold"), t: t}
+		var actions []abi.Action
+		for i, node := range []string{"n1", "n2", "n3"} {
+			job := elementOn(node, uint64(11+i), noRequeue, start)
+			actions = c.Send(abi.Event{Kind: abi.EventChecked, Job: job, Faults: []abi.NodeFault{faultOf(node, "fs")}}).Actions
+		}
+		isHeld := slices.ContainsFunc(actions, func(a abi.Action) bool { return a.Kind == abi.ActionHold && a.Job == 5 })
+		if isHeld != isSequence {
+			t.Errorf("in sequence: %t; actions: %+v", isSequence, actions)
 		}
 	}
 }
@@ -42,12 +72,12 @@ func TestArrayIsAccusedFromItsThirdNode(t *testing.T) {
 func TestNodesOfAnAccusedArrayAreLeftToAnOperator(t *testing.T) {
 	c := judging(t, `{"outage_nodes": 0}`)
 	for i, node := range []string{"n1", "n2", "n3"} {
-		c.checked(elementOn(node, uint64(11+i)), faultOf(node, "fs"))
+		c.checked(elementOn(node, uint64(11+i/2)), faultOf(node, "fs"))
 		c.change(1+i, fail)
 	}
 	c.done = nil
 	c.pass(time.Hour)
-	c.does("hold or cancel it: array 5 on n1, array 5 on n2, array 5 on n3")
+	c.does("cancel it: array 5 on n1, array 5 on n2, array 5 on n3")
 
 	for node := 1; node <= 3; node++ {
 		c.change(node, succeed)

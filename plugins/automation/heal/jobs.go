@@ -68,6 +68,9 @@ func (h *healer) streak(node string) (s streak) {
 
 func (h *healer) noteEnd(job *abi.JobInfo) {
 	h.data.Delete(rerunKey(job.ID))
+	if job.State == "COMPLETED" && job.ArrayID != 0 {
+		h.acquitArray(job)
+	}
 	for _, node := range job.Nodes {
 		if job.State == "COMPLETED" && len(job.Nodes) > 1 && h.data.Get("first/"+node) != nil {
 			h.data.Delete("first/" + node)

@@ -33,12 +33,21 @@ func (r *reruns) fields() []*int64 {
 }
 
 // findingOf tells the faults of one check apart, by the first words of a reason that are no measurement, device or node.
+// The number of an Xid is none of those.
 func findingOf(node, reason string) int64 {
 	const enough = 3
-	words := slices.DeleteFunc(strings.Fields(reason), func(word string) bool {
-		return strings.ContainsAny(word, "0123456789") || strings.TrimRight(word, ":,") == node
-	})
-	return hash(strings.Join(words[:min(len(words), enough)], " "))
+	var words []string
+	for word := range strings.FieldsSeq(reason) {
+		word = strings.TrimRight(word, ":,;")
+		isCode := len(words) > 0 && strings.HasSuffix(words[len(words)-1], "Xid")
+		if len(words) >= enough && !isCode {
+			break
+		}
+		if isCode || (!strings.ContainsAny(word, "0123456789") && word != node) {
+			words = append(words, word)
+		}
+	}
+	return hash(strings.Join(words, " "))
 }
 
 // noteBlame remembers the fault for which a job is about to be rerun.

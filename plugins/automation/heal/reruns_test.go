@@ -150,7 +150,8 @@ func found(node, reason string) abi.NodeFault {
 
 func TestOnlyTheSameFindingCountsAsARepetition(t *testing.T) {
 	for second, isRerun := range map[string]bool{
-		"n1: GPU 3: Xid 48 at 12.5 s":           false,
+		"n1: GPU 3: Xid 79 at 12.5 s":           false,
+		"n1: GPU 0: Xid 48 at 9.1 s":            true,
 		"n1: GPU 0: 2 uncorrectable ECC errors": true,
 	} {
 		c := judging(t, "")

@@ -117,7 +117,8 @@ func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.
 	if isRunning(job) && !isBroken(fault) {
 		return "the job runs on, since no check finds one of its nodes broken"
 	}
-	past, isOfAccusedArray := h.reruns(leaderOf(job)), h.extendTrail(job, fault)
+	past := h.reruns(leaderOf(job))
+	isOfAccusedArray := h.extendTrail(job, fault, past.repeats(job, fault))
 	switch {
 	case isRunning(job) && (job.NoRequeue || job.Interactive):
 		return "the job runs on, since it cannot be requeued"

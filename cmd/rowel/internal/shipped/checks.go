@@ -43,7 +43,9 @@ func standardPlugins() []core.ActivatePlugin {
 		},
 		{
 			Plugin: core.PluginRef{Name: heal},
-			Grants: prefixed(abi.GrantActionPrefix, abi.ActionCheck, abi.ActionBlame, abi.ActionRequeue, abi.ActionDrain, abi.ActionResume),
+			Grants: prefixed(
+				abi.GrantActionPrefix, abi.ActionCheck, abi.ActionBlame, abi.ActionRequeue, abi.ActionDrain, abi.ActionResume, abi.ActionHold,
+			),
 		},
 	}
 }
