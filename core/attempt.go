@@ -16,3 +16,8 @@ func (j *Job) Restarts() uint32 { return max(j.PlacedBy().Restarts, RestartCount
 func (j *Job) PresumedEnd() bool {
 	return j.State == JobNodeFail || j.CodedMessage().Code() == "ended_by_restore"
 }
+
+// EndedByRebuild reports whether the attempt began after the backup from which its cluster was rebuilt, and has no result.
+func (j *Job) EndedByRebuild() bool {
+	return j.State == JobNodeFail && j.Coded.Code() == "ended_by_rebuild"
+}

@@ -13,6 +13,10 @@ type RecordBackup struct {
 	Records  uint64        // of the history
 	Failure  string        // empty: it was saved
 	Refused  bool          // by the cluster, which knows no Interval and keeps its own. Feature level 9
+
+	// These are set from feature level 9.
+	Lacks       string // the configured files that are not in the backup; empty: none
+	Unscheduled bool   // only Host and Lacks count
 }
 
 func (RecordBackup) command() {}
@@ -32,16 +36,30 @@ type BackupStatus struct {
 
 	ShrunkAt   time.Time // when a backup had less than half of ShrunkFrom records, until one has as many again
 	ShrunkFrom uint64
+
+	LackedAt time.Time // of the last backup that lacked files, until that host saves a complete one
+	LackedOn string
+	Lacks    string
 }
 
 const (
 	overdueIntervals = 2  // without a success; also how long a failure is reported
 	shrunkIntervals  = 7  // the daily backups that are kept by default
 	fewRecords       = 10 // fewer can halve by their age alone
+
+	lackingLife = 7 * 24 * time.Hour // the host may never save again
 )
 
 // After returns the status with an outcome of the given time.
 func (s BackupStatus) After(c RecordBackup, at time.Time) BackupStatus {
+	if c.Failure == "" && c.Lacks != "" {
+		s.LackedAt, s.LackedOn, s.Lacks = at, c.Host, c.Lacks
+	} else if c.Failure == "" && c.Host == s.LackedOn {
+		s.LackedAt, s.LackedOn, s.Lacks = time.Time{}, "", ""
+	}
+	if c.Unscheduled {
+		return s
+	}
 	if !c.Refused {
 		s.Interval = c.Interval
 	}
@@ -74,6 +92,10 @@ func (s BackupStatus) Warnings(now time.Time) (warnings []string) {
 	if overdue && !s.SavedAt.IsZero() {
 		warnings = append(warnings, fmt.Sprintf(`backup overdue: the last one was saved at %s, and one is expected every %v; `+
 			`see "systemctl status rowel-backup"`, date(s.SavedAt), Duration(s.Interval)))
+	}
+	if s.Lacks != "" && now.Sub(s.LackedAt) <= max(lackingLife, overdueIntervals*interval) {
+		warnings = append(warnings, fmt.Sprintf("backup incomplete: the one of %s at %s lacks %s; a rebuild needs these files. "+
+			"Keep them in /etc/rowel, or list them in backup.kept_elsewhere", s.LackedOn, date(s.LackedAt), s.Lacks))
 	}
 	if s.ShrunkFrom > 0 && now.Sub(s.ShrunkAt) <= shrunkIntervals*s.Interval {
 		warnings = append(warnings, fmt.Sprintf(`the history in the backups shrank from %d to %d records at %s: if it was lost, `+

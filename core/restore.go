@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // MaxSnapshotBytes limits a snapshot, both as a file and compressed in the log. Every controller holds it in
 // memory until it is restored.
@@ -26,6 +29,8 @@ type RestoreState struct {
 	// that have ended since the save, and the jobs take these results. Feature level 8.
 	ClusterID string // of the snapshot
 	Rerun     bool
+
+	Earlier string // the IDs of the clusters that the snapshot's has replaced, separated by spaces. Feature level 9
 }
 
 // Rebuild is what a cluster knows of the lost one whose snapshot it has restored. It is set from feature level 8.
@@ -37,6 +42,16 @@ type Rebuild struct {
 	// Until this time, the snapshot's pending jobs wait for the results that its nodes have kept. It is zero once each
 	// node has registered or is down.
 	WaitUntil time.Time
+
+	Earlier string // see RestoreState
+}
+
+// Predecessors returns the IDs of the clusters that the rebuilt one replaces, oldest first.
+func (r Rebuild) Predecessors() []string {
+	if r.ClusterID == "" {
+		return nil
+	}
+	return append(strings.Fields(r.Earlier), r.ClusterID)
 }
 
 // Unheard reports whether a node, which may be nil, has last registered with the lost cluster.
@@ -65,6 +80,10 @@ type Restored struct {
 	DroppedWork string
 
 	Recovered uint64 // attempts that had ended after the save, and whose results a Rebuild has taken
+
+	// KeptTokens lists the reusable join tokens that a Rebuild has kept, each with its ID and its host list on a line. It
+	// is set from feature level 9.
+	KeptTokens string
 }
 
 // RestoreEffect is what a restore does to one record of the queue.

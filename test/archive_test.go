@@ -15,6 +15,10 @@ import (
 
 // rows returns how many rows the database has of each job, nil while it does not answer.
 func rows(t *testing.T, db *postgrestest.Server) map[core.JobID]int {
+	return rowsOf(t, db, "rowel_jobs")
+}
+
+func rowsOf(t *testing.T, db *postgrestest.Server, table string) map[core.JobID]int {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	connection, err := pgx.Connect(ctx, db.DSN())
@@ -23,7 +27,7 @@ func rows(t *testing.T, db *postgrestest.Server) map[core.JobID]int {
 	}
 	defer connection.Close(ctx)
 	found := map[core.JobID]int{}
-	result, err := connection.Query(ctx, "SELECT job FROM rowel_jobs")
+	result, err := connection.Query(ctx, "SELECT job FROM "+table)
 	if err != nil {
 		return nil
 	}

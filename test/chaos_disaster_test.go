@@ -67,6 +67,7 @@ func TestChaosDisaster(t *testing.T) {
 			eventually(t, hangTimeout, "the attempts that the backup lacks are killed", func() bool {
 				return !slices.ContainsFunc(d.doomed, func(pid int) bool { return syscall.Kill(pid, 0) == nil })
 			})
+			d.returnOldControllers()
 			d.open("rebuilt")
 			eventually(t, hangTimeout, "all nodes are back", func() bool {
 				return d.rowel("sinfo", "--noheader", "--format=%D %t") == "4 idle\n" && !strings.Contains(d.rowel("status"), "mismatch")
@@ -171,7 +172,7 @@ func (d *disaster) strike() (began time.Time) {
 	d.awaitEnded(slices.DeleteFunc(slices.Clone(d.names), func(name string) bool { return !strings.HasPrefix(name, "outage") })...)
 	time.Sleep(2 * time.Second) // so that a bill for the outage shows
 	for _, r := range d.replicas {
-		removeAll(d.t, r.data)
+		move(d.t, r.data, r.data+".lost")
 		lendMachineCode(d.t, r.data)
 		r.start()
 	}
@@ -182,6 +183,41 @@ func (d *disaster) strike() (began time.Time) {
 	})
 	lost[d.random.IntN(2)].start() // the other returns after the restore
 	return began
+}
+
+// returnOldControllers starts a majority of the lost controllers in place of their successors, until they have left service.
+func (d *disaster) returnOldControllers() {
+	if d.db != nil {
+		d.rowel("backup", "take-over-archive")
+	}
+	returning := slices.Clone(d.replicas)
+	d.random.Shuffle(len(returning), func(i, j int) { returning[i], returning[j] = returning[j], returning[i] })
+	returning[0].awaitLogged("cluster replaces another")
+	returning = returning[1:]
+	for _, r := range returning {
+		r.kill()
+		move(d.t, r.data, r.data+".new")
+		move(d.t, r.data+".lost", r.data)
+	}
+	for _, r := range returning {
+		r.start()
+	}
+	for _, r := range returning {
+		if status := r.wait(hangTimeout); status != core.ExitOK {
+			d.t.Errorf("the old %s exits %d", r.name, status)
+		}
+		removeAll(d.t, r.data)
+		move(d.t, r.data+".new", r.data)
+	}
+	for _, r := range returning {
+		r.start()
+	}
+}
+
+func move(t testing.TB, from, to string) {
+	if err := os.Rename(from, to); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func removeAll(t testing.TB, dir string) {

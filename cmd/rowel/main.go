@@ -115,7 +115,7 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Top(now),
 		authcmd.Token(),
 		authcmd.JoinToken(),
-		authcmd.Init(),
+		authcmd.Init(raftcmd.VerifyBackup),
 		authcmd.Reset(),
 		authcmd.Join(),
 		authcmd.Audit(now),

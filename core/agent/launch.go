@@ -29,6 +29,8 @@ type job struct {
 
 	acknowledged atomic.Bool // the leader has its report, which may be before its goroutine returns
 
+	keepsLimit sync.Mutex // orders the writes of limit to the spool; taken before mu
+
 	mu       sync.Mutex         // guards all below
 	shim     *shim.Client       // nil: it has none yet
 	stopped  *core.JobReport    // what to report of a job that was told to end

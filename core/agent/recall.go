@@ -23,9 +23,22 @@ func (a *Agent) logSpoolFailure(attempt spool.Attempt, err error) {
 
 // recalled answers a Recall. A spool that cannot be read must not keep the node out of the cluster.
 func (a *Agent) recalled() *wire.AgentMessage {
-	results, err := a.spool.KeptResults()
+	all, err := a.spool.Recall()
 	if err != nil {
 		a.logger.Warn("results for the rebuilt cluster are incomplete", "error", err)
 	}
-	return &wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: &wire.Recalled{Results: results}}}
+	return &wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: all}}
+}
+
+// keepTimeLimit notes a job's newest time limit for a cluster that is rebuilt from a backup with an older one.
+func (a *Agent) keepTimeLimit(j *job) {
+	err := a.obstacles.useSpool(func() error {
+		j.keepsLimit.Lock()
+		defer j.keepsLimit.Unlock()
+		j.mu.Lock()
+		order := j.limit
+		j.mu.Unlock()
+		return a.spool.KeepTimeLimit(order)
+	})
+	a.logSpoolFailure(j.attempt, err)
 }

@@ -68,6 +68,9 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	defer a.registry.remove(j)
 	// Only the shim will write to the spool, and it cannot report that this hangs. Another error recurs there.
 	_ = a.obstacles.useSpool(func() error { return os.Chtimes(a.spool.Dir(), time.Time{}, time.Now()) })
+	if info.Spec.NoRequeue { // a rebuilt cluster must not start it again, even if its first node is lost
+		a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepLaunch(wire.FromJob(info)) }))
+	}
 	spec := *info.Spec // its files and signals are for the script
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil
 	if hints := info.Spec.On().Hints; len(hints) > 0 { // for the node's hooks

@@ -67,7 +67,9 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		}
 	case *wire.ControllerMessage_TimeLimit:
 		if j := a.running(kind.TimeLimit.GetJob(), kind.TimeLimit.GetAttempt()); j != nil {
-			j.setTimeLimit(kind.TimeLimit)
+			if j.setTimeLimit(kind.TimeLimit) {
+				go a.keepTimeLimit(j)
+			}
 		}
 	case *wire.ControllerMessage_Signal:
 		if j := a.running(kind.Signal.GetJob(), kind.Signal.GetAttempt()); j != nil {

@@ -58,6 +58,11 @@ func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.Rec
 		Host: sent.GetHost(), Interval: time.Duration(sent.GetIntervalNanoseconds()), Records: sent.GetRecords(), Failure: sent.GetFailure(),
 		Refused: sent.GetRefused(),
 	}
+	if s.server.config.View().Has(feature.CompleteBackups) {
+		c.Lacks, c.Unscheduled = sent.GetLacks(), sent.GetUnscheduled()
+	} else if sent.GetUnscheduled() {
+		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "recording a backup")
+	}
 	switch {
 	case !s.server.config.View().Has(feature.ScheduledBackups):
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "recording a backup")
@@ -68,6 +73,18 @@ func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.Rec
 	writeOf(ctx).setReply(answer)
 	_, err := s.server.config.Replica.Propose(ctx, c)
 	return answer, err
+}
+
+// takeOverArchive makes this cluster the only writer of its rows in the database.
+func (s backupStatusService) takeOverArchive(
+	ctx context.Context, _ identity, _ *wire.TakeOverArchiveRequest,
+) (*wire.TakeOverArchiveResponse, error) {
+	takeOver := s.server.config.TakeOverArchive
+	if takeOver == nil {
+		return nil, core.Refuse(core.Conflict, "archive_not_configured")
+	}
+	refused, err := takeOver(ctx)
+	return &wire.TakeOverArchiveResponse{Refused: uint32(refused)}, err
 }
 
 func hasOwnJobs(batch *wire.ImportBatch) bool {

@@ -54,7 +54,37 @@ func (s *Server) recordsSince(ctx context.Context, saved *state.View, c core.Res
 			return nil, core.Refuse(core.Conflict, "restore_archive_unavailable", err)
 		}
 	}
-	return later, nil
+	if !view.Has(feature.RebuildRecords) {
+		return later, nil
+	}
+	started, err := s.startsInArchive(ctx, saved, later)
+	return append(later, started...), err
+}
+
+// startsInArchive returns a record for each saved job that must not start twice, and of which the archive has only steps.
+func (s *Server) startsInArchive(ctx context.Context, saved *state.View, ended []*core.Job) (records []*core.Job, _ error) {
+	recorded := map[core.JobID]bool{}
+	for _, job := range ended {
+		recorded[job.ID] = recorded[job.ID] || !job.QueuedAgain()
+	}
+	var waiting []core.JobID
+	for job := range saved.Pending() {
+		if job.Spec.NoRequeue && !recorded[job.ID] {
+			waiting = append(waiting, job.ID)
+		}
+	}
+	err := s.eachArchivedStepPage(ctx, waiting, func(steps []core.Step) error {
+		for _, step := range steps {
+			job := saved.Job(step.Job)
+			nodes, _ := core.ExpandHosts(step.Nodes) // FoldHosts has made the list
+			isLater := step.JobSubmittedAt.Equal(job.SubmittedAt) && step.StartedAt.After(saved.Time())
+			if record := state.StartedOnce(job, step.Attempt, step.StartedAt, nodes); record != nil && isLater && !recorded[job.ID] {
+				records, recorded[job.ID] = append(records, record), true
+			}
+		}
+		return nil
+	})
+	return records, err
 }
 
 // restoreArchived gives the history of every controller what the state does not pass on: the steps of the jobs, and the
@@ -76,15 +106,27 @@ func (s *Server) restoreArchived(ctx context.Context, jobs []*core.Job) error {
 
 // restoreArchivedSteps adds the steps of some jobs from the archive to the history of every controller.
 func (s *Server) restoreArchivedSteps(ctx context.Context, jobs []*core.Job) error {
-	if s.config.Steps == nil || s.config.Steps.Archive == nil {
-		return nil
-	}
 	var all []core.JobID
 	for _, job := range jobs {
 		all = append(all, job.ID)
 	}
 	slices.Sort(all)
-	for ids := range slices.Chunk(slices.Compact(all), archivePage) {
+	return s.eachArchivedStepPage(ctx, slices.Compact(all), func(steps []core.Step) error {
+		batch := &wire.ImportBatch{}
+		for i := range steps {
+			batch.OwnSteps = append(batch.OwnSteps, wire.FromStep(&steps[i]))
+		}
+		_, err := historyService{server: s}.storeEverywhere(ctx, s.config.Imports, batch)
+		return err
+	})
+}
+
+// eachArchivedStepPage reads the steps of some jobs from the archive, if there is one. A page repeats the last step before it.
+func (s *Server) eachArchivedStepPage(ctx context.Context, jobs []core.JobID, do func([]core.Step) error) error {
+	if s.config.Steps == nil || s.config.Steps.Archive == nil {
+		return nil
+	}
+	for ids := range slices.Chunk(jobs, archivePage) {
 		for from, more := (core.StepKey{}), true; more; {
 			var steps []core.Step
 			var err error
@@ -94,14 +136,10 @@ func (s *Server) restoreArchivedSteps(ctx context.Context, jobs []*core.Job) err
 			if len(steps) == 0 {
 				break
 			}
-			batch := &wire.ImportBatch{}
-			for i := range steps {
-				batch.OwnSteps = append(batch.OwnSteps, wire.FromStep(&steps[i]))
-			}
-			if _, err := (historyService{server: s}).storeEverywhere(ctx, s.config.Imports, batch); err != nil {
+			if err := do(steps); err != nil {
 				return err
 			}
-			from = steps[len(steps)-1].StepKey // the next page repeats it
+			from = steps[len(steps)-1].StepKey
 		}
 	}
 	return nil

@@ -146,6 +146,9 @@ type Config struct {
 	// History has the jobs that were purged from the state. Archive is the external database; nil: there is none.
 	History Past
 	Archive Past
+
+	// TakeOverArchive has the database refuse the other clusters of this name, and returns their number; nil: there is none.
+	TakeOverArchive func(context.Context) (refused int, _ error)
 	// Ended is history.History's, for other controllers.
 	Ended func(after history.Mark, limit int) ([]*core.Job, history.Mark, error)
 	Steps *StepConfig // nil: no job steps

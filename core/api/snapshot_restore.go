@@ -52,6 +52,9 @@ func takeSnapshot[C, A any](
 		if unpacked.Foreign && s.config.View().Has(feature.Rebuilds) {
 			command.ClusterID, command.Rerun = unpacked.ClusterID, header.GetRerun()
 		}
+		if unpacked.Foreign && s.config.View().Has(feature.RebuildRecords) {
+			command.Earlier = unpacked.Replaces
+		}
 		later, err := s.recordsSince(ctx, unpacked.View, command)
 		if err != nil {
 			return nil, core.Refuse(core.KindOf(err), "nothing_restored", err)

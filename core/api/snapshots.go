@@ -31,6 +31,8 @@ type UnpackedSnapshot struct {
 	SHA256    string // hex; "" if it has none
 	State     []byte // what the state is read from, compressed with DEFLATE
 
+	Replaces string // see core.RestoreState.Earlier
+
 	View *state.View // the same state; nil: the restore does not consult the history
 }
 

@@ -270,6 +270,11 @@ func (k *checker) limits() {
 	if path := k.Reconfigure.SlurmConf; path != "" && !filepath.IsAbs(path) {
 		k.addf("reconfigure.slurm_conf", "%.80q is not an absolute path", path)
 	}
+	for _, path := range k.Backup.KeptElsewhere {
+		if !filepath.IsAbs(path) {
+			k.addf("backup.kept_elsewhere", "%.80q is not an absolute path", path)
+		}
+	}
 }
 
 // seeds checks what can be known of seeds without reading them: their files are needed

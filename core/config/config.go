@@ -42,6 +42,7 @@ type Config struct {
 	Containers Containers `hcl:"containers"`
 
 	Reconfigure Reconfigure `hcl:"reconfigure"`
+	Backup      Backup      `hcl:"backup"`
 
 	Seeds    []Seed    `hcl:"plugin"`
 	Commands []Command `hcl:"command"`
@@ -234,6 +235,12 @@ type Bootstrap struct {
 // Reconfigure says what "scontrol reconfigure" reads besides the leader's configuration file.
 type Reconfigure struct {
 	SlurmConf string `hcl:"slurm_conf"` // an absolute path; empty: the specification follows no slurm.conf
+}
+
+// Backup has the settings of "rowel backup save" on a controller.
+type Backup struct {
+	Pipe          string   `hcl:"pipe"`           // the default of --pipe for scheduled backups; empty: none
+	KeptElsewhere []string `hcl:"kept_elsewhere"` // absolute paths of files and directories that no backup is expected to have
 }
 
 // Seed is a plugin that a new cluster starts with. In the file it is a block of its

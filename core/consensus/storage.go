@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -72,6 +73,9 @@ func (m *Member) EncodeSnapshot(state Snapshot, index uint64, at time.Time) ([]b
 	}
 	header := m.fsm.Header
 	header.ClusterID, header.Index, header.At, header.Level = m.ClusterID(), index, at, m.level.Cluster()
+	const maxPredecessors = 8 // a header is small
+	predecessors := m.RecoveredFrom()
+	header.Replaces = strings.Join(predecessors[max(0, len(predecessors)-maxPredecessors):], " ")
 	var entry raft.Log
 	if err := m.parts.log.GetLog(index, &entry); err == nil {
 		header.Term = entry.Term

@@ -185,6 +185,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("scheduler caches", c.scheduler.Standby)
 	parts.AddTask("history", func(ctx context.Context) error { return c.history.Run(ctx, c.store.View) })
 	parts.AddTask("mending", c.repairHistory)
+	parts.AddTask("predecessors", lineage{c}.follow)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
 	parts.AddTask("retention", c.pruneHistory)
 	parts.AddTask("unsent mail", c.collectMail)

@@ -91,6 +91,13 @@ func (c *Controller) exportToArchive(ctx context.Context) error {
 	return c.archive.Run(ctx, c.member.Status().ClusterID, c.history)
 }
 
+func (c *Controller) takeOverArchive(ctx context.Context) (refused int, _ error) {
+	if c.archive == nil {
+		return 0, core.Refuse(core.Conflict, "archive_not_configured")
+	}
+	return c.archive.TakeOver(ctx, c.member.ClusterID())
+}
+
 // peerHistory is the history of another controller, read through its API.
 type peerHistory struct {
 	history.Peer

@@ -160,7 +160,7 @@ func (c *Controller) openComponents(context.Context) error {
 		PreviousTermEnd: c.member.PreviousTermEnd, HandingOver: func() bool { return c.network.verdict().HandingOver },
 	}, view, c.proposer(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
-		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: c.member, Terms: c.member, History: c.history,
+		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: lineage{c}, Terms: c.member, History: c.history,
 		Members: members{c}, Records: c.history, Names: c.names, Rollout: &c.rollout,
 	}, view, c.proposer(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
@@ -211,6 +211,7 @@ func (c *Controller) openComponents(context.Context) error {
 		CheckPowerOrders: func() error { return c.registry.CheckPowerOrders() },
 		History:          localHistory{c.history},
 		Archive:          c.archived(),
+		TakeOverArchive:  c.takeOverArchive,
 		Ended:            c.history.Ended,
 		Steps:            c.stepConfig(),
 		Imports:          c.importConfig(),

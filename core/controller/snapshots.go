@@ -117,7 +117,7 @@ func (s snapshots) UnpackSnapshot(r io.Reader) (api.UnpackedSnapshot, error) {
 	id := snapshot.Header.ClusterID
 	return api.UnpackedSnapshot{
 		ClusterID: id, Foreign: id != s.member.ClusterID(), SHA256: hex.EncodeToString(snapshot.SHA256()), State: packed.Bytes(),
-		View: view,
+		View: view, Replaces: snapshot.Header.Replaces,
 	}, nil
 }
 

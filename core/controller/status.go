@@ -113,6 +113,9 @@ func (c *Controller) componentStatus(raft consensus.Status) *wire.StatusResponse
 		if c.archive != nil && c.archive.Trouble() != "" {
 			status.Warnings = append(status.Warnings, "job history cannot be copied to the PostgreSQL database, which will catch up later: "+c.archive.Trouble())
 		}
+		if c.archive != nil {
+			status.Warnings = append(status.Warnings, c.archive.Warnings()...)
+		}
 		status.Warnings = append(status.Warnings, quorumOf(raft.Servers).warnings(time.Now())...)
 		status.Warnings = append(status.Warnings, storageWarnings(raft.Servers)...)
 	}

@@ -17,12 +17,15 @@ import (
 // Cluster identifies the cluster that this controller is a member of.
 type Cluster interface {
 	ClusterID() string
-	// RecoveredFrom returns the IDs of the clusters that this one replaced by recovery.
+	// RecoveredFrom returns the IDs of the clusters that this one has replaced by a recovery or a rebuild.
 	RecoveredFrom() []string
 }
 
 const moveRemedy = `correct agent.controllers or bring back the cluster's data; ` +
 	`to move the node to this cluster, see "rowel agent --reset" in docs/nodes.md`
+
+const replacedRemedy = `stop these controllers and move their data directories away. If that was a drill, see ` +
+	`"rowel agent --reset" in docs/nodes.md`
 
 // binding returns what an accepted agent stores about this cluster.
 func (d *Dispatch) binding() *wire.ClusterBinding {
@@ -30,7 +33,14 @@ func (d *Dispatch) binding() *wire.ClusterBinding {
 		return nil
 	}
 	view := d.view()
-	return &wire.ClusterBinding{Id: d.config.Cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level()}
+	return &wire.ClusterBinding{
+		Id: d.config.Cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level(), Replaces: d.config.Cluster.RecoveredFrom(),
+	}
+}
+
+// isOfSuccessor reports whether an agent says that its cluster has replaced this one. That may be a drill, or a lie.
+func (d *Dispatch) isOfSuccessor(hello *wire.AgentHello) bool {
+	return slices.Contains(hello.GetCluster().GetReplaces(), d.config.Cluster.ClusterID())
 }
 
 // checkCluster refuses an agent whose job IDs may mean other jobs than they do here. It must run
@@ -42,7 +52,7 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 		return nil
 	}
 	view, bound, node := d.view(), hello.GetCluster(), hello.GetNode()
-	remedy := moveRemedy
+	remedy, isOfPredecessor := moveRemedy, slices.Contains(cluster.RecoveredFrom(), bound.GetId())
 	switch {
 	case bound == nil:
 		if len(hello.GetRunning()) == 0 || view.Node(node.GetName()) != nil {
@@ -54,14 +64,17 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 				return nil
 			}
 		}
-	case bound.GetId() == cluster.ClusterID(), slices.Contains(cluster.RecoveredFrom(), bound.GetId()):
+	case bound.GetId() == cluster.ClusterID(), isOfPredecessor && bound.GetId() != view.Rebuild().ClusterID:
 		return nil
-	case bound.GetId() == view.Rebuild().ClusterID, view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
+	case isOfPredecessor, view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
 		if view.Restores() > bound.GetRestores() {
 			return nil
 		}
 		remedy = "both were restored from snapshots and may use the same attempt numbers; " +
 			"if this cluster replaces the other, restore the snapshot here once more"
+	}
+	if d.isOfSuccessor(hello) {
+		remedy = "the node's cluster has replaced this one, so " + replacedRemedy
 	}
 	return core.Errorf(core.Denied, "cluster ID mismatch: node %s belongs to cluster %.64s, controller %s to cluster %s: %s",
 		node.GetName(), cmp.Or(bound.GetId(), "(ID not recorded)"), d.config.Leader, cluster.ClusterID(), remedy)
@@ -112,10 +125,14 @@ func (d *Dispatch) Warnings() []string {
 	if t == nil {
 		return nil
 	}
-	names := t.refusedNodes.names()
-	if len(names) == 0 {
-		return nil
+	var warnings []string
+	if names := t.successorsNodes.names(); len(names) > 0 {
+		warnings = append(warnings, fmt.Sprintf("cluster ID mismatch: the agents of %.1000s say that another cluster has replaced "+
+			"this one. If so, %s", core.FoldHosts(names), replacedRemedy))
 	}
-	return []string{fmt.Sprintf("cluster ID mismatch: the agents of %.1000s are refused. If this cluster replaces a lost one, restore "+
-		"its backup with --foreign, or repeat that restore; otherwise see docs/nodes.md", core.FoldHosts(names))}
+	if names := t.refusedNodes.names(); len(names) > 0 {
+		warnings = append(warnings, fmt.Sprintf("cluster ID mismatch: the agents of %.1000s are refused. If this cluster replaces a "+
+			"lost one, restore its backup with --foreign, or repeat that restore; otherwise see docs/nodes.md", core.FoldHosts(names)))
+	}
+	return warnings
 }

@@ -41,7 +41,11 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	s.node, s.agent = registration.Name, registration.Agent
 	s.readCapabilities(hello)
 	if err := s.term.checkCluster(hello); err != nil {
-		s.term.refusedNodes.note(s.node)
+		if s.term.isOfSuccessor(hello) {
+			s.term.successorsNodes.note(s.node)
+		} else {
+			s.term.refusedNodes.note(s.node)
+		}
 		return err
 	}
 	if err := s.term.view().CheckEviction(registration); err != nil { // Apply would too, but agents keep retrying
@@ -89,6 +93,7 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
 	}
 	s.term.refusedNodes.forget(s.node)
+	s.term.successorsNodes.forget(s.node)
 	s.term.steps.nodes.announce(registration, hello.GetSteps())
 	s.setsTimeLimits = hello.GetTimeLimits() != nil
 	s.term.timeLimits.Store(s.node, hello.GetTimeLimits())

@@ -20,20 +20,21 @@ const (
 // nothing from an old term can affect the next.
 type leaderTerm struct {
 	*Dispatch
-	done         <-chan struct{}  // closed when the term ends
-	joins        chan joinRequest // to the router
-	reports      *reportBatcher
-	progress     *routerProgress
-	steps        *steps
-	clients      *clients
-	users        users
-	avoided      avoid.Table
-	endings      endings
-	launches     heldLaunches
-	refusals     loglimit.Refusals
-	refusedNodes refusedNodes
-	began        time.Time
-	outage       time.Time // when the previous leader was last active; zero: unknown
+	done            <-chan struct{}  // closed when the term ends
+	joins           chan joinRequest // to the router
+	reports         *reportBatcher
+	progress        *routerProgress
+	steps           *steps
+	clients         *clients
+	users           users
+	avoided         avoid.Table
+	endings         endings
+	launches        heldLaunches
+	refusals        loglimit.Refusals
+	refusedNodes    refusedNodes
+	successorsNodes refusedNodes // likewise, but they belong to a cluster which has replaced this one
+	began           time.Time
+	outage          time.Time // when the previous leader was last active; zero: unknown
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node

@@ -3,13 +3,16 @@ package dispatch
 import (
 	"context"
 	"slices"
+	"syscall"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// recall asks a node of the lost cluster that this one replaces for the results that it has kept, and makes them durable.
+// recall asks a node of the lost cluster that this one replaces for what it has done since the save, and makes that durable.
 // It precedes the registration, which lets the saved jobs start. After an error the next session repeats it, since the
 // node belongs to the lost cluster until it is welcomed.
 func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) error {
@@ -23,13 +26,141 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	if err != nil {
 		return err
 	}
-	view := t.view()
-	reports, records := s.sortResults(view, answer.GetRecalled().GetResults())
-	if records, err = t.config.Records.Unrecorded(ctx, view.Index(), records); err != nil {
+	r := &recollection{session: s, view: t.view(), recorded: map[core.JobID]bool{}}
+	for _, result := range answer.GetRecalled().GetResults() {
+		r.addResult(result)
+	}
+	if r.view.Has(feature.RebuildRecords) {
+		r.addUnfinished(answer.GetRecalled().GetUnfinished(), hello.GetRunning())
+		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
+			return err
+		}
+	}
+	return r.store(ctx)
+}
+
+// recollection sorts what one node recalls.
+type recollection struct {
+	*session
+	view *state.View
+
+	reports  []core.JobReport // of the attempts that the state knows on this node
+	records  []*core.Job      // of those that began after the save
+	recorded map[core.JobID]bool
+}
+
+// addResult takes in an attempt that has ended on the node. If a controller may have ordered that end, the node does not know
+// whether the job was cancelled or requeued, unless it cannot be requeued.
+func (r *recollection) addResult(result *wire.KeptResult) {
+	report, err := wire.ToReport(result.GetReport())
+	if err != nil || report.Unstarted {
+		return
+	}
+	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
+	isOwn := state.IsOwnResult(report) && report.Ran != 0
+	job, launch := r.view.Job(report.Job), r.laterLaunch(result.GetJob())
+	runs := job != nil && job.State.Allocated() && job.Attempt == report.Attempt && job.BatchHost() == r.node
+	isPresumed := launch != nil && job != nil && job.EndedByRebuild() // the launch has the better record
+	wasOrdered := report.State == core.JobCancelled
+	switch {
+	case isOwn && !isPresumed && (runs || r.hasLateResult(r.view, report)):
+		r.reports = append(r.reports, report)
+	case launch == nil:
+	case isOwn && launch.BatchHost() == r.node:
+		r.add(withResult(launch, report))
+	case !r.view.Has(feature.RebuildRecords):
+	case !wasOrdered || launch.BatchHost() != r.node:
+		r.addWithoutResult(launch)
+	case r.startsOnce(launch):
+		r.add(withResult(launch, report))
+	}
+}
+
+// addUnfinished ends the attempts that began after the save, and have no result. Without their launch, which an older agent
+// does not send, only the jobs that must not start twice get a record.
+func (r *recollection) addUnfinished(launches []*wire.Job, running []*wire.RunningJob) {
+	for _, kept := range launches {
+		if launch := r.laterLaunch(kept); launch != nil {
+			r.addWithoutResult(launch)
+		}
+	}
+	for _, run := range running {
+		id, afterSave := core.JobID(run.GetJob()), r.view.Rebuild().SavedAt.Add(time.Millisecond)
+		if record := state.StartedOnce(r.view.Job(id), run.GetAttempt(), afterSave, []string{r.node}); record != nil && !r.recorded[id] {
+			r.add(record)
+		}
+	}
+}
+
+// addWithoutResult leaves an attempt to its first node, unless the job must not start twice: that node may be lost.
+func (r *recollection) addWithoutResult(launch *core.Job) {
+	if launch.BatchHost() == r.node || (r.startsOnce(launch) && r.isWaiting(launch)) {
+		r.add(state.EndedByRebuild(launch))
+	}
+}
+
+func (r *recollection) add(record *core.Job) {
+	r.records = append(r.records, record)
+	r.recorded[record.ID] = true
+}
+
+// laterLaunch returns the record of an attempt that began on this node after the save, or nil.
+func (r *recollection) laterLaunch(kept *wire.Job) *core.Job {
+	launch, err := wire.ToJob(kept)
+	if err != nil || !launch.StartedAt.After(r.view.Rebuild().SavedAt) || !slices.Contains(launch.NodeNames(), r.node) {
+		return nil
+	}
+	return launch
+}
+
+// saved returns the state's record of a launch's job or array, or nil.
+func (r *recollection) saved(launch *core.Job) *core.Job {
+	if job := r.view.Job(launch.PayloadID()); job != nil && job.SubmittedAt.Equal(launch.SubmittedAt) {
+		return job
+	}
+	return nil
+}
+
+func (r *recollection) startsOnce(launch *core.Job) bool {
+	job := r.saved(launch)
+	return launch.Spec.NoRequeue || (job != nil && job.Spec.NoRequeue)
+}
+
+func (r *recollection) isWaiting(launch *core.Job) bool {
+	job := r.saved(launch)
+	return job != nil && job.State == core.JobPending
+}
+
+// raiseTimeLimits gives the jobs that continue the limits that were raised after the save.
+func (r *recollection) raiseTimeLimits(ctx context.Context, limits []*wire.SetTimeLimit) error {
+	for _, order := range limits {
+		job, limit := r.view.Job(core.JobID(order.GetJob())), time.Duration(order.GetSeconds())*time.Second
+		runs := job != nil && job.State.Allocated() && job.Attempt == order.GetAttempt() && job.BatchHost() == r.node
+		if !runs || job.Spec.TimeLimit == core.Unlimited || (limit != core.Unlimited && limit <= job.Spec.TimeLimit) {
+			continue
+		}
+		update := core.UpdateJobs{
+			JobSelection: core.SelectionOf(job), Changes: core.JobChanges{TimeLimit: &limit}, By: "controller", Running: true,
+		}
+		_, err := r.term.proposer.Propose(ctx, update)
+		if kind := core.KindOf(err); kind == core.Unavailable || kind == core.NotLeader || kind == core.Unknown || ctx.Err() != nil {
+			return err
+		}
+		if now := r.term.view().Job(job.ID); now != nil && now.Spec.TimeLimit != limit {
+			r.term.logger.Warn("time limit that was raised after the backup is refused", "job", job.ID, "limit", limit, "error", err)
+		}
+	}
+	return nil
+}
+
+func (r *recollection) store(ctx context.Context) error {
+	t := r.term
+	records, err := t.config.Records.Unrecorded(ctx, r.view.Index(), r.records)
+	if err != nil {
 		return err
 	}
 	var commands []core.Command
-	for some := range slices.Chunk(reports, maxBatch) {
+	for some := range slices.Chunk(r.reports, maxBatch) {
 		commands = append(commands, core.ReportJobs{Reports: some})
 	}
 	for some := range slices.Chunk(records, maxBatch) {
@@ -45,39 +176,18 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 		}
 	}
 	if len(commands) > 0 {
-		t.logger.Info("results recovered from a node", "node", s.node, "jobs", len(reports)+len(records))
+		t.logger.Info("results recovered from a node", "node", r.node, "jobs", len(r.reports)+len(records))
 	}
 	return nil
-}
-
-// sortResults returns the reports of attempts that the state knows on the session's node, and the records of those that
-// were started there after the save. It leaves out the ends that a controller may have ordered: the node does not know
-// whether those jobs were cancelled or requeued.
-func (s *session) sortResults(view *state.View, results []*wire.KeptResult) (reports []core.JobReport, records []*core.Job) {
-	for _, result := range results {
-		report, err := wire.ToReport(result.GetReport())
-		if err != nil || !state.IsOwnResult(report) || report.Ran == 0 {
-			continue
-		}
-		report.EndedAt, report.Drain, report.FaultyNode = s.clock.convert(report.EndedAt), "", ""
-		job := view.Job(report.Job)
-		runs := job != nil && job.State.Allocated() && job.Attempt == report.Attempt && job.BatchHost() == s.node
-		if runs || s.hasLateResult(view, report) {
-			reports = append(reports, report)
-			continue
-		}
-		record, err := wire.ToJob(result.GetJob())
-		if err == nil && record.BatchHost() == s.node && record.StartedAt.After(view.Rebuild().SavedAt) {
-			records = append(records, withResult(record, report))
-		}
-	}
-	return reports, records
 }
 
 // withResult gives the record of a launch its result. Only the leader's clock and the measured run time date it.
 func withResult(job *core.Job, report core.JobReport) *core.Job {
 	job.State, job.Reason, job.Message = report.State, report.Reason, report.Message
 	job.ExitCode, job.Signal, job.Usage = report.ExitCode, report.Signal, report.Usage
+	if job.State == core.JobCancelled && job.ExitCode == 0 && job.Signal == 0 { // programs take 0:0 for success
+		job.Signal = int32(syscall.SIGTERM)
+	}
 	job.EndedAt = job.StartedAt.Add(max(report.Ran, 0))
 	first := &job.Placements[0]
 	first.SystemTime, first.GPU, first.Counters = report.SystemTime, report.GPU, report.Counters

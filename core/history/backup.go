@@ -65,7 +65,8 @@ func (h *History) Unrecorded(ctx context.Context, index uint64, jobs []*core.Job
 	err := h.db.View(func(tx *bolt.Tx) error {
 		for _, job := range jobs {
 			key := recordKey(job.ID, AttemptOf(job))
-			if old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key)); err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) {
+			old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key))
+			if err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) || (old.EndedByRebuild() && !job.PresumedEnd()) {
 				missing = append(missing, job)
 			}
 		}

@@ -53,6 +53,7 @@ func (e *entry) apply(command core.Command) core.Result {
 		return restore.Recover(e.Entry, c)
 	case core.RecordBackup:
 		c.Host, c.Failure = db.Shorten(c.Host, core.MaxNameBytes), db.Shorten(c.Failure, db.MaxMessageBytes)
+		c.Lacks = db.Shorten(c.Lacks, db.MaxMessageBytes)
 		e.Backup = e.Backup.After(c, e.At)
 	case core.PublishSettings:
 		next, err := e.SharedSettings().After(c, e.At)

@@ -67,7 +67,7 @@ func TestForeignRestoreRecordsAJobWhoseIDIsTaken(t *testing.T) {
 
 func TestOnlyARebuildBringsBackTheTokenOfAnImage(t *testing.T) {
 	r := newReplica(t)
-	r.joinToken("other", true)
+	r.joinToken("other", false)
 	r.accepted(core.CreateToken{Token: core.Token{
 		ID: "image", Hash: "h", Role: core.TokenAgent, Name: "n1", Hosts: "n1", Reusable: true, Comment: core.ImageTokenComment,
 		ExpiresAt: r.now.Add(time.Hour),

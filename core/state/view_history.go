@@ -2,6 +2,7 @@ package state
 
 import (
 	"iter"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -44,6 +45,15 @@ func (v *View) PresumedLost(report core.JobReport) *core.Job {
 
 // IsOwnResult reports whether a script ran and ended without an order from the controllers or a shutdown.
 func IsOwnResult(report core.JobReport) bool { return lifecycle.IsOwnResult(report) }
+
+// EndedByRebuild turns the launch of an attempt that a rebuilt cluster lacks into a record for core.RecoverJobs.
+func EndedByRebuild(launched *core.Job) *core.Job { return restore.EndedByRebuild(launched) }
+
+// StartedOnce is EndedByRebuild for a pending job with --no-requeue, which is known to have run on some nodes at a time.
+// It returns nil for any other job, and for nil.
+func StartedOnce(pending *core.Job, attempt uint32, at time.Time, nodes []string) *core.Job {
+	return restore.StartedOnce(pending, attempt, at, nodes)
+}
 
 // Unsettled yields the records of a snapshot that the history may know better: attempts that had not ended, or whose
 // end was only presumed.

@@ -569,6 +569,7 @@ type ClusterBinding struct {
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                          // empty: the node registered before cluster IDs were exchanged
 	Restores      uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                             // how often the cluster's state was restored from a snapshot
 	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster
+	Replaces      []string               `protobuf:"bytes,4,rep,name=replaces,proto3" json:"replaces,omitempty"`                              // the IDs of the clusters that it has replaced
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -622,6 +623,13 @@ func (x *ClusterBinding) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *ClusterBinding) GetReplaces() []string {
+	if x != nil {
+		return x.Replaces
+	}
+	return nil
 }
 
 type RunningJob struct {
@@ -2915,6 +2923,8 @@ func (*Recall) Descriptor() ([]byte, []int) {
 type Recalled struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*KeptResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	Unfinished    []*Job                 `protobuf:"bytes,2,rep,name=unfinished,proto3" json:"unfinished,omitempty"`                   // the attempts without a result that were launched here, or have had steps here
+	TimeLimits    []*SetTimeLimit        `protobuf:"bytes,3,rep,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // the last change for each attempt that still runs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2956,11 +2966,26 @@ func (x *Recalled) GetResults() []*KeptResult {
 	return nil
 }
 
+func (x *Recalled) GetUnfinished() []*Job {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
+func (x *Recalled) GetTimeLimits() []*SetTimeLimit {
+	if x != nil {
+		return x.TimeLimits
+	}
+	return nil
+}
+
 // KeptResult is an attempt whose script has ended on the node. In the spool, each field is an entry of its own.
 type KeptResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as it was launched; not set: the spool no longer has that
 	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
+	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // only in the spool
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3009,6 +3034,13 @@ func (x *KeptResult) GetReport() *JobReport {
 	return nil
 }
 
+func (x *KeptResult) GetTimeLimit() *SetTimeLimit {
+	if x != nil {
+		return x.TimeLimit
+	}
+	return nil
+}
+
 var File_core_wire_agent_proto protoreflect.FileDescriptor
 
 const file_core_wire_agent_proto_rawDesc = "" +
@@ -3049,11 +3081,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
 	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\x12B\n" +
 	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\x12&\n" +
-	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"a\n" +
+	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"}\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
-	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\"8\n" +
+	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\x12\x1a\n" +
+	"\breplaces\x18\x04 \x03(\tR\breplaces\"8\n" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -3242,13 +3275,20 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12)\n" +
 	"\x10age_milliseconds\x18\x06 \x01(\x03R\x0fageMilliseconds\"\b\n" +
-	"\x06Recall\":\n" +
+	"\x06Recall\"\xa2\x01\n" +
 	"\bRecalled\x12.\n" +
-	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\"Z\n" +
+	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\x12-\n" +
+	"\n" +
+	"unfinished\x18\x02 \x03(\v2\r.rowel.v1.JobR\n" +
+	"unfinished\x127\n" +
+	"\vtime_limits\x18\x03 \x03(\v2\x16.rowel.v1.SetTimeLimitR\n" +
+	"timeLimits\"\x91\x01\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
-	"\x06report\x18\x02 \x01(\v2\x13.rowel.v1.JobReportR\x06report*\x92\x01\n" +
+	"\x06report\x18\x02 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x125\n" +
+	"\n" +
+	"time_limit\x18\x03 \x01(\v2\x16.rowel.v1.SetTimeLimitR\ttimeLimit*\x92\x01\n" +
 	"\tKillCause\x12\x1a\n" +
 	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
@@ -3424,15 +3464,18 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	52, // 76: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
 	2,  // 77: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
 	35, // 78: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	52, // 79: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	47, // 80: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	3,  // 81: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 82: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	82, // [82:83] is the sub-list for method output_type
-	81, // [81:82] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	52, // 79: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	25, // 80: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	52, // 81: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	47, // 82: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	25, // 83: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	3,  // 84: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 85: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	85, // [85:86] is the sub-list for method output_type
+	84, // [84:85] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

@@ -1319,6 +1319,11 @@ func decodeBackupStatus(v *core.BackupStatus, m *BackupStatus) (err error) {
 		return err
 	}
 	v.ShrunkFrom = m.ShrunkFrom
+	if v.LackedAt, err = ToTime(m.LackedAt); err != nil {
+		return err
+	}
+	v.LackedOn = m.LackedOn
+	v.Lacks = m.Lacks
 	return nil
 }
 
@@ -2882,6 +2887,7 @@ func decodeRebuild(v *core.Rebuild, m *Rebuild) (err error) {
 	if v.WaitUntil, err = ToTime(m.WaitUntil); err != nil {
 		return err
 	}
+	v.Earlier = m.Earlier
 	return nil
 }
 
@@ -2894,6 +2900,8 @@ func decodeRecordBackup(v *core.RecordBackup, m *RecordBackup) {
 	v.Records = m.Records
 	v.Failure = m.Failure
 	v.Refused = m.Refused
+	v.Lacks = m.Lacks
+	v.Unscheduled = m.Unscheduled
 }
 
 func decodeRecordCertificate(v *core.RecordCertificate, m *RecordCertificate) {
@@ -3171,6 +3179,7 @@ func decodeRestoreSnapshotResponse(v *core.Restored, m *RestoreSnapshotResponse)
 	v.TokensDropped = m.TokensDropped
 	v.DroppedWork = m.DroppedWork
 	v.Recovered = m.Recovered
+	v.KeptTokens = m.KeptTokens
 }
 
 func decodeRestoreState(v *core.RestoreState, m *RestoreState) {
@@ -3184,6 +3193,7 @@ func decodeRestoreState(v *core.RestoreState, m *RestoreState) {
 	v.HistoryBytes = m.HistoryBytes
 	v.ClusterID = m.ClusterId
 	v.Rerun = m.Rerun
+	v.Earlier = m.Earlier
 }
 
 func decodeResumeJobs(v *core.ResumeJobs, m *ResumeJobs) (err error) {
@@ -4047,6 +4057,9 @@ func encodeBackupStatus(m *BackupStatus, v *core.BackupStatus) {
 	m.Failure = v.Failure
 	m.ShrunkAt = FromTime(v.ShrunkAt)
 	m.ShrunkFrom = v.ShrunkFrom
+	m.LackedAt = FromTime(v.LackedAt)
+	m.LackedOn = v.LackedOn
+	m.Lacks = v.Lacks
 }
 
 func encodeBeginUpload(m *BeginUpload, v *core.BeginUpload) {
@@ -5202,6 +5215,7 @@ func encodeRebuild(m *Rebuild, v *core.Rebuild) {
 	m.SavedAt = FromTime(v.SavedAt)
 	m.Rerun = v.Rerun
 	m.WaitUntil = FromTime(v.WaitUntil)
+	m.Earlier = v.Earlier
 }
 
 func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {
@@ -5210,6 +5224,8 @@ func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {
 	m.Records = v.Records
 	m.Failure = v.Failure
 	m.Refused = v.Refused
+	m.Lacks = v.Lacks
+	m.Unscheduled = v.Unscheduled
 }
 
 func encodeRecordCertificate(m *RecordCertificate, v *core.RecordCertificate) {
@@ -5425,6 +5441,7 @@ func encodeRestoreSnapshotResponse(m *RestoreSnapshotResponse, v *core.Restored)
 	m.TokensDropped = v.TokensDropped
 	m.DroppedWork = v.DroppedWork
 	m.Recovered = v.Recovered
+	m.KeptTokens = v.KeptTokens
 }
 
 func encodeRestoreState(m *RestoreState, v *core.RestoreState) {
@@ -5435,6 +5452,7 @@ func encodeRestoreState(m *RestoreState, v *core.RestoreState) {
 	m.HistoryBytes = v.HistoryBytes
 	m.ClusterId = v.ClusterID
 	m.Rerun = v.Rerun
+	m.Earlier = v.Earlier
 }
 
 func encodeResumeJobs(m *ResumeJobs, v *core.ResumeJobs) (err error) {

@@ -5171,6 +5171,7 @@ type RestoreState struct {
 	HistoryBytes  uint64                 `protobuf:"varint,5,opt,name=history_bytes,json=historyBytes,proto3" json:"history_bytes,omitempty"` // at the start of the upload: records of the history, as length-delimited Jobs in DEFLATE
 	ClusterId     string                 `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`           // of a foreign snapshot
 	Rerun         bool                   `protobuf:"varint,7,opt,name=rerun,proto3" json:"rerun,omitempty"`                                   // of a foreign snapshot: its jobs run again, whatever is known of their later results
+	Earlier       string                 `protobuf:"bytes,8,opt,name=earlier,proto3" json:"earlier,omitempty"`                                // the IDs of the clusters that a foreign snapshot's has replaced, separated by spaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5254,6 +5255,13 @@ func (x *RestoreState) GetRerun() bool {
 	return false
 }
 
+func (x *RestoreState) GetEarlier() string {
+	if x != nil {
+		return x.Earlier
+	}
+	return ""
+}
+
 // Takes in the attempts that a node has finished for the lost cluster after the snapshot was saved.
 type RecoverJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5306,6 +5314,7 @@ type Rebuild struct {
 	SavedAt       *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=saved_at,json=savedAt,proto3" json:"saved_at,omitempty"`
 	Rerun         bool                   `protobuf:"varint,3,opt,name=rerun,proto3" json:"rerun,omitempty"`
 	WaitUntil     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"` // not set: all nodes have reported their results, or are down
+	Earlier       string                 `protobuf:"bytes,5,opt,name=earlier,proto3" json:"earlier,omitempty"`                      // the IDs of the clusters that the lost one had replaced, separated by spaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5368,6 +5377,13 @@ func (x *Rebuild) GetWaitUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Rebuild) GetEarlier() string {
+	if x != nil {
+		return x.Earlier
+	}
+	return ""
+}
+
 // Notes the outcome of a scheduled backup.
 type RecordBackup struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -5376,6 +5392,8 @@ type RecordBackup struct {
 	Records             uint64                 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`                                                    // of the history
 	Failure             string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`                                                     // empty: it was saved
 	Refused             bool                   `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`                                                    // the cluster has refused the backup; the schedule stays as it is
+	Lacks               string                 `protobuf:"bytes,6,opt,name=lacks,proto3" json:"lacks,omitempty"`                                                         // the configured files that are not in the backup; empty: none
+	Unscheduled         bool                   `protobuf:"varint,7,opt,name=unscheduled,proto3" json:"unscheduled,omitempty"`                                            // only host and lacks count
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -5445,6 +5463,20 @@ func (x *RecordBackup) GetRefused() bool {
 	return false
 }
 
+func (x *RecordBackup) GetLacks() string {
+	if x != nil {
+		return x.Lacks
+	}
+	return ""
+}
+
+func (x *RecordBackup) GetUnscheduled() bool {
+	if x != nil {
+		return x.Unscheduled
+	}
+	return false
+}
+
 // The outcomes of the scheduled backups.
 type BackupStatus struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -5456,6 +5488,9 @@ type BackupStatus struct {
 	Failure             string                 `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
 	ShrunkAt            *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=shrunk_at,json=shrunkAt,proto3" json:"shrunk_at,omitempty"`
 	ShrunkFrom          uint64                 `protobuf:"varint,8,opt,name=shrunk_from,json=shrunkFrom,proto3" json:"shrunk_from,omitempty"`
+	LackedAt            *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=lacked_at,json=lackedAt,proto3" json:"lacked_at,omitempty"`
+	LackedOn            string                 `protobuf:"bytes,10,opt,name=lacked_on,json=lackedOn,proto3" json:"lacked_on,omitempty"`
+	Lacks               string                 `protobuf:"bytes,11,opt,name=lacks,proto3" json:"lacks,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -5546,6 +5581,27 @@ func (x *BackupStatus) GetShrunkFrom() uint64 {
 	return 0
 }
 
+func (x *BackupStatus) GetLackedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LackedAt
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetLackedOn() string {
+	if x != nil {
+		return x.LackedOn
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetLacks() string {
+	if x != nil {
+		return x.Lacks
+	}
+	return ""
+}
+
 type ReplaceSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Spec          []byte                 `protobuf:"bytes,1,opt,name=spec,proto3" json:"spec,omitempty"`  // core.ClusterSpec as JSON
@@ -5624,6 +5680,7 @@ type SnapshotLabel struct {
 	Cluster       string                 `protobuf:"bytes,5,opt,name=cluster,proto3" json:"cluster,omitempty"`                                // cluster name
 	Version       string                 `protobuf:"bytes,6,opt,name=version,proto3" json:"version,omitempty"`                                // Rowel version of the writer
 	FeatureLevel  uint32                 `protobuf:"varint,7,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster; 0: the first
+	Replaces      string                 `protobuf:"bytes,8,opt,name=replaces,proto3" json:"replaces,omitempty"`                              // in a saved file: the IDs of the clusters that this one has replaced, separated by spaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5705,6 +5762,13 @@ func (x *SnapshotLabel) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *SnapshotLabel) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
 }
 
 // A state is a stream of these, each preceded by its length as a varint: one
@@ -7753,7 +7817,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\":\n" +
 	"\x0eAnnounceMember\x12(\n" +
-	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\xc5\x01\n" +
+	"\x06member\x18\x01 \x01(\v2\x10.rowel.v1.MemberR\x06member\"\xdf\x01\n" +
 	"\fRestoreState\x12\x16\n" +
 	"\x06upload\x18\x01 \x01(\tR\x06upload\x12\x18\n" +
 	"\aforeign\x18\x02 \x01(\bR\aforeign\x12\x0e\n" +
@@ -7762,22 +7826,26 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rhistory_bytes\x18\x05 \x01(\x04R\fhistoryBytes\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x14\n" +
-	"\x05rerun\x18\a \x01(\bR\x05rerun\"'\n" +
+	"\x05rerun\x18\a \x01(\bR\x05rerun\x12\x18\n" +
+	"\aearlier\x18\b \x01(\tR\aearlier\"'\n" +
 	"\vRecoverJobs\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\fR\arecords\"\xb0\x01\n" +
+	"\arecords\x18\x01 \x01(\fR\arecords\"\xca\x01\n" +
 	"\aRebuild\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
 	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x14\n" +
 	"\x05rerun\x18\x03 \x01(\bR\x05rerun\x129\n" +
 	"\n" +
-	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\"\xa3\x01\n" +
+	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12\x18\n" +
+	"\aearlier\x18\x05 \x01(\tR\aearlier\"\xdb\x01\n" +
 	"\fRecordBackup\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x121\n" +
 	"\x14interval_nanoseconds\x18\x02 \x01(\x03R\x13intervalNanoseconds\x12\x18\n" +
 	"\arecords\x18\x03 \x01(\x04R\arecords\x12\x18\n" +
 	"\afailure\x18\x04 \x01(\tR\afailure\x12\x18\n" +
-	"\arefused\x18\x05 \x01(\bR\arefused\"\xdc\x02\n" +
+	"\arefused\x18\x05 \x01(\bR\arefused\x12\x14\n" +
+	"\x05lacks\x18\x06 \x01(\tR\x05lacks\x12 \n" +
+	"\vunscheduled\x18\a \x01(\bR\vunscheduled\"\xc8\x03\n" +
 	"\fBackupStatus\x121\n" +
 	"\x14interval_nanoseconds\x18\x01 \x01(\x03R\x13intervalNanoseconds\x125\n" +
 	"\bsaved_at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\asavedAt\x12\x18\n" +
@@ -7787,12 +7855,16 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\afailure\x18\x06 \x01(\tR\afailure\x127\n" +
 	"\tshrunk_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\bshrunkAt\x12\x1f\n" +
 	"\vshrunk_from\x18\b \x01(\x04R\n" +
-	"shrunkFrom\"[\n" +
+	"shrunkFrom\x127\n" +
+	"\tlacked_at\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\blackedAt\x12\x1b\n" +
+	"\tlacked_on\x18\n" +
+	" \x01(\tR\blackedOn\x12\x14\n" +
+	"\x05lacks\x18\v \x01(\tR\x05lacks\"[\n" +
 	"\vReplaceSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x14\n" +
-	"\x05bills\x18\x04 \x01(\bR\x05bills\"\xd7\x01\n" +
+	"\x05bills\x18\x04 \x01(\bR\x05bills\"\xf3\x01\n" +
 	"\rSnapshotLabel\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12$\n" +
@@ -7801,7 +7873,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\x12\x18\n" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\"\xa4\x0e\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\x12\x1a\n" +
+	"\breplaces\x18\b \x01(\tR\breplaces\"\xa4\x0e\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -8242,58 +8315,59 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	111, // 146: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
 	111, // 147: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
 	111, // 148: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	68,  // 149: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	123, // 150: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	69,  // 151: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	73,  // 152: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	124, // 153: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	125, // 154: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	125, // 155: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	74,  // 156: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	76,  // 157: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	126, // 158: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	127, // 159: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	128, // 160: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	129, // 161: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	130, // 162: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	104, // 163: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	102, // 164: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 165: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	131, // 166: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	132, // 167: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	133, // 168: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	72,  // 169: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	70,  // 170: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	106, // 171: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	71,  // 172: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	134, // 173: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	135, // 174: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	136, // 175: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	137, // 176: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	79,  // 177: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	138, // 178: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	139, // 179: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	136, // 180: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 181: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	138, // 182: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 183: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	77,  // 184: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 185: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	62,  // 186: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	64,  // 187: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 188: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	140, // 189: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	105, // 190: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	141, // 191: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	108, // 192: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	75,  // 193: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	142, // 194: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	143, // 195: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	196, // [196:196] is the sub-list for method output_type
-	196, // [196:196] is the sub-list for method input_type
-	196, // [196:196] is the sub-list for extension type_name
-	196, // [196:196] is the sub-list for extension extendee
-	0,   // [0:196] is the sub-list for field type_name
+	111, // 149: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	68,  // 150: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	123, // 151: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	69,  // 152: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	73,  // 153: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	124, // 154: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	125, // 155: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	125, // 156: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	74,  // 157: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	76,  // 158: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	126, // 159: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	127, // 160: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	128, // 161: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	129, // 162: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	130, // 163: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	104, // 164: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	102, // 165: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 166: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	131, // 167: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	132, // 168: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	133, // 169: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	72,  // 170: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	70,  // 171: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	106, // 172: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	71,  // 173: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	134, // 174: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	135, // 175: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	136, // 176: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	137, // 177: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	79,  // 178: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	138, // 179: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	139, // 180: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	136, // 181: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 182: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	138, // 183: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 184: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	77,  // 185: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 186: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	62,  // 187: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	64,  // 188: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 189: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	140, // 190: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	105, // 191: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	141, // 192: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	108, // 193: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	75,  // 194: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	142, // 195: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	143, // 196: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	197, // [197:197] is the sub-list for method output_type
+	197, // [197:197] is the sub-list for method input_type
+	197, // [197:197] is the sub-list for extension type_name
+	197, // [197:197] is the sub-list for extension extendee
+	0,   // [0:197] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

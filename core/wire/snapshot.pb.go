@@ -24,6 +24,86 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type TakeOverArchiveRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOverArchiveRequest) Reset() {
+	*x = TakeOverArchiveRequest{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOverArchiveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOverArchiveRequest) ProtoMessage() {}
+
+func (x *TakeOverArchiveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOverArchiveRequest.ProtoReflect.Descriptor instead.
+func (*TakeOverArchiveRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+}
+
+type TakeOverArchiveResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Refused       uint32                 `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"` // the number of clusters that were accepted until now
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOverArchiveResponse) Reset() {
+	*x = TakeOverArchiveResponse{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOverArchiveResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOverArchiveResponse) ProtoMessage() {}
+
+func (x *TakeOverArchiveResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOverArchiveResponse.ProtoReflect.Descriptor instead.
+func (*TakeOverArchiveResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TakeOverArchiveResponse) GetRefused() uint32 {
+	if x != nil {
+		return x.Refused
+	}
+	return 0
+}
+
 type BackupHistoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // of the snapshot that the history belongs to
@@ -34,7 +114,7 @@ type BackupHistoryRequest struct {
 
 func (x *BackupHistoryRequest) Reset() {
 	*x = BackupHistoryRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -46,7 +126,7 @@ func (x *BackupHistoryRequest) String() string {
 func (*BackupHistoryRequest) ProtoMessage() {}
 
 func (x *BackupHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -59,7 +139,7 @@ func (x *BackupHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHistoryRequest.ProtoReflect.Descriptor instead.
 func (*BackupHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *BackupHistoryRequest) GetIndex() uint64 {
@@ -85,7 +165,7 @@ type RecordBackupRequest struct {
 
 func (x *RecordBackupRequest) Reset() {
 	*x = RecordBackupRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -97,7 +177,7 @@ func (x *RecordBackupRequest) String() string {
 func (*RecordBackupRequest) ProtoMessage() {}
 
 func (x *RecordBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -110,7 +190,7 @@ func (x *RecordBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackupRequest.ProtoReflect.Descriptor instead.
 func (*RecordBackupRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *RecordBackupRequest) GetBackup() *RecordBackup {
@@ -128,7 +208,7 @@ type RecordBackupResponse struct {
 
 func (x *RecordBackupResponse) Reset() {
 	*x = RecordBackupResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +220,7 @@ func (x *RecordBackupResponse) String() string {
 func (*RecordBackupResponse) ProtoMessage() {}
 
 func (x *RecordBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,7 +233,7 @@ func (x *RecordBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackupResponse.ProtoReflect.Descriptor instead.
 func (*RecordBackupResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 type PreviewRestoreResponse struct {
@@ -167,7 +247,7 @@ type PreviewRestoreResponse struct {
 
 func (x *PreviewRestoreResponse) Reset() {
 	*x = PreviewRestoreResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -179,7 +259,7 @@ func (x *PreviewRestoreResponse) String() string {
 func (*PreviewRestoreResponse) ProtoMessage() {}
 
 func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -192,7 +272,7 @@ func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRestoreResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PreviewRestoreResponse) GetRestored() *RestoreSnapshotResponse {
@@ -229,7 +309,7 @@ type RestoreEffect struct {
 
 func (x *RestoreEffect) Reset() {
 	*x = RestoreEffect{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -241,7 +321,7 @@ func (x *RestoreEffect) String() string {
 func (*RestoreEffect) ProtoMessage() {}
 
 func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -254,7 +334,7 @@ func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreEffect.ProtoReflect.Descriptor instead.
 func (*RestoreEffect) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RestoreEffect) GetEffect() string {
@@ -295,7 +375,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -307,7 +387,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -320,7 +400,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -350,7 +430,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -362,7 +442,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -375,7 +455,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SaveSnapshotResponse) GetPart() isSaveSnapshotResponse_Part {
@@ -432,7 +512,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -444,7 +524,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -457,7 +537,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RestoreSnapshotRequest) GetPart() isRestoreSnapshotRequest_Part {
@@ -512,7 +592,7 @@ type RestoreSnapshotHeader struct {
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[8]
+	mi := &file_core_wire_snapshot_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +604,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[8]
+	mi := &file_core_wire_snapshot_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +617,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RestoreSnapshotHeader) GetForeign() bool {
@@ -569,13 +649,14 @@ type RestoreSnapshotResponse struct {
 	TokensDropped uint64                 `protobuf:"varint,4,opt,name=tokens_dropped,json=tokensDropped,proto3" json:"tokens_dropped,omitempty"` // unexpired tokens of the snapshot that this cluster does not have
 	DroppedWork   string                 `protobuf:"bytes,5,opt,name=dropped_work,json=droppedWork,proto3" json:"dropped_work,omitempty"`        // commands and events of automations that the restore dropped, one on each line
 	Recovered     uint64                 `protobuf:"varint,6,opt,name=recovered,proto3" json:"recovered,omitempty"`                              // attempts that had ended after the save, and whose results a foreign restore has taken
+	KeptTokens    string                 `protobuf:"bytes,7,opt,name=kept_tokens,json=keptTokens,proto3" json:"kept_tokens,omitempty"`           // the reusable join tokens that a rebuild has kept: the ID and the host list, one on each line
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[9]
+	mi := &file_core_wire_snapshot_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -587,7 +668,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[9]
+	mi := &file_core_wire_snapshot_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -600,7 +681,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RestoreSnapshotResponse) GetJobs() uint64 {
@@ -645,11 +726,21 @@ func (x *RestoreSnapshotResponse) GetRecovered() uint64 {
 	return 0
 }
 
+func (x *RestoreSnapshotResponse) GetKeptTokens() string {
+	if x != nil {
+		return x.KeptTokens
+	}
+	return ""
+}
+
 var File_core_wire_snapshot_proto protoreflect.FileDescriptor
 
 const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x13core/wire/log.proto\x1a\x17core/wire/history.proto\"B\n" +
+	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x13core/wire/log.proto\x1a\x17core/wire/history.proto\"\x18\n" +
+	"\x16TakeOverArchiveRequest\"3\n" +
+	"\x17TakeOverArchiveResponse\x12\x18\n" +
+	"\arefused\x18\x01 \x01(\rR\arefused\"B\n" +
 	"\x14BackupHistoryRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05stale\x18\x02 \x01(\bR\x05stale\"E\n" +
@@ -680,22 +771,25 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\x15RestoreSnapshotHeader\x12\x18\n" +
 	"\aforeign\x18\x01 \x01(\bR\aforeign\x12\x19\n" +
 	"\bnext_job\x18\x02 \x01(\x04R\anextJob\x12\x14\n" +
-	"\x05rerun\x18\x03 \x01(\bR\x05rerun\"\xca\x01\n" +
+	"\x05rerun\x18\x03 \x01(\bR\x05rerun\"\xeb\x01\n" +
 	"\x17RestoreSnapshotResponse\x12\x12\n" +
 	"\x04jobs\x18\x01 \x01(\x04R\x04jobs\x12\x19\n" +
 	"\bnext_job\x18\x02 \x01(\x04R\anextJob\x12\x18\n" +
 	"\astopped\x18\x03 \x01(\x04R\astopped\x12%\n" +
 	"\x0etokens_dropped\x18\x04 \x01(\x04R\rtokensDropped\x12!\n" +
 	"\fdropped_work\x18\x05 \x01(\tR\vdroppedWork\x12\x1c\n" +
-	"\trecovered\x18\x06 \x01(\x04R\trecovered2\xac\x01\n" +
+	"\trecovered\x18\x06 \x01(\x04R\trecovered\x12\x1f\n" +
+	"\vkept_tokens\x18\a \x01(\tR\n" +
+	"keptTokens2\xac\x01\n" +
 	"\x0fSnapshotService\x12G\n" +
 	"\x04Save\x12\x1d.rowel.v1.SaveSnapshotRequest\x1a\x1e.rowel.v1.SaveSnapshotResponse0\x01\x12P\n" +
 	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xa4\x01\n" +
 	"\rBackupService\x12B\n" +
 	"\aHistory\x12\x1e.rowel.v1.BackupHistoryRequest\x1a\x15.rowel.v1.ImportBatch0\x01\x12O\n" +
-	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x012^\n" +
+	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x012\xb6\x01\n" +
 	"\x13BackupStatusService\x12G\n" +
-	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponse\x12V\n" +
+	"\x0fTakeOverArchive\x12 .rowel.v1.TakeOverArchiveRequest\x1a!.rowel.v1.TakeOverArchiveResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_snapshot_proto_rawDescOnce sync.Once
@@ -710,40 +804,44 @@ func file_core_wire_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 	file_core_wire_snapshot_proto_goTypes  = []any{
-		(*BackupHistoryRequest)(nil),    // 0: rowel.v1.BackupHistoryRequest
-		(*RecordBackupRequest)(nil),     // 1: rowel.v1.RecordBackupRequest
-		(*RecordBackupResponse)(nil),    // 2: rowel.v1.RecordBackupResponse
-		(*PreviewRestoreResponse)(nil),  // 3: rowel.v1.PreviewRestoreResponse
-		(*RestoreEffect)(nil),           // 4: rowel.v1.RestoreEffect
-		(*SaveSnapshotRequest)(nil),     // 5: rowel.v1.SaveSnapshotRequest
-		(*SaveSnapshotResponse)(nil),    // 6: rowel.v1.SaveSnapshotResponse
-		(*RestoreSnapshotRequest)(nil),  // 7: rowel.v1.RestoreSnapshotRequest
-		(*RestoreSnapshotHeader)(nil),   // 8: rowel.v1.RestoreSnapshotHeader
-		(*RestoreSnapshotResponse)(nil), // 9: rowel.v1.RestoreSnapshotResponse
-		(*RecordBackup)(nil),            // 10: rowel.v1.RecordBackup
-		(*ImportBatch)(nil),             // 11: rowel.v1.ImportBatch
+		(*TakeOverArchiveRequest)(nil),  // 0: rowel.v1.TakeOverArchiveRequest
+		(*TakeOverArchiveResponse)(nil), // 1: rowel.v1.TakeOverArchiveResponse
+		(*BackupHistoryRequest)(nil),    // 2: rowel.v1.BackupHistoryRequest
+		(*RecordBackupRequest)(nil),     // 3: rowel.v1.RecordBackupRequest
+		(*RecordBackupResponse)(nil),    // 4: rowel.v1.RecordBackupResponse
+		(*PreviewRestoreResponse)(nil),  // 5: rowel.v1.PreviewRestoreResponse
+		(*RestoreEffect)(nil),           // 6: rowel.v1.RestoreEffect
+		(*SaveSnapshotRequest)(nil),     // 7: rowel.v1.SaveSnapshotRequest
+		(*SaveSnapshotResponse)(nil),    // 8: rowel.v1.SaveSnapshotResponse
+		(*RestoreSnapshotRequest)(nil),  // 9: rowel.v1.RestoreSnapshotRequest
+		(*RestoreSnapshotHeader)(nil),   // 10: rowel.v1.RestoreSnapshotHeader
+		(*RestoreSnapshotResponse)(nil), // 11: rowel.v1.RestoreSnapshotResponse
+		(*RecordBackup)(nil),            // 12: rowel.v1.RecordBackup
+		(*ImportBatch)(nil),             // 13: rowel.v1.ImportBatch
 	}
 )
 
 var file_core_wire_snapshot_proto_depIdxs = []int32{
-	10, // 0: rowel.v1.RecordBackupRequest.backup:type_name -> rowel.v1.RecordBackup
-	9,  // 1: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
-	4,  // 2: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
-	8,  // 3: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
-	5,  // 4: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
-	7,  // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
-	0,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
-	7,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
-	1,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
-	6,  // 9: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
-	9,  // 10: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
-	11, // 11: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
-	3,  // 12: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
-	2,  // 13: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
-	9,  // [9:14] is the sub-list for method output_type
-	4,  // [4:9] is the sub-list for method input_type
+	12, // 0: rowel.v1.RecordBackupRequest.backup:type_name -> rowel.v1.RecordBackup
+	11, // 1: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
+	6,  // 2: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
+	10, // 3: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
+	7,  // 4: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
+	9,  // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
+	2,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
+	9,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
+	3,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
+	0,  // 9: rowel.v1.BackupStatusService.TakeOverArchive:input_type -> rowel.v1.TakeOverArchiveRequest
+	8,  // 10: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
+	11, // 11: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
+	13, // 12: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
+	5,  // 13: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
+	4,  // 14: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
+	1,  // 15: rowel.v1.BackupStatusService.TakeOverArchive:output_type -> rowel.v1.TakeOverArchiveResponse
+	10, // [10:16] is the sub-list for method output_type
+	4,  // [4:10] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name
@@ -756,11 +854,11 @@ func file_core_wire_snapshot_proto_init() {
 	}
 	file_core_wire_log_proto_init()
 	file_core_wire_history_proto_init()
-	file_core_wire_snapshot_proto_msgTypes[6].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[8].OneofWrappers = []any{
 		(*SaveSnapshotResponse_Size)(nil),
 		(*SaveSnapshotResponse_Data)(nil),
 	}
-	file_core_wire_snapshot_proto_msgTypes[7].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[9].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Header)(nil),
 		(*RestoreSnapshotRequest_Data)(nil),
 	}
@@ -770,7 +868,7 @@ func file_core_wire_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_snapshot_proto_rawDesc), len(file_core_wire_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   3,
 		},

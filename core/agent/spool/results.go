@@ -2,6 +2,7 @@ package spool
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -31,49 +32,129 @@ func (s *Spool) KeepResult(report core.JobReport) error {
 	return s.keep(&wire.KeptResult{Report: wire.FromReport(report)})
 }
 
+// KeepTimeLimit notes a change of an attempt's time limit.
+func (s *Spool) KeepTimeLimit(order *wire.SetTimeLimit) error {
+	return s.keep(&wire.KeptResult{TimeLimit: order})
+}
+
 func (s *Spool) keep(entry *wire.KeptResult) error {
-	data, err := proto.Marshal(entry)
-	if err != nil || len(data) > maxResultBytes/8 {
-		return err // the result of so wide a job is kept without its launch
-	}
-	path := filepath.Join(s.dir, resultsName)
 	s.results.Lock()
 	defer s.results.Unlock()
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	size, err := s.appendResults(appendKept(nil, entry))
+	if err != nil || size <= maxResultBytes {
+		return err
+	}
+	return s.rotateResults()
+}
+
+// appendKept leaves out the launch of so wide a job that it would displace many others. Its result is kept without it.
+func appendKept(lines []byte, entry *wire.KeptResult) []byte {
+	data, err := proto.Marshal(entry)
+	if err != nil || len(data) > maxResultBytes/8 {
+		return lines
+	}
+	return base64.StdEncoding.AppendEncode(append(lines, '\n'), data)
+}
+
+func (s *Spool) appendResults(lines []byte) (size int64, _ error) {
+	file, err := os.OpenFile(filepath.Join(s.dir, resultsName), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
-		return fmt.Errorf("keep a result: %w", err)
+		return 0, fmt.Errorf("keep a result: %w", err)
 	}
-	_, err = file.Write(base64.StdEncoding.AppendEncode([]byte{'\n'}, data))
-	if info, _ := file.Stat(); err == nil && info != nil && info.Size() > maxResultBytes {
-		err = os.Rename(path, filepath.Join(s.dir, oldResultsName))
+	_, err = file.Write(lines)
+	if info, _ := file.Stat(); info != nil {
+		size = info.Size()
 	}
-	return errors.Join(err, file.Close())
+	return size, errors.Join(err, file.Close())
+}
+
+// rotateResults drops the older file. The entries of attempts that still run begin the new one, so no long job loses its own.
+func (s *Spool) rotateResults() error {
+	var carried []byte
+	carry := func(entry *wire.KeptResult) {
+		if _, err := s.Read(attemptOf(entry)); err == nil && len(carried) < maxResultBytes/4 {
+			carried = appendKept(carried, entry)
+		}
+	}
+	all, _ := s.recall() // the file must not grow, even if it is unreadable
+	for _, order := range all.GetTimeLimits() {
+		carry(&wire.KeptResult{TimeLimit: order})
+	}
+	for _, launch := range all.GetUnfinished() {
+		carry(&wire.KeptResult{Job: launch})
+	}
+	if err := os.Rename(filepath.Join(s.dir, resultsName), filepath.Join(s.dir, oldResultsName)); err != nil {
+		return err
+	}
+	_, err := s.appendResults(carried)
+	return err
+}
+
+func (s *Spool) eachKept(name string, do func(*wire.KeptResult)) error {
+	text, err := os.ReadFile(filepath.Join(s.dir, name))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read the kept results: %w", err)
+	}
+	for line := range bytes.SplitSeq(text, []byte{'\n'}) {
+		entry := new(wire.KeptResult)
+		data, err := base64.StdEncoding.AppendDecode(nil, line)
+		if err == nil && proto.Unmarshal(data, entry) == nil && attemptOf(entry).Job != 0 {
+			do(entry)
+		}
+	}
+	return nil
+}
+
+func attemptOf(entry *wire.KeptResult) Attempt {
+	if job := entry.GetJob(); job != nil {
+		return Attempt{Job: core.JobID(job.GetId()), Number: job.GetAttempt()}
+	}
+	if order := entry.GetTimeLimit(); order != nil {
+		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
+	}
+	return Attempt{Job: core.JobID(entry.GetReport().GetJob()), Number: entry.GetReport().GetAttempt()}
 }
 
 // KeptResults returns each kept result once, oldest first, with its launch if that is still there.
-func (s *Spool) KeptResults() (results []*wire.KeptResult, _ error) {
+func (s *Spool) KeptResults() ([]*wire.KeptResult, error) {
+	all, err := s.Recall()
+	return all.GetResults(), err
+}
+
+// Recall returns KeptResults, and the launches and time limits of the attempts without a result. After an error it
+// returns what it has read.
+func (s *Spool) Recall() (*wire.Recalled, error) {
 	s.results.Lock()
 	defer s.results.Unlock()
-	launches, listed := map[Attempt]*wire.Job{}, map[Attempt]bool{}
-	for _, name := range []string{oldResultsName, resultsName} {
-		text, err := os.ReadFile(filepath.Join(s.dir, name))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return results, fmt.Errorf("read the kept results: %w", err)
+	return s.recall()
+}
+
+func (s *Spool) recall() (*wire.Recalled, error) {
+	var order []Attempt
+	attempts := map[Attempt]*wire.KeptResult{}
+	merge := func(entry *wire.KeptResult) {
+		key := attemptOf(entry)
+		if attempts[key] == nil {
+			attempts[key], order = entry, append(order, key)
 		}
-		for line := range bytes.SplitSeq(text, []byte{'\n'}) {
-			entry := new(wire.KeptResult)
-			if data, err := base64.StdEncoding.AppendDecode(nil, line); err != nil || proto.Unmarshal(data, entry) != nil {
-				continue
-			}
-			if job := entry.GetJob(); job != nil {
-				launches[Attempt{Job: core.JobID(job.GetId()), Number: job.GetAttempt()}] = job
-			}
-			key := Attempt{Job: core.JobID(entry.GetReport().GetJob()), Number: entry.GetReport().GetAttempt()}
-			if key.Job != 0 && !listed[key] {
-				entry.Job, listed[key] = launches[key], true
-				results = append(results, entry)
-			}
+		known := attempts[key]
+		known.Job, known.TimeLimit = cmp.Or(entry.GetJob(), known.GetJob()), cmp.Or(entry.GetTimeLimit(), known.GetTimeLimit())
+		known.Report = cmp.Or(known.GetReport(), entry.GetReport())
+	}
+	err := errors.Join(s.eachKept(oldResultsName, merge), s.eachKept(resultsName, merge))
+	all := &wire.Recalled{}
+	for _, key := range order {
+		known := attempts[key]
+		if known.GetReport() != nil {
+			all.Results = append(all.Results, &wire.KeptResult{Job: known.GetJob(), Report: known.GetReport()})
+			continue
+		}
+		if known.GetJob() != nil {
+			all.Unfinished = append(all.Unfinished, known.GetJob())
+		}
+		if known.GetTimeLimit() != nil {
+			all.TimeLimits = append(all.TimeLimits, known.GetTimeLimit())
 		}
 	}
-	return results, nil
+	return all, err
 }

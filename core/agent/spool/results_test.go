@@ -58,6 +58,34 @@ func TestKeptResultsAreBounded(t *testing.T) {
 	}
 }
 
+func TestLongJobKeepsItsLaunchAndItsLastTimeLimit(t *testing.T) {
+	s, long := At(t.TempDir()), Attempt{Job: 500, Number: 2}
+	if err := os.MkdirAll(filepath.Dir(s.RecordPath(long)), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	writing, err := s.Begin(long)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer writing.Close()
+	_ = s.KeepLaunch(&wire.Job{Id: 499, Attempt: 1}) // lost in a power cut
+	_ = s.KeepLaunch(&wire.Job{Id: 500, Attempt: 2})
+	for job := range uint64(60) {
+		if job%20 == 0 {
+			_ = s.KeepTimeLimit(&wire.SetTimeLimit{Job: 500, Attempt: 2, Seconds: job})
+		}
+		_ = s.KeepLaunch(&wire.Job{Id: job + 1, Attempt: 1, Message: strings.Repeat("x", maxResultBytes/10)})
+		_ = s.KeepResult(core.JobReport{Job: core.JobID(job + 1), Attempt: 1, State: core.JobCompleted})
+	}
+	all, err := s.Recall()
+	if launches := all.GetUnfinished(); err != nil || len(launches) != 1 || launches[0].GetId() != 500 {
+		t.Errorf("%d launches, %v", len(launches), err)
+	}
+	if limits := all.GetTimeLimits(); len(limits) != 1 || limits[0].GetSeconds() != 40 {
+		t.Errorf("the limits are %v", limits)
+	}
+}
+
 func FuzzKeptResults(f *testing.F) {
 	f.Add([]byte("\nEgQIARAB\n!"))
 	f.Fuzz(func(t *testing.T, text []byte) {

@@ -104,6 +104,8 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.BackupStatusServiceRecordProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
+	case wireconnect.BackupStatusServiceTakeOverArchiveProcedure:
+		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.StepServiceSignalProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.LiveJobServiceNotifyProcedure:
@@ -781,6 +783,14 @@ func callSetupListRunning(ctx context.Context, c *Client, request *wire.ListRunn
 func callBackupStatusRecord(ctx context.Context, c *Client, request *wire.RecordBackupRequest) (response *wire.RecordBackupResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.BackupStatusServiceRecordProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.BackupStatusService().Record(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callBackupStatusTakeOverArchive(ctx context.Context, c *Client, request *wire.TakeOverArchiveRequest) (response *wire.TakeOverArchiveResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.BackupStatusServiceTakeOverArchiveProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.BackupStatusService().TakeOverArchive(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

@@ -123,8 +123,16 @@ func (c *Client) SaveHistory(ctx context.Context, index uint64, stale bool, begi
 func (c *Client) RecordBackup(ctx context.Context, outcome core.RecordBackup) error {
 	_, err := callBackupStatusRecord(ctx, c, &wire.RecordBackupRequest{Backup: &wire.RecordBackup{
 		Host: outcome.Host, IntervalNanoseconds: int64(outcome.Interval), Records: outcome.Records, Failure: wire.ValidText(outcome.Failure),
+		Lacks: wire.ValidText(outcome.Lacks), Unscheduled: outcome.Unscheduled,
 	}})
 	return err
+}
+
+// TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name, such as the one
+// that it replaces. It returns how many were still accepted.
+func (c *Client) TakeOverArchive(ctx context.Context) (refused int, _ error) {
+	answer, err := callBackupStatusTakeOverArchive(ctx, c, &wire.TakeOverArchiveRequest{})
+	return int(answer.GetRefused()), err
 }
 
 func needsBackups(err error) error {

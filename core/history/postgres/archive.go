@@ -31,6 +31,8 @@ type Config struct {
 	DSN     string // as libpq takes it: a URL, or key=value pairs; PGPASSFILE and its kin count too
 	Cluster string // the name under which rows are kept
 	Logger  hclog.Logger
+
+	Predecessors func() []string // the IDs of the clusters that this one has replaced; nil: none
 }
 
 // Archive is the database as seen from one controller. Its methods may be called from any
@@ -41,6 +43,10 @@ type Archive struct {
 	logger  hclog.Logger
 	trouble atomic.Pointer[string] // why Run is behind; nil: it is not
 	readers chan struct{}          // holds a token for each running query
+
+	predecessors   func() []string
+	awaitsTakeOver atomic.Bool
+	tookOver       chan struct{} // ends Run's wait for its next try
 }
 
 const (
@@ -70,7 +76,13 @@ func Open(c Config) (*Archive, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "accounting.postgres: %w", err)
 	}
-	return &Archive{pool: pool, cluster: c.Cluster, logger: c.Logger, readers: make(chan struct{}, maxReaders)}, nil
+	if c.Predecessors == nil {
+		c.Predecessors = func() []string { return nil }
+	}
+	return &Archive{
+		pool: pool, cluster: c.Cluster, logger: c.Logger, readers: make(chan struct{}, maxReaders),
+		predecessors: c.Predecessors, tookOver: make(chan struct{}, 1),
+	}, nil
 }
 
 // beginQuery waits for a query's turn, and returns the context that bounds it. The caller calls end.
@@ -103,7 +115,7 @@ func (a *Archive) Mark(ctx context.Context, clusterID string) (history.Mark, err
 	defer cancel()
 	var mark []byte
 	err := a.pool.QueryRow(ctx, jobMark, clusterID).Scan(&mark)
-	if errors.Is(err, pgx.ErrNoRows) {
+	if errors.Is(err, pgx.ErrNoRows) || (err == nil && len(mark) == 0) {
 		return nil, nil
 	}
 	if err != nil {

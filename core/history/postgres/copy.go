@@ -45,7 +45,7 @@ func (a *Archive) Run(ctx context.Context, clusterID string, source Source) erro
 	defer a.trouble.Store(nil)
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {
-		err := a.follow(ctx, clusterID, source)
+		err := explainRefusal(a.follow(ctx, clusterID, source))
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -54,8 +54,11 @@ func (a *Archive) Run(ctx context.Context, clusterID string, source Source) erro
 			a.logger.Warn("cannot copy job history to the database, retrying", "error", err)
 			backoff.Reset()
 		}
-		if !retry.Sleep(ctx, backoff.Next()) {
+		select {
+		case <-ctx.Done():
 			return nil
+		case <-a.tookOver:
+		case <-time.After(backoff.Next()):
 		}
 	}
 }
@@ -74,7 +77,7 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 		return err
 	}
 	imports, stored := newImportCopier(a, clusterID, source), mark
-	checked := time.Now()
+	checked, others := time.Now(), guard{Archive: a, clusterID: clusterID}
 	for {
 		if time.Since(checked) >= checkEvery {
 			if err := a.checkMarks(ctx, clusterID, stored, steps.mark); err != nil {
@@ -84,6 +87,9 @@ func (a *Archive) follow(ctx context.Context, clusterID string, source Source) e
 		}
 		jobs, next, err := source.After(mark, batchRows)
 		if err != nil {
+			return err
+		}
+		if err := others.check(ctx); err != nil { // after the read, which may be the first with a rebuild's records
 			return err
 		}
 		// Steps go first: once a job is in the database, the history may drop it with its steps.

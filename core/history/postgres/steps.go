@@ -76,6 +76,7 @@ func (c *stepCopier) write(ctx context.Context, batches []core.StepBatch, mark h
 			return err
 		}
 	}
+	rows.Queue(touch, c.clusterID, c.cluster)
 	rows.Queue(moveStepMark, c.clusterID, []byte(mark))
 	return c.sendAfter(ctx, stepMark, c.clusterID, c.mark, rows)
 }

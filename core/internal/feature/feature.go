@@ -112,6 +112,8 @@ const (
 	MailProgress         = 9 // core.RecordMail
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
 	LaunchNames          = 9 // a rename can leave the name in a job's paths and variables as it is
+	RebuildRecords       = 9 // a rebuild records the attempts that it ends, and a restore repeats no table's entry
+	CompleteBackups      = 9 // core.RecordBackup.Lacks
 	SharedSettings       = 9 // core.SharedSettings
 	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names
 	Survivors            = 9 // a drain for processes that survived SIGKILL ends with them

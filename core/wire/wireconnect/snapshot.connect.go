@@ -50,6 +50,9 @@ const (
 	// BackupStatusServiceRecordProcedure is the fully-qualified name of the BackupStatusService's
 	// Record RPC.
 	BackupStatusServiceRecordProcedure = "/rowel.v1.BackupStatusService/Record"
+	// BackupStatusServiceTakeOverArchiveProcedure is the fully-qualified name of the
+	// BackupStatusService's TakeOverArchive RPC.
+	BackupStatusServiceTakeOverArchiveProcedure = "/rowel.v1.BackupStatusService/TakeOverArchive"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -262,6 +265,8 @@ func (UnimplementedBackupServiceHandler) Preview(context.Context, *connect.Clien
 type BackupStatusServiceClient interface {
 	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
 	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
+	// TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name.
+	TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
 }
 
 // NewBackupStatusServiceClient constructs a client for the rowel.v1.BackupStatusService service. By
@@ -281,12 +286,19 @@ func NewBackupStatusServiceClient(httpClient connect.HTTPClient, baseURL string,
 			connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
 			connect.WithClientOptions(opts...),
 		),
+		takeOverArchive: connect.NewClient[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse](
+			httpClient,
+			baseURL+BackupStatusServiceTakeOverArchiveProcedure,
+			connect.WithSchema(backupStatusServiceMethods.ByName("TakeOverArchive")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // backupStatusServiceClient implements BackupStatusServiceClient.
 type backupStatusServiceClient struct {
-	record *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
+	record          *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
+	takeOverArchive *connect.Client[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse]
 }
 
 // Record calls rowel.v1.BackupStatusService.Record.
@@ -294,10 +306,17 @@ func (c *backupStatusServiceClient) Record(ctx context.Context, req *connect.Req
 	return c.record.CallUnary(ctx, req)
 }
 
+// TakeOverArchive calls rowel.v1.BackupStatusService.TakeOverArchive.
+func (c *backupStatusServiceClient) TakeOverArchive(ctx context.Context, req *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
+	return c.takeOverArchive.CallUnary(ctx, req)
+}
+
 // BackupStatusServiceHandler is an implementation of the rowel.v1.BackupStatusService service.
 type BackupStatusServiceHandler interface {
 	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
 	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
+	// TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name.
+	TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
 }
 
 // NewBackupStatusServiceHandler builds an HTTP handler from the service implementation. It returns
@@ -313,10 +332,18 @@ func NewBackupStatusServiceHandler(svc BackupStatusServiceHandler, opts ...conne
 		connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
 		connect.WithHandlerOptions(opts...),
 	)
+	backupStatusServiceTakeOverArchiveHandler := connect.NewUnaryHandler(
+		BackupStatusServiceTakeOverArchiveProcedure,
+		svc.TakeOverArchive,
+		connect.WithSchema(backupStatusServiceMethods.ByName("TakeOverArchive")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/rowel.v1.BackupStatusService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case BackupStatusServiceRecordProcedure:
 			backupStatusServiceRecordHandler.ServeHTTP(w, r)
+		case BackupStatusServiceTakeOverArchiveProcedure:
+			backupStatusServiceTakeOverArchiveHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -328,4 +355,8 @@ type UnimplementedBackupStatusServiceHandler struct{}
 
 func (UnimplementedBackupStatusServiceHandler) Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupStatusService.Record is not implemented"))
+}
+
+func (UnimplementedBackupStatusServiceHandler) TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupStatusService.TakeOverArchive is not implemented"))
 }

@@ -32,12 +32,15 @@ func TestJourneyDisaster(t *testing.T) {
 
 	first := s.machines["ctl-1"]
 	first.sh(t, "scp -q login1:/backup/daily-* last.backup")
-	rebuild := strings.TrimSpace(block(t, backupPage, "--restore"))
+	rebuild := strings.TrimSpace(block(t, backupPage, "login1 --restore"))
 	first.fails(t, 65, "echo wrong | "+rebuild, "invalid recovery key")
+	s.login.sh(t, "cp /backup/daily-* /tmp/last.backup; chmod 644 /tmp/last.backup")
+	s.login.sh(t, asUser("cd /tmp; echo "+key+" | "+block(t, backupPage, "--dry-run --restore")))
 	commands := first.invite(t, "echo "+key+" | "+rebuild)
+	first.sh(t, block(t, backupPage, "take-over-archive")+"systemctl cat rowel-backup.timer | grep -q OnActiveSec")
 	s.join(t, commands, "ctl-2", "ctl-3", "n002")
 	first.fails(t, 1, rebuild, "in use")
-	s.each(t, controllers, "rowel config show | grep -q 'host=login1'")
+	s.each(t, controllers, "rowel config show | grep -q 'host=login1'; rowel config show | grep -q 'ssh login1'")
 	s.each(t, nodes, "touch /home/ada/rebuilt /home/ada/evening /home/ada/outage")
 	s.login.until(t, "test -z \"$(squeue -h)\"")
 	s.awaitHealthy(t)
@@ -57,8 +60,8 @@ func (s site) installWithDatabase(t *testing.T) string {
 	s.join(t, commands, "ctl-2", "ctl-3", "n001", "n002", "login1")
 	first.sh(t, "sacctmgr -i add account lab GrpTRESMins=cpu=100000; sacctmgr -i add user ada account=lab")
 	s.giveSSHKey(t, first)
-	pipe := strings.Replace(block(t, backupPage, "ROWEL_BACKUP_PIPE"), "vault", "login1", 1)
-	first.write(t, "/etc/systemd/system/rowel-backup.service.d/override.conf", pipe)
+	pipe := strings.Replace(block(t, backupPage, "pipe ="), "vault", "login1", 1)
+	first.sh(t, "cat >>/etc/rowel/config.hcl <<'END'\n"+pipe+"\nEND")
 	s.login.program(t, "/home/ada/job", drillJob)
 	return strings.TrimSpace(first.output(t, "grep ^AGE-SECRET-KEY init.out"))
 }

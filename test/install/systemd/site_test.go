@@ -96,6 +96,7 @@ func (s site) awaitHealthy(t *testing.T) {
 		s.machines[name].until(t, `rowel status; rowel status --json |
 			jq -e '.controller.ready == "ok" and (.warnings | all(
 				contains("root_tokens_act_for_others") or # the import sets that key
+				contains("(reconfigure.slurm_conf); a rebuild needs") or # the playbook writes that file
 				contains("dmesg: read kernel buffer failed")))' # a namespace may not read it
 			rowel member list --json | jq -e '[.members[] | select(.voter)] | length == 3'`)
 	}

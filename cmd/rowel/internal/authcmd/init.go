@@ -23,10 +23,12 @@ type initOutput struct {
 	Checks  bool               `json:"checks"`  // this run has activated the standard health checks and reruns
 
 	RecoveryKey string `json:"recovery_key,omitempty"` // the secret that decrypts the configuration in backups; only when it is created
+
+	Lacks []string `json:"lacks,omitempty"` // only with --dry-run: the configured files that are not in the backup
 }
 
 // Init returns the command "rowel init".
-func Init() *cli.Command {
+func Init(verify BackupVerifier) *cli.Command {
 	return &cli.Command{
 		Name:      "init",
 		Category:  command.CategoryDaemons,
@@ -36,9 +38,10 @@ func Init() *cli.Command {
 cluster gets the health checks and reruns of "rowel plugin setup", unless it is imported. Then the command
 prints a "rowel join" command for the machines in the lists. A machine can be in several, this one too.
 Repeat it on any controller to add machines or to get new tokens. Requires root, systemd and the package.
-After the loss of all controllers, add --restore: it asks for the recovery key that the first run has printed.`,
+After the loss of all controllers, add --restore: it asks for the recovery key that the first run has printed.
+With --dry-run too, it tries the backup and the key on any machine, as any user, and contacts no daemon.`,
 			`rowel init prod --controllers 'ctl-[1-3]' --nodes 'n[001-002]' --login-nodes login1`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 a name or an imported file is invalid",
+			command.ExitDone, command.ExitRefused, command.ExitUsage, "65 a name, an imported file or the backup is invalid",
 			"69 a port is in use, or a unit is not ready", "73 a file cannot be written", "78 invalid configuration"),
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "controllers", Usage: "`NAMES` host list of controllers; three give high availability (default: this one)"},
@@ -49,12 +52,14 @@ After the loss of all controllers, add --restore: it asks for the recovery key t
 			&cli.DurationFlag{Name: "for", Value: time.Hour, Usage: "`TIME` until the tokens expire, at most 168h (default: 1h)"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of this controller (default: the host name)"},
 			&cli.StringFlag{Name: "restore", Usage: "`FILE` rebuild a lost cluster from this backup (default: found a new one)"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "with --restore, check that the backup and the key can rebuild the cluster, and change nothing"},
+			&cli.BoolFlag{Name: "rerun", Usage: "with --restore, take no later results: the saved jobs run again, and PostgreSQL is not read"},
 			&cli.BoolFlag{Name: "metrics", Usage: "serve the controllers' metrics on all interfaces, without authentication (default: on loopback)"},
 			&cli.BoolFlag{Name: "without-checks", Usage: "give a new cluster no health checks and no reruns after a node's fault"},
 			advertiseFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(0, 1),
-		Action: runInit,
+		Action: func(c *cli.Context) error { return runInit(c, verify) },
 	}
 }
 
@@ -68,7 +73,7 @@ func machineOf(c *cli.Context) *setup.Machine {
 	return &setup.Machine{Name: c.String("name"), Advertise: c.String("advertise"), Warn: warn}
 }
 
-func runInit(c *cli.Context) (err error) {
+func runInit(c *cli.Context, verify BackupVerifier) (err error) {
 	plan := setup.Plan{Cluster: c.Args().First(), From: c.String("from"), TokenLife: c.Duration("for"), Hosts: map[string][]string{}}
 	plan.OpenMetrics = c.Bool("metrics")
 	if !c.Bool("without-checks") {
@@ -83,6 +88,8 @@ func runInit(c *cli.Context) (err error) {
 	switch port := c.Int("port"); {
 	case c.IsSet("restore") && c.IsSet("from"):
 		return command.UsageErrorf("init: --restore conflicts with --from: the backup has the imported settings")
+	case !c.IsSet("restore") && (c.Bool("dry-run") || c.Bool("rerun")):
+		return command.UsageErrorf("init: --dry-run and --rerun require --restore")
 	case plan.TokenLife < time.Second || plan.TokenLife > core.MaxEnrolmentLife:
 		return command.UsageErrorf("init: invalid --for %v: give 1s to 168h", plan.TokenLife)
 	case c.IsSet("port") && (port < 1024 || port > 65535):
@@ -96,6 +103,18 @@ func runInit(c *cli.Context) (err error) {
 		}
 	}
 	m := machineOf(c)
+	if plan.Rebuild != nil {
+		summary, err := verify(plan.Rebuild.Backup)
+		if err != nil {
+			return err
+		}
+		if c.Bool("dry-run") {
+			return tryRebuild(c, plan.Rebuild, summary)
+		}
+		for _, lack := range summary.Lacks {
+			m.Warn("the backup lacks " + lack + ": put it back")
+		}
+	}
 	joins, err := m.Init(c.Context, plan)
 	if err != nil {
 		return err
@@ -104,6 +123,9 @@ func runInit(c *cli.Context) (err error) {
 	if m.HasSetUpChecks {
 		text += "Health checks for each node's hardware are active, and a job that a node's fault kills runs again.\n" +
 			"No node is rebooted. See docs/failures.md.\n"
+	}
+	if m.HasRestoredArchive {
+		text += "Next, unless this is a drill: rowel backup take-over-archive\n"
 	}
 	if plan.From != "" {
 		text += fmt.Sprintf("Next, here: rowel import slurm --live --output %s\nOr without a running Slurm: rowel apply %[1]s/spec.hcl\n", plan.From)
@@ -149,7 +171,10 @@ func rebuildOf(c *cli.Context) *setup.Rebuild {
 			if c.Bool("json") {
 				c.App.Writer = c.App.ErrWriter
 			}
-			return command.Execute(c.App, []string{"backup", "restore", "--foreign", "--skip-jobs", skippedJobs, "--address", address, "--", backup})
+			return command.Execute(c.App, []string{
+				"backup", "restore", "--foreign", "--skip-jobs", skippedJobs, fmt.Sprint("--rerun=", c.Bool("rerun")),
+				"--address", address, "--", backup,
+			})
 		},
 	}
 }

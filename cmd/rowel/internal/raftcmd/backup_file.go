@@ -38,7 +38,8 @@ const (
 const backupFormat = 2
 
 type manifest struct {
-	Format int `json:"format"`
+	Format int      `json:"format"`
+	Lacks  []string `json:"lacks,omitempty"`
 }
 
 // backupContents describes a backup or a snapshot.
@@ -48,6 +49,8 @@ type backupContents struct {
 	format  int  // of the backup; 0 in a snapshot
 	config  bool // it has the encrypted configuration
 	newer   bool // the state has a later feature level, so only its header and checksum are known
+
+	lacks []string // see savedConfig
 }
 
 // backupWriter writes a backup from its start to its end, so that the destination can be a pipe.
@@ -57,10 +60,10 @@ type backupWriter struct {
 	records int
 }
 
-// beginBackup writes all but the history. config may be nil.
-func beginBackup(to io.Writer, at time.Time, snapshot, config []byte) (*backupWriter, error) {
+// beginBackup writes all but the history.
+func beginBackup(to io.Writer, at time.Time, snapshot []byte, config savedConfig) (*backupWriter, error) {
 	w := &backupWriter{archive: zip.NewWriter(to)}
-	described, err := json.Marshal(manifest{Format: backupFormat})
+	described, err := json.Marshal(manifest{Format: backupFormat, Lacks: config.lacks})
 	store := func(name string, contents []byte) {
 		var entry io.Writer
 		if err == nil && contents != nil {
@@ -72,7 +75,7 @@ func beginBackup(to io.Writer, at time.Time, snapshot, config []byte) (*backupWr
 	}
 	store(manifestName, described)
 	store(stateName, snapshot)
-	store(recovery.EntryName, config)
+	store(recovery.EntryName, config.sealed)
 	if err == nil {
 		w.history, err = w.archive.CreateHeader(&zip.FileHeader{Name: historyName, Method: zip.Deflate, Modified: at})
 	}
@@ -116,23 +119,25 @@ func openInput(path string, stdin io.Reader) (*os.File, error) {
 	return copied, nil
 }
 
-// readFormat returns the format of a backup, unless it is too new.
-func readFormat(archive *zip.Reader) (int, error) {
+// readManifest refuses a backup that is too new.
+func readManifest(archive *zip.Reader) (m manifest, _ error) {
 	file, err := archive.Open(manifestName)
 	if errors.Is(err, fs.ErrNotExist) {
-		return 1, nil
+		return manifest{Format: 1}, nil
 	}
-	var m manifest
 	if err == nil {
 		err = json.NewDecoder(io.LimitReader(file, 1<<20)).Decode(&m)
 	}
+	if err == nil {
+		_, err = io.Copy(io.Discard, file) // its end verifies the checksum
+	}
 	if err != nil {
-		return 0, fmt.Errorf("the backup's %s is corrupt: %w", manifestName, err)
+		return manifest{}, fmt.Errorf("the backup's %s is corrupt: %w", manifestName, err)
 	}
 	if m.Format > backupFormat {
-		return 0, fmt.Errorf("the backup has format %d, and this version reads up to %d: use the version that saved it", m.Format, backupFormat)
+		return manifest{}, fmt.Errorf("the backup has format %d, and this version reads up to %d: use the version that saved it", m.Format, backupFormat)
 	}
-	return m.Format, nil
+	return m, nil
 }
 
 // checkConfig verifies the checksum of a backup's encrypted configuration, and reports whether it has one.
@@ -194,7 +199,9 @@ func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, er
 	archive, err := openBackup(file)
 	var from io.Reader = file
 	if archive != nil {
-		if contents.format, err = readFormat(archive); err == nil {
+		var m manifest
+		if m, err = readManifest(archive); err == nil {
+			contents.format, contents.lacks = m.Format, m.Lacks
 			from, err = archive.Open(stateName)
 		}
 	}

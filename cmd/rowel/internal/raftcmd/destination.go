@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 )
@@ -28,9 +29,9 @@ type destination interface {
 }
 
 func openDestination(ctx context.Context, c *cli.Context, path string) (destination, error) {
-	switch {
-	case c.String("pipe") != "":
-		return &pipeDestination{ctx: ctx, command: c.String("pipe"), name: filepath.Base(path), messages: c.App.ErrWriter}, nil
+	switch pipe := pipeOf(c, path); {
+	case pipe != "":
+		return &pipeDestination{ctx: ctx, command: pipe, name: filepath.Base(path), messages: c.App.ErrWriter}, nil
 	case path != "-":
 		return newFileDestination(path, c.IsSet("every"))
 	}
@@ -38,6 +39,17 @@ func openDestination(ctx context.Context, c *cli.Context, path string) (destinat
 		return nil, errors.New("standard output is a terminal: redirect it, or give a file")
 	}
 	return &streamDestination{to: c.App.Writer}, nil
+}
+
+// pipeOf returns the command that gets a backup, or "". Only root's scheduled backups to a file take that of the configuration.
+func pipeOf(c *cli.Context, path string) string {
+	if c.String("pipe") != "" || c.Duration("every") == 0 || path == "-" || os.Geteuid() != 0 {
+		return c.String("pipe")
+	}
+	if own, _ := localConfig(recovery.Dir); own != nil {
+		return own.Backup.Pipe
+	}
+	return ""
 }
 
 // fileDestination has a temporary name until it is verified.

@@ -67,6 +67,10 @@ type snapshotRestoreOutput struct {
 	Recovered   uint64   `json:"recovered,omitempty"`    // number of attempts whose results since the save were taken
 	SpecDiff    string   `json:"spec_diff,omitempty"`    // changed blocks of the specification, as rowel apply prints them
 	RoleChanges []string `json:"role_changes,omitempty"` // users and groups that gain or lose a role
+
+	KeptTokens  []keptToken    `json:"kept_tokens,omitempty"`  // reusable join tokens of the file that stay valid
+	Ended       []endedAttempt `json:"ended,omitempty"`        // attempts that a rebuild has ended so far, by owner
+	AbsentNodes []string       `json:"absent_nodes,omitempty"` // nodes that have not reconnected after a rebuild, and may add to those
 }
 
 // restorer is one run of the command.
@@ -96,12 +100,9 @@ func runRestore(c *cli.Context, kind string) error {
 	}
 	defer file.Close()
 	var snapshot bytes.Buffer
-	contents, err := inspectFile(file, &snapshot)
+	contents, err := inspectRestorable(file, path, &snapshot)
 	if err != nil {
-		return core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
-	}
-	if contents.newer {
-		return core.Errorf(core.Invalid, "%s is newer than this command: restore it with version %s or later; nothing was changed", path, contents.Version)
+		return err
 	}
 	r := &restorer{Context: c, file: file, snapshot: snapshot.Bytes(), contents: contents, out: snapshotRestoreOutput{File: path}}
 	r.options = api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job")), Rerun: c.Bool("rerun")}
@@ -115,6 +116,19 @@ func runRestore(c *cli.Context, kind string) error {
 		}
 		return r.restore()
 	})
+}
+
+// inspectRestorable is inspectFile for a file that this version must be able to restore.
+func inspectRestorable(file *os.File, path string, snapshot *bytes.Buffer) (backupContents, error) {
+	contents, err := inspectFile(file, snapshot)
+	if err != nil {
+		return contents, core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
+	}
+	if contents.newer {
+		return contents, core.Errorf(core.Invalid, "%s is newer than this command: restore it with version %s or later; nothing was changed",
+			path, contents.Version)
+	}
+	return contents, nil
 }
 
 func (r *restorer) restoreOnlyHistory() (err error) {
@@ -197,6 +211,7 @@ func roleChanges(before, after core.Rights) (changes []string) {
 func (r *restorer) take(restored core.Restored) {
 	r.out.Jobs, r.out.NextJob, r.out.Stopped = restored.Jobs, uint64(restored.NextJob), restored.Stopped
 	r.out.TokensDropped, r.out.Recovered = restored.TokensDropped, restored.Recovered
+	r.out.KeptTokens = keptTokens(restored)
 	r.out.DroppedWork = strings.FieldsFunc(restored.DroppedWork, func(c rune) bool { return c == '\n' })
 }
 
@@ -225,6 +240,13 @@ func (r *restorer) writeResult(restored core.Restored) error {
 	if r.options.Foreign || r.out.TokensDropped > 0 {
 		notes += `The saved tokens were dropped; this cluster's current tokens stay valid. Issue new ones with "rowel token create"` + "\n"
 	}
+	notes += tokensText(r.out.KeptTokens)
+	if r.options.Foreign && !r.options.Rerun && r.contents.Nodes > 0 {
+		if err := r.findEnded(r.Context.Context); err != nil {
+			command.Warn(r.App.ErrWriter, "the restore has succeeded, but the attempts that it has ended cannot be listed: "+err.Error())
+		}
+		notes += r.endedText()
+	}
 	if !r.options.Foreign { // a new cluster gets all of it
 		notes += r.specChanges()
 	}
@@ -247,7 +269,7 @@ func (r *restorer) writePreview(preview client.RestorePreview, withHistory bool)
 	if r.out.TokensDropped > 0 {
 		fmt.Fprintf(&b, "%-5s %d saved tokens\n", core.RestoreDrops, r.out.TokensDropped)
 	}
-	b.WriteString(r.specChanges())
+	b.WriteString(tokensText(r.out.KeptTokens) + r.specChanges())
 	if withHistory && *r.contents.history > 0 {
 		fmt.Fprintf(&b, "The history would gain the records that it lacks, of %d in the backup\n", *r.contents.history)
 	}

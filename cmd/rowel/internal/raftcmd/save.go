@@ -2,15 +2,12 @@ package raftcmd
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/signal"
-	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,8 +19,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/config"
-	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -36,7 +31,7 @@ func saveCommand(kind, history string) *cli.Command {
 		flags = append(flags,
 			&cli.StringFlag{
 				Name: "pipe", EnvVars: []string{"ROWEL_BACKUP_PIPE"},
-				Usage: "`COMMAND` write to this shell command, whose $1 is the name of FILE (default: write FILE)",
+				Usage: "`COMMAND` write to this shell command, whose $1 is the name of FILE (default: with --every, backup.pipe; else write FILE)",
 			},
 			&cli.DurationFlag{
 				Name:  "every",
@@ -67,11 +62,14 @@ func runSave(c *cli.Context, client *api.Client, kind string) error {
 	defer stop()
 	s := &saver{Context: c, client: client, kind: kind}
 	err := s.save(ctx)
-	if c.IsSet("every") {
+	if c.IsSet("every") || (err == nil && s.contents.config && !c.Bool("stale")) {
 		s.record(err)
 	}
 	if err != nil {
 		return err
+	}
+	for _, lack := range s.contents.lacks {
+		command.Warn(c.App.ErrWriter, "warning: the backup lacks "+lack+", which a rebuild needs; see docs/backup.md")
 	}
 	out := toSnapshotOutput(c.Args().First(), s.written.total, s.contents)
 	parts := fmt.Sprintf("%d jobs, %d nodes, %d plugins", s.contents.Jobs.Total(), out.Nodes, out.Plugins)
@@ -166,17 +164,14 @@ func (p *progressBuffer) Write(b []byte) (int, error) {
 }
 
 func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
-	sealed, err := sealConfig(recovery.Dir, s.contents.Cluster, func() (string, error) {
-		shared, _, err := s.client.SharedSettings(ctx, s.Bool("stale"))
-		return shared.Text, err
-	})
+	saved, err := s.readConfig(ctx, recovery.Dir)
 	if err != nil {
 		return cannotWrite(s.kind, err)
 	}
 	var backup *backupWriter
 	begin := func() (err error) {
 		if err = s.begin(); err == nil {
-			backup, err = beginBackup(s.written, s.contents.At, snapshot, sealed)
+			backup, err = beginBackup(s.written, s.contents.At, snapshot, saved)
 		}
 		return err
 	}
@@ -197,48 +192,23 @@ func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
 	if err != nil {
 		return err
 	}
-	s.contents.history, s.contents.format, s.contents.config = &backup.records, backupFormat, sealed != nil
+	s.contents.history, s.contents.format = &backup.records, backupFormat
+	s.contents.config, s.contents.lacks = saved.sealed != nil, saved.lacks
 	return backup.archive.Close()
 }
 
-// sealConfig returns the encrypted configuration directory, or nil unless the caller is root on a controller of the cluster
-// that has a recovery key. A rebuild takes the shared settings from there, and never from the state.
-func sealConfig(dir, cluster string, sharedSettings func() (string, error)) ([]byte, error) {
-	path := filepath.Join(dir, "config.hcl")
-	text, err := inputfile.ReadSmall(path)
-	if os.Geteuid() != 0 || errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	own, invalid := config.Parse(path, text)
-	if cmp.Or(err, invalid) == nil && own.Cluster != cluster {
-		return nil, nil
-	}
-	joinDir := filepath.Join(dir, "join") // the backup of an invalid configuration is still of use
-	if own != nil {
-		joinDir = cmp.Or(own.JoinDir, joinDir)
-	}
-	key := filepath.Join(joinDir, recovery.PublicKeyName)
-	if _, err := os.Stat(key); err != nil {
-		return nil, nil
-	}
-	document, err := sharedSettings()
-	if err != nil {
-		return nil, fmt.Errorf("read the shared settings: %w", err)
-	}
-	return recovery.Seal(dir, key, document)
-}
-
-// record tells the cluster the outcome of a scheduled backup. Without that, it soon warns of a missing one.
+// record tells the cluster the outcome of a scheduled backup, and the files that a controller's lacks.
 func (s *saver) record(failure error) {
 	outcome := core.RecordBackup{Interval: s.Duration("every"), Records: uint64(orZero(s.contents.history))}
 	outcome.Host, _ = os.Hostname()
+	outcome.Lacks, outcome.Unscheduled = strings.Join(s.contents.lacks, ", "), !s.IsSet("every")
 	if failure != nil {
 		outcome.Failure = failure.Error()
 	}
 	ctx, cancel := context.WithTimeout(s.Context.Context, time.Minute)
 	defer cancel()
 	err := s.client.RecordBackup(ctx, outcome)
-	if err != nil && failure == nil {
+	if err != nil && failure == nil && !outcome.Unscheduled {
 		command.Warn(s.App.ErrWriter, "the backup is saved, but the cluster has no record of it: "+err.Error())
 	}
 }

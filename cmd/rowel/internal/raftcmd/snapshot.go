@@ -1,10 +1,12 @@
 package raftcmd
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -27,8 +29,10 @@ var extensions = map[string]string{"backup": ".backup", "snapshot": ".snap"}
 
 // Backup returns the command "rowel backup".
 func Backup() *cli.Command {
-	return backupCommand("backup", "back up and restore the cluster with its job history",
+	backup := backupCommand("backup", "back up and restore the cluster with its job history",
 		`with the job history, its steps and its stored scripts`)
+	backup.Subcommands = append(backup.Subcommands, takeOverCommand())
+	return backup
 }
 
 // Snapshot returns the command "rowel snapshot".
@@ -81,6 +85,24 @@ func snapshotInspect(c *cli.Context, kind string) error {
 	return errors.Join(damage, err)
 }
 
+// VerifyBackup reads all of a backup, and fails if this version cannot restore it.
+func VerifyBackup(path string) (recovery.Summary, error) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return recovery.Summary{}, core.Errorf(core.Invalid, "read the backup: %w", cmp.Or(err, errors.New(path+" is no regular file")))
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return recovery.Summary{}, core.Errorf(core.Invalid, "read the backup: %w", err)
+	}
+	defer file.Close()
+	contents, err := inspectRestorable(file, path, &bytes.Buffer{})
+	if err != nil {
+		return recovery.Summary{}, err
+	}
+	return recovery.Summary{Text: snapshotText(toSnapshotOutput(path, info.Size(), contents)), Lacks: contents.lacks}, nil
+}
+
 // snapshotOutput is the JSON output of snapshot save, snapshot inspect, backup save, backup inspect.
 type snapshotOutput struct {
 	File      string            `json:"file"`       // path of the snapshot
@@ -105,6 +127,8 @@ type snapshotOutput struct {
 	BackupFormat int  `json:"backup_format,omitempty"` // version of the archive around the state; only in a backup
 	Config       bool `json:"config,omitempty"`        // the backup has the encrypted /etc/rowel
 
+	Lacks []string `json:"lacks,omitempty"` // the configured files that are not in the backup, each with its key or the cause
+
 	Newer bool `json:"newer,omitempty"` // the state is newer than the command, so next_job and the numbers of its contents are unknown and 0
 }
 
@@ -115,7 +139,7 @@ func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput 
 		Index:   s.Index, Term: view.OrNull(s.Term), At: view.TimeOrNull(s.At), Version: view.OrNull(s.Version),
 		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
-		History: s.history, BackupFormat: s.format, Config: s.config, Newer: s.newer,
+		History: s.history, BackupFormat: s.format, Config: s.config, Newer: s.newer, Lacks: s.lacks,
 	}
 	for state := core.JobPending; state.Known(); state++ {
 		if n := s.Jobs.Of(state); n > 0 {
@@ -165,6 +189,9 @@ func snapshotText(s snapshotOutput) string {
 	}
 	if s.Config {
 		fact("Config", "%s, encrypted for the recovery key", recovery.Dir)
+	}
+	for _, lack := range s.Lacks {
+		fact("Lacks", "%s", lack)
 	}
 	return b.String()
 }

@@ -11,11 +11,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"filippo.io/age"
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -24,6 +25,8 @@ import (
 const (
 	// Dir is the directory that "rowel init" sets up.
 	Dir = "/etc/rowel"
+	// ConfigName is the configuration file in it.
+	ConfigName = "config.hcl"
 	// PublicKeyName is the file in the controllers' join_dir that has the public half of the key.
 	PublicKeyName = "recovery.pub"
 	// EntryName is the file in a backup.
@@ -54,9 +57,8 @@ type File struct {
 	Contents []byte
 }
 
-// Seal returns the encrypted files of a directory, with the shared settings unless they are empty. A link counts as the
-// file that it names.
-func Seal(dir, publicKeyFile, settings string) ([]byte, error) {
+// Seal returns files and directories in one encrypted archive.
+func Seal(files []File, publicKeyFile string) ([]byte, error) {
 	text, err := inputfile.ReadSmall(publicKeyFile)
 	if err != nil {
 		return nil, err
@@ -70,79 +72,40 @@ func Seal(dir, publicKeyFile, settings string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	archive, files := tar.NewWriter(encrypted), os.DirFS(dir)
-	var directories []string
-	err = fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
-		if path == FormerName {
-			return fs.SkipDir
+	for _, kind := range []byte{tar.TypeReg, tar.TypeDir} {
+		if err := writeFiles(tar.NewWriter(encrypted), files, kind); err != nil {
+			return nil, err
 		}
-		if path == SettingsName && settings != "" {
-			return nil
-		}
-		info, missing := fs.Stat(files, path)
-		switch {
-		case err == nil && entry.IsDir():
-			directories = append(directories, path)
-			return nil
-		case err != nil || missing != nil || !info.Mode().IsRegular():
-			return err
-		case int64(sealed.Len())+info.Size() > maxBytes:
-			return core.Errorf(core.Invalid, "%s has more than %d MiB: move %s elsewhere", dir, maxBytes>>20, path)
-		}
-		return add(archive, files, path, info)
-	})
-	if err == nil && settings != "" {
-		err = addSettings(archive, settings)
 	}
-	if err = errors.Join(err, archive.Close(), writeDirectories(encrypted, files, directories), encrypted.Close()); err != nil {
-		return nil, fmt.Errorf("include %s: %w", dir, err)
+	if err := encrypted.Close(); err != nil {
+		return nil, err
 	}
 	return sealed.Bytes(), nil
 }
 
-func addSettings(archive *tar.Writer, text string) error {
-	header := &tar.Header{Typeflag: tar.TypeReg, Name: SettingsName, Size: int64(len(text)), Mode: 0o600, Uname: "root", Gname: "root"}
-	if err := archive.WriteHeader(header); err != nil {
-		return err
-	}
-	_, err := io.WriteString(archive, text)
-	return err
-}
-
-func writeDirectories(to io.Writer, files fs.FS, paths []string) error {
-	archive := tar.NewWriter(to)
-	for _, path := range paths {
-		info, err := fs.Stat(files, path)
-		if err != nil {
-			return err
+func writeFiles(archive *tar.Writer, files []File, kind byte) error {
+	for _, file := range files {
+		if file.Mode.IsDir() != (kind == tar.TypeDir) {
+			continue
 		}
-		header, err := tar.FileInfoHeader(info, "")
-		if err != nil {
-			return err
+		header := &tar.Header{
+			Typeflag: kind, Name: file.Path, Size: int64(len(file.Contents)), Mode: int64(file.Mode.Perm()),
+			Uname: file.Owner, Gname: file.Group, ModTime: time.Now(),
 		}
-		header.Name = path
+		if file.Mode&fs.ModeSetgid != 0 {
+			header.Mode |= unix.S_ISGID
+		}
+		if file.Mode&fs.ModeSticky != 0 {
+			header.Mode |= unix.S_ISVTX
+		}
 		if err := archive.WriteHeader(header); err != nil {
+			return err
+		}
+		if _, err := archive.Write(file.Contents); err != nil {
 			return err
 		}
 	}
 	return archive.Close()
-}
-
-func add(archive *tar.Writer, files fs.FS, path string, info fs.FileInfo) error {
-	contents, err := fs.ReadFile(files, path)
-	if err != nil {
-		return err
-	}
-	header, err := tar.FileInfoHeader(info, "")
-	if err != nil {
-		return err
-	}
-	header.Name, header.Size = path, int64(len(contents))
-	if err := archive.WriteHeader(header); err != nil {
-		return err
-	}
-	_, err = archive.Write(contents)
-	return err
 }
 
 // Unseal returns the directories in a backup, parents first, and then its files. One of 0.6.0 has only files.

@@ -36,7 +36,9 @@ func TestOnlyTheRecoveryKeyOpensTheConfiguration(t *testing.T) {
 	must(t, err, os.Chmod(dir, 0o751), os.Mkdir(dir+"/tls", 0o700), os.Mkdir(dir+"/former", 0o700),
 		os.WriteFile(dir+"/tls/ca.key", []byte("the CA key"), 0o600), os.WriteFile(dir+"/former/ca.key", nil, 0o600),
 		os.WriteFile(dir+"/pub", []byte(public+"\n"), 0o600), os.Symlink("tls/ca.key", dir+"/link"), os.Symlink("gone", dir+"/broken"))
-	sealed, err := Seal(dir, dir+"/pub", "")
+	collected, err := Collect(dir, "")
+	must(t, err)
+	sealed, err := Seal(collected, dir+"/pub")
 	if must(t, err); bytes.Contains(sealed, []byte("the CA key")) {
 		t.Error("the key is not encrypted")
 	}

@@ -121,7 +121,11 @@ func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
 		must(t, err)
 		host.ok("scontrol", "create", "PartitionName=saved")
 		host.ok("backup", "save", backup)
+		dropIn := filepath.Join(recovery.UnitsDir(host.path("")), "rowel-backup.timer.d", "hourly.conf")
+		must(t, os.MkdirAll(filepath.Dir(dropIn), 0o755))
+		must(t, os.WriteFile(dropIn, []byte("[Timer]\n"), 0o644))
 		sealed := host.sealConfig(t)
+		must(t, os.RemoveAll(filepath.Dir(dropIn)))
 		_, err = host.machine().Reset(t.Context(), false)
 		must(t, err)
 		host.install()
@@ -145,6 +149,9 @@ func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
 				return err
 			}
 			host.ok("scontrol", "show", "partition", "saved")
+			if text, err := os.ReadFile(dropIn); string(text) != "[Timer]\n" || exists(host.path(recovery.UnitsName)) {
+				t.Errorf("the drop-in has %q: %v", text, err)
+			}
 			return nil
 		}, host, nil
 	})
@@ -152,7 +159,11 @@ func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
 
 // sealConfig returns an archive with a backup's encrypted part. "rowel backup save" would take that of this machine.
 func (h *testHost) sealConfig(t *testing.T) string {
-	sealed, err := recovery.Seal(h.path(""), filepath.Join(h.path(joinName), recovery.PublicKeyName), h.ok("config", "export"))
+	files, err := recovery.Collect(h.path(""), h.ok("config", "export"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealed, err := recovery.Seal(files, filepath.Join(h.path(joinName), recovery.PublicKeyName))
 	must(t, err)
 	file, err := os.Create(filepath.Join(t.TempDir(), "sealed"))
 	must(t, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -24,7 +25,7 @@ import (
 
 // In the directory of the configuration.
 const (
-	configName = "config.hcl"
+	configName = recovery.ConfigName
 	tlsName    = "tls"
 	joinName   = "join"
 	mergedName = "imported" // the imported files that the configuration has last received, by role
@@ -50,8 +51,9 @@ type Machine struct {
 	Files   pki.Files
 	Changed bool // a file was written
 
-	RecoveryKey    string // the secret, if Init has just created it
-	HasSetUpChecks bool   // Init has just activated the standard health checks
+	RecoveryKey        string // the secret, if Init has just created it
+	HasSetUpChecks     bool   // Init has just activated the standard health checks
+	HasRestoredArchive bool   // the configuration that Init has unpacked names a database
 
 	config  *config.Config // as last saved
 	draft   draft

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
@@ -78,8 +79,15 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		key := files[at]
 		files = append(slices.Delete(files, at, at+1), key)
 	}
+	if all, _ := recovery.Settings(m.etc(), files); all != nil {
+		m.HasRestoredArchive = all.Accounting.Postgres.DSN != ""
+	}
 	for _, file := range files {
-		if err := m.restoreFile(file); err != nil {
+		restore := m.restoreFile
+		if strings.HasPrefix(file.Path, recovery.UnitsName+"/") {
+			restore = func(file recovery.File) error { return m.restoreDropIn(ctx, file) }
+		}
+		if err := restore(file); err != nil {
 			return err
 		}
 	}
@@ -97,6 +105,21 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		return err
 	}
 	return m.open()
+}
+
+// restoreDropIn gives a unit a saved drop-in, unless the administrator has written one of that name.
+func (m *Machine) restoreDropIn(ctx context.Context, file recovery.File) error {
+	path := filepath.Join(recovery.UnitsDir(m.etc()), strings.TrimPrefix(file.Path, recovery.UnitsName))
+	if !exists(path) {
+		if err := m.publicDir(filepath.Dir(path)); err != nil {
+			return err
+		}
+		if err := m.writeAs(command.Owner{}, path, file.Contents, file.Mode); err != nil {
+			return err
+		}
+		m.Warn("the backup has restored " + path + " only here: copy it to the other controllers")
+	}
+	return m.Services.Control(ctx, "daemon-reload")
 }
 
 func (m *Machine) restoreFile(file recovery.File) error {

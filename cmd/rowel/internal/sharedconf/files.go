@@ -16,15 +16,28 @@ type UnusableFile struct {
 	Err       error
 }
 
-// UnusableFiles checks the files that a daemon needs only after its start.
+// UnusableFiles checks the NamedFiles.
 func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableFile) {
+	for _, file := range NamedFiles(c, daemon) {
+		if err := unix.Faccessat(unix.AT_FDCWD, file.Path, file.access, unix.AT_EACCESS); err != nil {
+			unusable = append(unusable, UnusableFile{Key: file.Key, Path: file.Path, Err: err})
+		}
+	}
+	return unusable
+}
+
+// NamedFile is one that a key names by its absolute path.
+type NamedFile struct {
+	Key, Path string
+	access    uint32
+}
+
+// NamedFiles returns the files that a daemon needs only after its start.
+func NamedFiles(c *config.Config, daemon config.Daemon) (named []NamedFile) {
 	check := func(key string, mode uint32, paths ...string) {
 		for _, path := range paths {
-			if !filepath.IsAbs(path) || strings.ContainsAny(path, "*?[") {
-				continue
-			}
-			if err := unix.Faccessat(unix.AT_FDCWD, path, mode, unix.AT_EACCESS); err != nil {
-				unusable = append(unusable, UnusableFile{Key: key, Path: path, Err: err})
+			if filepath.IsAbs(path) && !strings.ContainsAny(path, "*?[") {
+				named = append(named, NamedFile{Key: key, Path: path, access: mode})
 			}
 		}
 	}
@@ -41,7 +54,7 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 		check("containers.ca_files", unix.R_OK, c.Containers.CAFiles...)
 	}
 	if daemon == config.AgentDaemon && c.Agent.LoginOnly { // it runs no program
-		return unusable
+		return named
 	}
 	if daemon == config.AgentDaemon {
 		check("agent.tmp_dir", unix.X_OK, c.Agent.TmpDir)
@@ -56,7 +69,7 @@ func UnusableFiles(c *config.Config, daemon config.Daemon) (unusable []UnusableF
 			check("command."+command.Name, unix.X_OK, wrappedPrograms(command.Argv[2:])...)
 		}
 	}
-	return unusable
+	return named
 }
 
 // wrappedPrograms returns the site's programs among the arguments with which an import has rowel run them.

@@ -27,7 +27,7 @@ func (m *Manager) requestJoin(found []local.Answer) error {
 	var seen []string
 	for _, s := range found {
 		switch {
-		case !s.IsMember() || m.Client.IsSelf(s.Reply):
+		case !s.IsMember() || m.Client.IsSelf(s.Reply) || isReplaced(s.Cluster, found):
 			continue
 		case s.ServerID == m.Server.ID:
 			return fmt.Errorf("%s has a copy of this controller's store (%s): empty one of the two data directories", s.Target, s.ServerID)
@@ -53,6 +53,11 @@ func (m *Manager) requestJoin(found []local.Answer) error {
 		return fmt.Errorf("join cluster %s: %w", cluster, err)
 	}
 	return nil
+}
+
+// isReplaced reports whether one of the answers comes from a cluster's successor.
+func isReplaced(cluster string, found []local.Answer) bool {
+	return slices.ContainsFunc(found, func(s local.Answer) bool { return s.IsMember() && slices.Contains(s.RecoveredFrom, cluster) })
 }
 
 // HandleInvitation persists an invitation and starts Raft.

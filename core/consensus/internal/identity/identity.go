@@ -26,7 +26,7 @@ type Record struct {
 	Pending    *Proposal   `json:"pending,omitempty"`    // accepted, but not yet committed
 	Quarantine *Quarantine `json:"quarantine,omitempty"` // if set, the server must not start
 
-	RecoveredFrom []string `json:"recovered_from,omitempty"` // IDs of the clusters replaced by recovery
+	RecoveredFrom []string `json:"recovered_from,omitempty"` // IDs of the clusters replaced by a recovery or a rebuild
 
 	InvitedAt uint64 `json:"since,omitempty"` // index of the configuration at the invitation; 0 for a founder
 
@@ -48,6 +48,11 @@ type Server struct {
 
 // ServerID returns name#incarnation. A wiped store gets a new incarnation and so becomes a new server.
 func (r Record) ServerID() string { return r.Name + "#" + r.Incarnation }
+
+// IsNewPredecessor reports whether a cluster ID is neither the record's own nor in RecoveredFrom.
+func (r Record) IsNewPredecessor(cluster string) bool {
+	return cluster != r.Cluster && !slices.Contains(r.RecoveredFrom, cluster)
+}
 
 // NameOf returns the name part of a server ID.
 func NameOf(serverID string) string {

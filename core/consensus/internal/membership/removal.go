@@ -98,8 +98,8 @@ func (m *Removal) isFollowing(r *raft.Raft) bool {
 	return leader != "" && r.State() != raft.Leader && time.Since(r.LastContact()) < 3*m.HeartbeatTimeout
 }
 
-// ObserveReply removes this server if an offline recovery has replaced its cluster, so that only one of the two serves.
-// Only a reply from a configured address and name counts: a copy that was recovered elsewhere replaces nothing.
+// ObserveReply removes this server if a recovery or a rebuild has replaced its cluster, so that only one of the two serves.
+// Only a reply from a configured address and name counts: a drill on other machines replaces nothing.
 func (m *Removal) ObserveReply(address string, a transport.Reply) {
 	r, id := m.Server.Raft.Load(), m.Server.Identity.Get()
 	if r == nil || id.Cluster == "" || !slices.Contains(a.RecoveredFrom, id.Cluster) {

@@ -24,6 +24,7 @@ type SnapshotHeader struct {
 	Cluster   string // cluster name; "" in format 1
 	Version   string // Rowel version of the writer; "" in format 1
 	Level     uint32 // feature level of the cluster, from 1
+	Replaces  string // in a saved file: the IDs of the clusters that this one has replaced, separated by spaces
 }
 
 // Header layouts (little-endian, sizes in bytes). Format 1 is no longer written but must stay readable.
@@ -41,7 +42,7 @@ var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 func (h SnapshotHeader) encode() ([]byte, error) {
 	label := &wire.SnapshotLabel{
-		Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version,
+		Index: h.Index, Term: h.Term, ClusterId: h.ClusterID, Cluster: h.Cluster, Version: h.Version, Replaces: h.Replaces,
 	}
 	if h.Level > 1 {
 		label.FeatureLevel = h.Level
@@ -101,7 +102,7 @@ func readHeaderV2(r io.Reader) (SnapshotHeader, error) {
 	return SnapshotHeader{
 		Format: 2, Index: label.GetIndex(), Term: label.GetTerm(), At: fromUnixNano(label.GetTimeUnixNano()),
 		ClusterID: label.GetClusterId(), Cluster: label.GetCluster(), Version: label.GetVersion(),
-		Level: max(label.GetFeatureLevel(), 1),
+		Level: max(label.GetFeatureLevel(), 1), Replaces: label.GetReplaces(),
 	}, nil
 }
 

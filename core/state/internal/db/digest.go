@@ -91,6 +91,10 @@ func (v *State) Digest() core.Digest {
 	if r := v.Rebuild; r != (core.Rebuild{}) {
 		b = fmt.Appendf(b, "%q %d %t %d", r.ClusterID, UnixNano(r.SavedAt), r.Rerun, UnixNano(r.WaitUntil))
 	}
+	b = append(b, v.Rebuild.Earlier...)
+	if s := v.Backup; s.Lacks != "" {
+		b = fmt.Appendf(b, "%d %q %q", UnixNano(s.LackedAt), s.LackedOn, s.Lacks)
+	}
 	if s := v.Backup; s != (core.BackupStatus{}) {
 		b = fmt.Appendf(b, "%d %d %d %d %q %q %d %d", s.Interval, UnixNano(s.SavedAt), s.Records,
 			UnixNano(s.FailedAt), s.FailedOn, s.Failure, UnixNano(s.ShrunkAt), s.ShrunkFrom)

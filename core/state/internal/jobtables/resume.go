@@ -81,6 +81,31 @@ func (k *Keeper) askForTime(table *core.JobTable, id core.JobID) {
 	})
 }
 
+// SkipPastRuns precedes Merge. It keeps the saved entries whose time has come from running for that time, unless the
+// present state shows that they still wait for it.
+func (k *Keeper) SkipPastRuns(saved []*core.JobTable, present func(*core.Job) *core.Job) {
+	for _, table := range saved {
+		if !db.IsActiveAutomation(k.Txn, table.Automation) {
+			continue
+		}
+		for _, entry := range table.Entries {
+			job := k.Job(entry.Job)
+			if job == nil || job.State != core.JobPending || job.Spec.On().Begin.After(k.At) {
+				continue
+			}
+			spec, terms := *job.Spec, *job.Spec.On()
+			terms.Begin, spec.Terms = core.UndecidedBegin(), &terms
+			if now := present(job); now != nil && now.State == core.JobPending {
+				terms.Begin = now.Spec.On().Begin
+			}
+			job = k.EditJob(job.ID)
+			k.Jobs.Usage.SetSpec(job, &spec)
+			k.Jobs.Dependencies.SetPendingReason(job)
+		}
+	}
+	k.Flush()
+}
+
 // Merge completes a restore. A table is its user's data, so the present one replaces the saved one, and a saved one returns
 // only for a user who has none.
 func (k *Keeper) Merge(saved, present []*core.JobTable, foreign bool) {

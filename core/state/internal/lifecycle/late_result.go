@@ -59,7 +59,7 @@ func (j *Jobs) takeLateResult(report core.JobReport) (corrected []core.JobID) {
 	if lost == nil || j.Has(feature.Ends) && lost.Spec.On().HetOffset > 0 && lost != j.Job(lost.ID) { // it follows its leader
 		return nil
 	}
-	if !j.replaceEnd(lost, j.withResult(*lost, report)) {
+	if !j.ReplaceEnd(lost, j.withResult(*lost, report)) {
 		return nil
 	}
 	corrected = append(corrected, lost.ID)
@@ -96,11 +96,11 @@ func (j *Jobs) followLateResult(job, leader *core.Job) bool {
 		end.ExitCode, end.Signal = leader.ExitCode, leader.Signal
 		j.SetResult(&result, end)
 	}
-	return j.replaceEnd(lost, result)
+	return j.ReplaceEnd(lost, result)
 }
 
-// replaceEnd corrects the record of an ended attempt, and reports whether that is now the job's own record.
-func (j *Jobs) replaceEnd(lost *core.Job, result core.Job) bool {
+// ReplaceEnd corrects the record of an ended attempt, and reports whether that is now the job's own record.
+func (j *Jobs) ReplaceEnd(lost *core.Job, result core.Job) bool {
 	own, waits := lost == j.Job(lost.ID), j.AwaitsResult(lost)
 	if !own {
 		j.Rehash(j.Tables.Attempts.Remove(db.AttemptKey(lost)), nil)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -14,6 +15,10 @@ import (
 const (
 	maxRebuildWait = 5 * time.Minute
 	maxReleased    = 100_000 // jobs in one entry; the others wait until the time is over
+
+	// reconnectTime lets the nodes report that the backup lacks, or has as powered down. Only the jobs that must not start
+	// twice wait for those.
+	reconnectTime = 20 * time.Second
 )
 
 // lostWithCluster reports whether an end is a node failure that nothing dates, on a node that this cluster has never heard.
@@ -25,7 +30,7 @@ func (j *Jobs) lostWithCluster(job *core.Job, end Ending) bool {
 // AwaitNodes delays the pending jobs of a rebuilt cluster, unless no node is to be waited for.
 func (j *Jobs) AwaitNodes() {
 	j.Flush()
-	if !j.awaitsNode() {
+	if !j.awaitsNode() && !j.Has(feature.RebuildRecords) {
 		return
 	}
 	j.Rebuild.WaitUntil = j.At.Add(maxRebuildWait)
@@ -45,11 +50,17 @@ func (j *Jobs) EndWaitForNodes() {
 		return
 	}
 	j.Rebuild.WaitUntil = time.Time{}
+	reconnected := until.Add(reconnectTime - maxRebuildWait)
 	pending := slices.Collect(j.Tables.Jobs.In(db.PhasePending))
 	for _, waiting := range pending[:min(len(pending), maxReleased)] {
 		if waiting.Paused().Backoff.Until.Equal(until) {
 			job := j.EditJob(waiting.ID)
 			EndBackoff(job)
+			if job.Spec.NoRequeue && reconnected.After(j.At) && j.Has(feature.RebuildRecords) {
+				pause := job.Paused()
+				pause.Backoff.Until = reconnected
+				job.SetPause(pause)
+			}
 			j.Dependencies.SetPendingReason(job)
 		}
 	}

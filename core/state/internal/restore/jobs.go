@@ -31,6 +31,14 @@ type sinceSave struct {
 	recovered uint64 // how many they have taken
 }
 
+// present returns the record that a saved job has now, or nil if that is unknown.
+func (s *sinceSave) present(saved *core.Job) *core.Job {
+	if !s.known {
+		return nil
+	}
+	return s.now.sameJob(saved.ID, saved)
+}
+
 // Unsettled reports whether the history may know more of a saved job: it had not ended, or its end was presumed.
 func Unsettled(t db.Tables, job *core.Job) bool {
 	leader := t.Jobs.ByID.Get(cmp.Or(job.HetLeader(), job.ID))

@@ -62,11 +62,16 @@ func sameAttempt(a, b *core.Job) bool {
 
 // recoverAll sorts the records, and returns how many of them were new to the state.
 func (e *entry) recoverAll(records []*core.Job) (taken uint64) {
-	last := map[bool]int{true: 1}
+	last := func(isLast bool) int {
+		if isLast {
+			return 1
+		}
+		return 0
+	}
 	slices.SortStableFunc(records, func(a, b *core.Job) int {
 		return cmp.Or(
-			last[a.ID == a.ArrayID]-last[b.ID == b.ArrayID], // an array's own ID goes to its last element
-			cmp.Compare(a.ID, b.ID), cmp.Compare(a.Attempt, b.Attempt), last[a.StartedAt.IsZero()]-last[b.StartedAt.IsZero()],
+			last(a.ID == a.ArrayID)-last(b.ID == b.ArrayID), // an array's own ID goes to its last element
+			cmp.Compare(a.ID, b.ID), cmp.Compare(a.Attempt, b.Attempt), last(a.StartedAt.IsZero())-last(b.StartedAt.IsZero()),
 		)
 	})
 	for _, record := range records {
@@ -91,6 +96,13 @@ func (e *entry) recover(record core.Job) bool {
 	known := own != nil && own.State.Terminal() && own.StartedAt.Equal(record.StartedAt) && own.EndedAt.Equal(record.EndedAt)
 	if known || (!runs && !later) {
 		return false
+	}
+	if record.EndedByRebuild() && !settlePresumed(own, &record) {
+		return false
+	}
+	if own != nil && own.EndedByRebuild() && !record.PresumedEnd() && !record.QueuedAgain() {
+		e.correctPresumed(own, &record)
+		return true
 	}
 	if own == nil || own.State.Terminal() || own.Attempt > record.Attempt {
 		e.recordRun(&record)

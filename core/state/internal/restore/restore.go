@@ -7,9 +7,11 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/machine"
@@ -83,24 +85,46 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	if since.known {
 		next.keepUsage(e, killed)
 	}
+	if e.Has(feature.RebuildRecords) {
+		next.JobTables.SkipPastRuns(savedTables, since.present)
+	}
 	next.JobTables.Merge(savedTables, presentTables, c.Foreign)
 	if since.recovers {
 		next.Jobs.AwaitNodes()
 	}
-	dropped := uint64(0)
+	kept, dropped := next.keepTokens(e, saved, c.Foreign)
+	return next, core.Restored{
+		Jobs: next.Counts.Total(), NextJob: next.NextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
+		Recovered: since.recovered, KeptTokens: kept,
+	}, nil
+}
+
+// keepTokens gives a rebuilt cluster the saved reusable tokens of compute nodes, or no diskless node would return from a
+// power cut. It returns core.Restored.KeptTokens, and the number of the other tokens that are still valid.
+func (e *entry) keepTokens(now *entry, saved *db.State, foreign bool) (kept string, dropped uint64) {
+	isRebuild := foreign && now.Restores == 0 && now.Has(feature.ImageTokens)
+	var lines []string
 	for token := range db.Tokens.All(saved.Read(), nil) {
 		switch {
-		case e.Credentials.Token(token.ID) != nil || !token.ExpiresAt.After(e.At):
-		case token.IsForImage() && c.Foreign && e.Restores == 0 && e.Has(feature.ImageTokens):
-			db.Tokens.Put(next.Txn, token) // like the certificates, or no diskless node would return from a power cut
+		case now.Credentials.Token(token.ID) != nil || !token.ExpiresAt.After(now.At):
+		case isRebuild && e.isForComputeNodes(token):
+			db.Tokens.Put(e.Txn, token)
+			lines = append(lines, token.ID+" "+token.Hosts)
 		default:
 			dropped++
 		}
 	}
-	return next, core.Restored{
-		Jobs: next.Counts.Total(), NextJob: next.NextJob, Stopped: stopped, TokensDropped: dropped, DroppedWork: droppedWork,
-		Recovered: since.recovered,
-	}, nil
+	return strings.Join(lines, "\n"), dropped
+}
+
+// isForComputeNodes reports whether a token is reusable, and enrols no machine that is trusted with more than its own jobs.
+func (e *entry) isForComputeNodes(token *core.Token) bool {
+	if token.Role != core.TokenAgent || !token.Reusable {
+		return false
+	}
+	names, _ := core.ExpandHosts(token.Hosts) // FoldHosts has made the list
+	isTrusted := func(name string) bool { return e.Rules.TrustOf(name) != cluster.ComputeNode }
+	return token.IsForImage() || !slices.ContainsFunc(names, isTrusted) // an image's is checked at each use
 }
 
 // mergePresent brings a saved state, on which e is the first entry, up to the present.
@@ -152,7 +176,7 @@ func rebuildAfter(now *entry, c core.RestoreState, savedAt time.Time) core.Rebui
 		if c.ClusterID == "" {
 			return core.Rebuild{}
 		}
-		return core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun}
+		return core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun, Earlier: c.Earlier}
 	}
 	earlier := now.Rebuild
 	earlier.WaitUntil = time.Time{}

@@ -1,0 +1,103 @@
+package raftcmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/fips140"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
+	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
+)
+
+// savedConfig is the part of a backup that comes from the machine on which it is saved.
+type savedConfig struct {
+	sealed []byte   // nil: the backup has no configuration
+	lacks  []string // the configured files that it does not have, each with its key or the cause
+}
+
+// localConfig returns this machine's config.hcl, or nil if the caller cannot read one.
+func localConfig(dir string) (own *config.Config, isValid bool) {
+	path := filepath.Join(dir, recovery.ConfigName)
+	text, err := inputfile.ReadSmall(path)
+	if err != nil {
+		return nil, false
+	}
+	own, err = config.Parse(path, text)
+	return cmp.Or(own, &config.Config{}), err == nil
+}
+
+// readConfig encrypts the configuration directory if the caller is root on a controller of the cluster that has a recovery
+// key. A rebuild takes the shared settings from there, and never from the state.
+func (s *saver) readConfig(ctx context.Context, dir string) (savedConfig, error) {
+	shared, _, unreadable := s.client.SharedSettings(ctx, s.Bool("stale"))
+	own, isValid := localConfig(dir)
+	if own == nil || (isValid && own.Cluster != s.contents.Cluster) { // the backup of an invalid one is still of use
+		own = &config.Config{}
+	} else if own.JoinDir == "" {
+		own.JoinDir = filepath.Join(dir, "join")
+	}
+	key := filepath.Join(own.JoinDir, recovery.PublicKeyName)
+	hasKey := own.JoinDir != "" && exists(key)
+	var why string
+	switch {
+	case !hasKey && own.TLS.CAKey == "" && shared.Version == 0: // "rowel init" has not set it up
+		return savedConfig{}, nil
+	case os.Geteuid() != 0 || (!hasKey && own.TLS.CAKey == ""):
+		why = "only root on a controller can include it"
+	case !hasKey:
+		why = `this controller has no recovery key: run "rowel init" on it`
+	case fips140.Enforced():
+		why = "GODEBUG=fips140=only forbids its encryption"
+	case unreadable != nil:
+		return savedConfig{}, fmt.Errorf("read the shared settings: %w", unreadable)
+	default:
+		return sealConfig(dir, key, shared.Text)
+	}
+	if recovery.IsBelow(dir, keptElsewhere(own, shared.Text)) {
+		return savedConfig{}, nil
+	}
+	return savedConfig{lacks: []string{dir + " (" + why + ")"}}, nil
+}
+
+func keptElsewhere(own *config.Config, settings string) []string {
+	shared, err := config.ParseShared(sharedconf.SourceName, []byte(settings))
+	if err != nil || own.Sets("backup.kept_elsewhere") {
+		return own.Backup.KeptElsewhere
+	}
+	return shared.For(config.ControllerDaemon, "").Backup.KeptElsewhere
+}
+
+func sealConfig(dir, key, settings string) (saved savedConfig, _ error) {
+	files, err := recovery.Collect(dir, settings)
+	if err != nil {
+		return saved, err
+	}
+	for _, lack := range recovery.Lacks(dir, files) {
+		if lack.IsRequired || exists(lack.Path) { // a shared command may be only for the nodes
+			saved.lacks = append(saved.lacks, lack.String())
+		}
+	}
+	saved.sealed, err = recovery.Seal(files, key)
+	return saved, err
+}
+
+// exists reports true for a path on a file system that hangs, so that no backup waits for one.
+func exists(path string) bool {
+	answer := make(chan bool, 1)
+	go func() {
+		_, err := os.Stat(path)
+		answer <- err == nil
+	}()
+	select {
+	case found := <-answer:
+		return found
+	case <-time.After(5 * time.Second):
+		return true
+	}
+}

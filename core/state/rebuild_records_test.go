@@ -1,0 +1,163 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
+
+func startsOnce(spec *core.JobSpec) { spec.Requeue, spec.NoRequeue = false, true }
+
+// rebuildNow is rebuild at the newest feature level.
+func (r *replica) rebuildNow(saved []byte) (*replica, core.Restored) {
+	next := atLevel(feature.RebuildRecords, newReplica(r.t))
+	next.now, next.keys = r.now.Add(time.Hour), r.keys
+	restored := one[core.Restored](next, core.RestoreState{
+		Upload: next.uploadPacked(next.pack(nil, saved)), Foreign: true, ClusterID: "lost", Earlier: "first second",
+	})
+	next.restart()
+	return next, restored
+}
+
+func (r *replica) outcomes() (all []string) {
+	for _, job := range r.endedAttempts() {
+		all = append(all, fmt.Sprint(job.DisplayID(), " ", job.State, " ", job.QueuedAgain(), " ", job.Elapsed(job.EndedAt)))
+	}
+	slices.Sort(all)
+	return all
+}
+
+func TestRebuildRecordsTheAttemptsThatItEndsAndBillsNone(t *testing.T) {
+	lost := billedSite(t)
+	again, once := lost.submit(job(requeueable))[0], lost.submit(job(startsOnce))[0]
+	elements := lost.submit(job(startsOnce, array(t, "1-2")))[0]
+	saved := snapshot(t, lost.Store)
+	lost.now = lost.now.Add(time.Minute)
+	var records []*core.Job
+	for _, id := range []core.JobID{again, once, elements, lost.submit(job(requeueable))[0]} {
+		started := lost.mustStart(id, "n1")
+		records = append(records, EndedByRebuild(lost.View().Job(started)))
+	}
+
+	r, _ := lost.rebuildNow(saved)
+	want(t, "predecessors", r.View().Rebuild().Predecessors(), []string{"first", "second", "lost"})
+	r.recoverJobs(records)
+	r.recoverJobs(records[1:3]) // from the jobs' other nodes
+	checkInvariants(t, r.View())
+	want(t, "records", r.outcomes(), []string{"1 NODE_FAIL true 0s", "2 NODE_FAIL false 0s", "3_1 NODE_FAIL false 0s", "4 NODE_FAIL false 0s"})
+	want(t, "states", []core.JobState{r.View().Job(again).State, r.View().Job(elements).State}, []core.JobState{core.JobPending, core.JobPending})
+	want(t, "bill", slices.Max(append(slices.Collect(maps.Values(r.costs())), 0)), 0)
+}
+
+func TestResultOfTheFirstNodeOutranksAPresumedEndInEitherOrder(t *testing.T) {
+	for _, isPresumedFirst := range []bool{true, false} {
+		lost := billedSite(t)
+		once := lost.submit(job(startsOnce))[0]
+		next := lost.submit(job(after(core.Dependency{Kind: core.AfterOK, On: core.JobRef{ID: once}})))[0]
+		saved, pending := snapshot(t, lost.Store), lost.View().Job(once)
+		lost.now = lost.now.Add(time.Minute)
+		lost.mustStart(once, "n1")
+		lost.now = lost.now.Add(time.Minute)
+		presumed := StartedOnce(pending, 1, lost.now, []string{"n0"})
+		lost.report(once, core.JobCompleted)
+		records := []*core.Job{lost.View().Job(once), presumed}
+		if isPresumedFirst {
+			slices.Reverse(records)
+		}
+
+		r, _ := lost.rebuildNow(saved)
+		r.recoverJobs(records[:1])
+		r.recoverJobs(records[1:])
+		checkInvariants(t, r.View())
+		want(t, "records", r.outcomes(), lost.outcomes())
+		want(t, "bill", r.costs(), lost.costs())
+		want(t, "the dependent waits", r.View().Job(next).Awaits != nil, false)
+	}
+}
+
+func TestOnlyAPendingJobWithoutRequeueIsEndedWithoutItsLaunch(t *testing.T) {
+	r := billedSite(t)
+	id := r.submit(job(startsOnce))[0]
+	once := r.View().Job(id)
+	ids := r.submit(job(requeueable), job(startsOnce, array(t, "1-2")))
+	r.mustStart(once.ID, "n1")
+	for name, record := range map[string]*core.Job{
+		"unknown":          StartedOnce(nil, 1, r.now, []string{"n1"}),
+		"requeueable":      StartedOnce(r.View().Job(ids[0]), 1, r.now, []string{"n1"}),
+		"array":            StartedOnce(r.View().Job(ids[1]), 1, r.now, []string{"n1"}),
+		"an old attempt":   StartedOnce(once, 0, r.now, []string{"n1"}),
+		"on no node":       StartedOnce(once, 1, r.now, nil),
+		"running, as seen": StartedOnce(r.View().Job(once.ID), 2, r.now, []string{"n1"}),
+	} {
+		if record != nil {
+			t.Errorf("%s: got a record", name)
+		}
+	}
+}
+
+func TestJobThatStartsOnceAlsoWaitsForNodesThatTheBackupLacks(t *testing.T) {
+	lost := billedSite(t)
+	again, once := lost.submit(job(requeueable))[0], lost.submit(job(startsOnce))[0]
+	r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+	starts := func(id core.JobID) bool { return len(r.plan(core.Start{Job: id, Nodes: []string{"n1"}}).Started) == 1 }
+	r.markDown("n0")
+	r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+	want(t, "starts", []bool{starts(again), starts(once)}, []bool{true, false})
+	r.now = r.now.Add(20 * time.Second)
+	want(t, "a later start", starts(once), true)
+}
+
+func TestRebuildKeepsTheReusableTokensOfComputeNodes(t *testing.T) {
+	lost := billedSite(t)
+	lost.bill(func(s *core.ClusterSpec) { s.Rights.LoginNodes = "login1" })
+	for id, token := range map[string]core.Token{
+		"nodes":  {Hosts: "n[1-4]", Reusable: true},
+		"login":  {Hosts: "n1,login1", Reusable: true},
+		"single": {Hosts: "n[1-4]"},
+	} {
+		token.ID, token.Hash, token.Role, token.Name = id, fmt.Sprintf("%064x", len(id)), core.TokenAgent, token.Hosts
+		token.ExpiresAt = lost.now.Add(48 * time.Hour)
+		lost.accepted(core.CreateToken{Token: token})
+	}
+	r, restored := lost.rebuildNow(snapshot(t, lost.Store))
+	want(t, "kept", restored.KeptTokens, "nodes n[1-4]")
+	want(t, "dropped", restored.TokensDropped, 2)
+	want(t, "valid", []bool{r.View().Token("nodes") != nil, r.View().Token("login") != nil}, []bool{true, false})
+}
+
+func TestRestoreRunsNoEntryTwiceForOneDueTime(t *testing.T) {
+	r := cronSite(t, feature.RebuildRecords)
+	r.accepted(table("ran running waits later"))
+	due, tomorrow := r.now.Add(time.Minute).Truncate(time.Second), r.now.Add(24*time.Hour).Truncate(time.Second)
+	setBegin := func(id core.JobID, at time.Time) {
+		one[core.Controlled](r, core.UpdateJobs{JobSelection: core.SelectionOf(r.View().Job(id)), Changes: core.JobChanges{Begin: &at}, By: "ann"})
+	}
+	for id, at := range []time.Time{due, due, due, tomorrow} {
+		setBegin(core.JobID(id+1), at)
+	}
+	saved := snapshot(t, r.Store)
+	r.now = due.Add(time.Minute)
+	r.requeue(r.mustStart(1, "n1"))
+	r.report(1, core.JobCancelled)
+	setBegin(1, tomorrow)
+	r.mustStart(2, "n1")
+	begins := func(r *replica) (all []time.Time) {
+		for id := range core.JobID(4) {
+			all = append(all, r.View().Job(id+1).Spec.On().Begin)
+		}
+		return all
+	}
+
+	undecided := core.UndecidedBegin()
+	rebuilt, _ := r.rebuildNow(saved)
+	want(t, "after a rebuild", begins(rebuilt), []time.Time{undecided, undecided, undecided, tomorrow})
+	want(t, "asked", rebuilt.askedForTimes(), []core.JobID{1, 2, 3})
+	r.restoreState(saved, false)
+	want(t, "after a restore", begins(r), []time.Time{tomorrow, undecided, due, tomorrow})
+	checkInvariants(t, r.View())
+}
