@@ -49,6 +49,13 @@ func TestJourneyAnsible(t *testing.T) {
 	play("--limit n001", 2)
 	s.each(t, siteHosts, "dpkg --search /usr/bin/sbatch; dpkg --remove slurmctld slurm-client", "slurm-client: ")
 
+	// No cluster is founded while its recovery key cannot be saved.
+	play("--extra-vars rowel_recovery_key_file=/proc/prod.key", 2)
+	s.machines["ctl-1"].sh(t, "test ! -e /etc/rowel/tls/own.pem")
+	// A key that is lost after its creation is replaced in the next run.
+	play("--extra-vars rowel_recovery_key_file=/tmp/"+strings.Repeat("x", 300), 2)
+	s.machines["ctl-1"].sh(t, "test -e /etc/rowel/join/recovery.pub")
+
 	s.machines["n002"].sh(t, "ip rule add ipproto tcp dport 6817 prohibit")
 	logs := play("", 2)
 	if !strings.Contains(logs, "cannot reach ctl-1:6817") {
@@ -75,6 +82,8 @@ func TestJourneyAnsible(t *testing.T) {
 	if key := s.login.output(t, "cat prod-recovery.key"); strings.Contains(logs, strings.TrimSpace(key)) {
 		t.Errorf("a log has the recovery key %q", key)
 	}
+	key := strings.TrimSpace(s.login.output(t, "cat prod-recovery.key"))
+	s.machines["ctl-3"].sh(t, "rowel backup save last.backup; echo "+key+" | rowel init --dry-run --restore last.backup")
 	if found := token.FindString(logs + repeated); found != "" {
 		t.Errorf("a log has the token %s", found)
 	}

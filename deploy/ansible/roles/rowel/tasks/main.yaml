@@ -28,6 +28,8 @@
   vars:
     rowel_first: "{{ (rowel_certificates.results | selectattr('stat.exists') | list + rowel_certificates.results)[0].item }}"
     rowel_import_dir: /var/cache/rowel-import
+    rowel_public_key: /etc/rowel/join/recovery.pub
+    rowel_unsaved_marker: /var/cache/rowel-recovery-key-unsaved
     rowel_initialized: "{{ rowel_init.stdout | from_json }}"
   block:
     - name: Import slurm.conf
