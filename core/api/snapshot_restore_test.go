@@ -3,7 +3,9 @@ package api
 import (
 	"context"
 	"io"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -76,4 +78,75 @@ func TestRestoreConsultsTheHistoryOnlyIfItCan(t *testing.T) {
 	coded(t, "during an upgrade", since(f.view()), "")
 	f.atLevel(feature.RestoredResults)
 	coded(t, "after it", since(f.view()), "history_incomplete")
+}
+
+// archivedSteps is an archive that has the same steps for every question.
+type archivedSteps struct {
+	steps []core.Step
+	err   error
+}
+
+func (a archivedSteps) Steps(_ context.Context, jobs []core.JobID, _ core.StepKey, _ int) ([]core.Step, bool, error) {
+	return slices.DeleteFunc(slices.Clone(a.steps), func(s core.Step) bool { return !slices.Contains(jobs, s.Job) }), false, a.err
+}
+
+func TestStepInTheArchiveKeepsAJobFromStartingTwice(t *testing.T) {
+	f := newFixture(t)
+	once := func() core.JobID {
+		job := jobWith()
+		job.Spec.Requeue, job.Spec.NoRequeue = false, true
+		return f.queue(job)
+	}
+	started, finished, unstarted, earlier, ofAnother, again := once(), once(), once(), once(), once(), f.pending()
+	stepOf := func(id core.JobID) core.Step {
+		return core.Step{
+			StepKey: core.StepKey{Job: id, Attempt: 1}, JobSubmittedAt: f.job(id).SubmittedAt, StartedAt: f.view().Time().Add(time.Second), Nodes: "n[1-2]",
+		}
+	}
+	steps := []core.Step{stepOf(earlier), stepOf(ofAnother), stepOf(started), stepOf(started), stepOf(finished), stepOf(unstarted), stepOf(again)}
+	steps[0].StartedAt, steps[1].JobSubmittedAt = f.view().Time(), time.Unix(1, 0)
+	ended := []*core.Job{
+		{ID: finished, State: core.JobCompleted},
+		{ID: finished, State: core.JobBootFail, RequeuedBy: "controller"},
+		{ID: unstarted, State: core.JobBootFail, RequeuedBy: "controller"},
+	}
+	f.server.config.Steps = &StepConfig{Archive: archivedSteps{steps: steps}}
+	records, err := f.server.startsInArchive(t.Context(), f.view(), ended)
+	var got []core.JobID
+	for _, record := range records {
+		got = append(got, record.ID)
+		same(t, "nodes", record.NodeNames(), []string{"n1", "n2"})
+	}
+	coded(t, "the archive", err, "")
+	same(t, "jobs", got, []core.JobID{started, unstarted})
+
+	f.server.config.Steps = &StepConfig{Archive: archivedSteps{err: errInjected}}
+	coded(t, "an unreadable one", errOf(f.server.startsInArchive(t.Context(), f.view(), nil)), "restore_archive_unavailable")
+}
+
+func TestTakeOverOfTheArchiveCountsTheRefusedClusters(t *testing.T) {
+	f := newFixture(t)
+	takeOver := func() (*wire.TakeOverArchiveResponse, error) {
+		return backupStatusService{f.server}.takeOverArchive(t.Context(), asAdmin, nil)
+	}
+	coded(t, "without a database", errOf(takeOver()), "archive_not_configured")
+	f.server.config.TakeOverArchive = func(context.Context) (int, error) { return 2, nil }
+	answer, err := takeOver()
+	coded(t, "with one", err, "")
+	same(t, "refused", answer.GetRefused(), 2)
+}
+
+func TestLackingFilesAreRecordedFromLevel9(t *testing.T) {
+	f := newFixture(t)
+	record := func(isUnscheduled bool) error {
+		sent := &wire.RecordBackup{Host: "a", IntervalNanoseconds: int64(time.Hour), Lacks: "/srv/ca.key", Unscheduled: isUnscheduled}
+		return errOf(backupStatusService{f.server}.record(asAdmin.context(), asAdmin, &wire.RecordBackupRequest{Backup: sent}))
+	}
+	f.atLevel(feature.CompleteBackups - 1)
+	coded(t, "unscheduled, during an upgrade", record(true), "feature_level_too_low")
+	coded(t, "scheduled", record(false), "")
+	same(t, "files", f.view().Backups().Lacks, "")
+	f.atLevel(feature.CompleteBackups)
+	coded(t, "after it", record(true), "")
+	same(t, "files", f.view().Backups().Lacks, "/srv/ca.key")
 }

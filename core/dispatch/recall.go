@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"syscall"
 	"time"
@@ -26,7 +27,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	if err != nil {
 		return err
 	}
-	r := &recollection{session: s, view: t.view(), recorded: map[core.JobID]bool{}}
+	r := &recollection{session: s, view: t.view()}
 	for _, result := range answer.GetRecalled().GetResults() {
 		r.addResult(result)
 	}
@@ -44,9 +45,8 @@ type recollection struct {
 	*session
 	view *state.View
 
-	reports  []core.JobReport // of the attempts that the state knows on this node
-	records  []*core.Job      // of those that began after the save
-	recorded map[core.JobID]bool
+	reports []core.JobReport // of the attempts that the state knows on this node
+	records []*core.Job      // of those that began after the save
 }
 
 // addResult takes in an attempt that has ended on the node. If a controller may have ordered that end, the node does not know
@@ -58,14 +58,13 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	}
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	isOwn := state.IsOwnResult(report) && report.Ran != 0
-	job, launch := r.view.Job(report.Job), r.laterLaunch(result.GetJob())
-	runs := job != nil && job.State.Allocated() && job.Attempt == report.Attempt && job.BatchHost() == r.node
-	isPresumed := launch != nil && job != nil && job.EndedByRebuild() // the launch has the better record
-	wasOrdered := report.State == core.JobCancelled
+	launch, wasOrdered := r.laterLaunch(result.GetJob()), report.State == core.JobCancelled
 	switch {
-	case isOwn && !isPresumed && (runs || r.hasLateResult(r.view, report)):
+	case launch == nil && isOwn && (r.running(report.Job, report.Attempt) != nil || r.hasLateResult(r.view, report)):
 		r.reports = append(r.reports, report)
 	case launch == nil:
+	case isOwn && launch.BatchHost() == r.node && r.replacesLoss(report):
+		r.reports = append(r.reports, report)
 	case isOwn && launch.BatchHost() == r.node:
 		r.add(withResult(launch, report))
 	case !r.view.Has(feature.RebuildRecords):
@@ -74,6 +73,20 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case r.startsOnce(launch):
 		r.add(withResult(launch, report))
 	}
+}
+
+// running returns the job if the state has an attempt of it whose first node is this one, or nil.
+func (r *recollection) running(id core.JobID, number uint32) *core.Job {
+	if job := r.view.Job(id); job != nil && job.State.Allocated() && job.Attempt == number && job.BatchHost() == r.node {
+		return job
+	}
+	return nil
+}
+
+// replacesLoss reports whether a result corrects a NODE_FAIL that the archive has brought. For a record that the rebuild
+// has made, the launch is the better source.
+func (r *recollection) replacesLoss(report core.JobReport) bool {
+	return r.hasLateResult(r.view, report) && !r.view.PresumedLost(report).EndedByRebuild()
 }
 
 // addUnfinished ends the attempts that began after the save, and have no result. Without their launch, which an older agent
@@ -86,7 +99,8 @@ func (r *recollection) addUnfinished(launches []*wire.Job, running []*wire.Runni
 	}
 	for _, run := range running {
 		id, afterSave := core.JobID(run.GetJob()), r.view.Rebuild().SavedAt.Add(time.Millisecond)
-		if record := state.StartedOnce(r.view.Job(id), run.GetAttempt(), afterSave, []string{r.node}); record != nil && !r.recorded[id] {
+		record := state.StartedOnce(r.view.Job(id), run.GetAttempt(), afterSave, []string{r.node})
+		if record != nil && !slices.ContainsFunc(r.records, func(other *core.Job) bool { return other.ID == id }) {
 			r.add(record)
 		}
 	}
@@ -99,10 +113,7 @@ func (r *recollection) addWithoutResult(launch *core.Job) {
 	}
 }
 
-func (r *recollection) add(record *core.Job) {
-	r.records = append(r.records, record)
-	r.recorded[record.ID] = true
-}
+func (r *recollection) add(record *core.Job) { r.records = append(r.records, record) }
 
 // laterLaunch returns the record of an attempt that began on this node after the save, or nil.
 func (r *recollection) laterLaunch(kept *wire.Job) *core.Job {
@@ -134,23 +145,27 @@ func (r *recollection) isWaiting(launch *core.Job) bool {
 // raiseTimeLimits gives the jobs that continue the limits that were raised after the save.
 func (r *recollection) raiseTimeLimits(ctx context.Context, limits []*wire.SetTimeLimit) error {
 	for _, order := range limits {
-		job, limit := r.view.Job(core.JobID(order.GetJob())), time.Duration(order.GetSeconds())*time.Second
-		runs := job != nil && job.State.Allocated() && job.Attempt == order.GetAttempt() && job.BatchHost() == r.node
-		if !runs || job.Spec.TimeLimit == core.Unlimited || (limit != core.Unlimited && limit <= job.Spec.TimeLimit) {
+		job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
+		limit := time.Duration(order.GetSeconds()) * time.Second
+		if job == nil || !isLonger(limit, job.Spec.TimeLimit) {
 			continue
 		}
-		update := core.UpdateJobs{
+		result, err := r.term.proposer.Propose(ctx, core.UpdateJobs{
 			JobSelection: core.SelectionOf(job), Changes: core.JobChanges{TimeLimit: &limit}, By: "controller", Running: true,
-		}
-		_, err := r.term.proposer.Propose(ctx, update)
-		if kind := core.KindOf(err); kind == core.Unavailable || kind == core.NotLeader || kind == core.Unknown || ctx.Err() != nil {
+		})
+		if err != nil && core.KindOf(err) != core.Invalid { // the next session tries again
 			return err
 		}
-		if now := r.term.view().Job(job.ID); now != nil && now.Spec.TimeLimit != limit {
-			r.term.logger.Warn("time limit that was raised after the backup is refused", "job", job.ID, "limit", limit, "error", err)
+		done, _ := result.(core.Controlled)
+		if refusal := errors.Join(err, errors.Join(done.Errors...)); refusal != nil {
+			r.term.logger.Warn("time limit that was raised after the backup is refused", "job", job.ID, "limit", limit, "error", refusal)
 		}
 	}
 	return nil
+}
+
+func isLonger(limit, than time.Duration) bool {
+	return than != core.Unlimited && (limit == core.Unlimited || limit > than)
 }
 
 func (r *recollection) store(ctx context.Context) error {

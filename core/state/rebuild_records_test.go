@@ -44,7 +44,8 @@ func TestRebuildRecordsTheAttemptsThatItEndsAndBillsNone(t *testing.T) {
 		records = append(records, EndedByRebuild(lost.View().Job(started)))
 	}
 
-	r, _ := lost.rebuildNow(saved)
+	r, restored := lost.rebuildNow(saved)
+	want(t, "jobs", restored.Jobs, 4)
 	want(t, "predecessors", r.View().Rebuild().Predecessors(), []string{"first", "second", "lost"})
 	r.recoverJobs(records)
 	r.recoverJobs(records[1:3]) // from the jobs' other nodes
@@ -64,6 +65,7 @@ func TestResultOfTheFirstNodeOutranksAPresumedEndInEitherOrder(t *testing.T) {
 		lost.mustStart(once, "n1")
 		lost.now = lost.now.Add(time.Minute)
 		presumed := StartedOnce(pending, 1, lost.now, []string{"n0"})
+		want(t, "the presumed start", fmt.Sprint(presumed.Attempt, presumed.NodeNames(), presumed.StartedAt.Equal(lost.now)), "1 [n0] true")
 		lost.report(once, core.JobCompleted)
 		records := []*core.Job{lost.View().Job(once), presumed}
 		if isPresumedFirst {
@@ -77,6 +79,52 @@ func TestResultOfTheFirstNodeOutranksAPresumedEndInEitherOrder(t *testing.T) {
 		want(t, "records", r.outcomes(), lost.outcomes())
 		want(t, "bill", r.costs(), lost.costs())
 		want(t, "the dependent waits", r.View().Job(next).Awaits != nil, false)
+	}
+}
+
+func TestEndedAttemptIsRequeuedOnlyIfItsJobRunsAgain(t *testing.T) {
+	for name, test := range map[string]struct {
+		saved, launched func(*core.JobSpec)
+		then            func(r *replica, id core.JobID)
+		want            string
+	}{
+		"requeueable":     {want: "true PENDING"},
+		"forbidden later": {launched: startsOnce, want: "false NODE_FAIL"},
+		"allowed later":   {saved: startsOnce, launched: func(spec *core.JobSpec) { spec.NoRequeue = false }, want: "false NODE_FAIL"},
+		"cancelled since": {then: func(r *replica, id core.JobID) { must(r.cancel(whole(id))) }, want: "false CANCELLED"},
+		"running again":   {then: func(r *replica, id core.JobID) { r.mustStart(id, "n1") }, want: "true RUNNING"},
+		"finished again":  {then: func(r *replica, id core.JobID) { r.report(r.mustStart(id, "n1"), core.JobCompleted) }, want: "true COMPLETED"},
+		"twice, too late": {saved: startsOnce, then: func(r *replica, id core.JobID) { r.mustStart(id, "n1") }, want: "true RUNNING"},
+	} {
+		lost, spec := billedSite(t), job(requeueable)
+		if test.saved != nil {
+			test.saved(&spec)
+		}
+		id := lost.submit(spec)[0]
+		saved := snapshot(t, lost.Store)
+		lost.now = lost.now.Add(time.Minute)
+		lost.mustStart(id, "n1")
+		launch := *lost.View().Job(id)
+		launch.Spec, launch.RequeuedBy, launch.Pause = new(*launch.Spec), "ann", &core.Pause{Earlier: time.Hour}
+		if test.launched != nil {
+			test.launched(launch.Spec)
+		}
+
+		r, _ := lost.rebuildNow(saved)
+		r.markDown("n0")
+		r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+		r.now = r.now.Add(time.Minute)
+		if test.then != nil {
+			test.then(r, id)
+		}
+		r.recoverJobs([]*core.Job{EndedByRebuild(&launch)})
+		at := slices.IndexFunc(r.endedAttempts(), (*core.Job).EndedByRebuild)
+		if at < 0 {
+			t.Fatalf("%s: no record among %q", name, r.outcomes())
+		}
+		record := r.endedAttempts()[at]
+		want(t, name, fmt.Sprint(record.QueuedAgain(), " ", r.View().Job(id).State), test.want)
+		want(t, name+": the record", fmt.Sprint(record.EndedAt.Equal(launch.StartedAt), record.Pause == nil, record.Message != ""), "true true true")
 	}
 }
 

@@ -88,6 +88,9 @@ func (r *restorer) findEnded(ctx context.Context) error {
 
 // endedText lists the attempts by owner, and says how to see those that end later.
 func (r *restorer) endedText() string {
+	if len(r.out.Ended)+len(r.out.AbsentNodes) == 0 {
+		return ""
+	}
 	var b strings.Builder
 	for i, ended := range r.out.Ended {
 		if i == 0 {

@@ -164,7 +164,8 @@ func (p *progressBuffer) Write(b []byte) (int, error) {
 }
 
 func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
-	saved, err := s.readConfig(ctx, recovery.Dir)
+	shared, _, unreadable := s.client.SharedSettings(ctx, s.Bool("stale"))
+	saved, err := readConfig(recovery.Dir, s.contents.Cluster, shared, unreadable)
 	if err != nil {
 		return cannotWrite(s.kind, err)
 	}

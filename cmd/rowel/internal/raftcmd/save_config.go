@@ -2,7 +2,6 @@ package raftcmd
 
 import (
 	"cmp"
-	"context"
 	"crypto/fips140"
 	"fmt"
 	"os"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
@@ -34,10 +34,10 @@ func localConfig(dir string) (own *config.Config, isValid bool) {
 
 // readConfig encrypts the configuration directory if the caller is root on a controller of the cluster that has a recovery
 // key. A rebuild takes the shared settings from there, and never from the state.
-func (s *saver) readConfig(ctx context.Context, dir string) (savedConfig, error) {
-	shared, _, unreadable := s.client.SharedSettings(ctx, s.Bool("stale"))
+// unreadable is the error of reading those.
+func readConfig(dir, cluster string, shared core.SharedSettings, unreadable error) (savedConfig, error) {
 	own, isValid := localConfig(dir)
-	if own == nil || (isValid && own.Cluster != s.contents.Cluster) { // the backup of an invalid one is still of use
+	if own == nil || (isValid && own.Cluster != cluster) { // the backup of an invalid one is still of use
 		own = &config.Config{}
 	} else if own.JoinDir == "" {
 		own.JoinDir = filepath.Join(dir, "join")

@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -95,7 +96,11 @@ func TestEachConfiguredFileIsSavedOrNamed(t *testing.T) {
 			m.write(dropIn, "[Service]\n#Environment=PGPASSFILE=ROOT/old\nEnvironment=\"PGPASSFILE=ROOT/srv/pgpass\" PGSSLKEY=ROOT/etc/rowel/db.key\n"+
 				"EnvironmentFile=-ROOT/etc/default/rowel\n")
 		}},
-		"an invalid file": {edit: func(m machine) { m.write("etc/rowel/config.hcl", "{") }},
+		"shared settings that are not followed": {settings: `mail { program = "ROOT/opt/mail" }`, edit: func(m machine) {
+			m.write("etc/rowel/config.hcl", strings.Replace(baseConfig, "true", "false", 1))
+		}},
+		"invalid shared settings": {settings: "{"},
+		"an invalid file":         {edit: func(m machine) { m.write("etc/rowel/config.hcl", "{") }},
 	} {
 		m := newMachine(t)
 		if test.edit != nil {
@@ -107,12 +112,64 @@ func TestEachConfiguredFileIsSavedOrNamed(t *testing.T) {
 	}
 }
 
+func TestEachLackNamesItsKey(t *testing.T) {
+	m := newMachine(t)
+	m.write("etc/systemd/system/rowel-controller.service.d/db.conf", "EnvironmentFile=/x/env")
+	m.write("etc/rowel/config.hcl", strings.Replace(baseConfig, "ROOT/etc/rowel/tls/ca.pem", "/x/ca", 1)+`join_dir = "/x/join"
+		plugins { policy = "/x/policy" }
+		mail { program = "/x/mail" }
+		reconfigure { slurm_conf = "/x/slurm.conf" }
+		oidc {
+			issuer = "https://id.example.org"
+			audience = "rowel"
+		}
+		web {
+			cert = "/x/1"
+			key = "/x/2"
+			ca = "/x/3"
+			oidc_secret_file = "/x/4"
+			jwt_key_file = "/x/5"
+			node_cert = "/x/6"
+			node_key = "/x/7"
+		}`)
+	const want = "[/x/ca (tls.ca) /x/policy (plugins.policy) /x/env (EnvironmentFile of rowel-controller.service) /x/mail (mail.program) " +
+		"/x/join/recovery.pub (join_dir) /x/slurm.conf (reconfigure.slurm_conf) /x/1 (web.cert) /x/2 (web.key) /x/3 (web.ca) " +
+		"/x/4 (web.oidc_secret_file) /x/5 (web.jwt_key_file) /x/6 (web.node_cert) /x/7 (web.node_key)]"
+	if got := fmt.Sprint(Lacks(m.path("etc/rowel"), m.collect(""))); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestWhatCannotBeSavedWholeIsAnError(t *testing.T) {
+	for name, path := range map[string]string{"a file": "etc/rowel/sub/large", "a drop-in": "etc/systemd/system/rowel-backup.timer.d/large.conf"} {
+		m := newMachine(t)
+		m.write(path, "")
+		m.write("etc/rowel/z", "")
+		must(t, os.Truncate(m.path(path), maxBytes+1))
+		if _, err := Collect(m.path("etc/rowel"), ""); core.KindOf(err) != core.Invalid {
+			t.Errorf("%s that is too large: %v", name, err)
+		}
+	}
+	m := newMachine(t)
+	if _, err := Collect(m.path("missing"), ""); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing directory: %v", err)
+	}
+	if _, err := Seal(m.collect(""), m.path("missing")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("a missing key: %v", err)
+	}
+	if _, err := Seal(m.collect(""), m.path("etc/rowel/join/recovery.pub")); core.KindOf(err) != core.Invalid {
+		t.Errorf("an empty key: %v", err)
+	}
+}
+
 func TestDropInsAndSpecialModesAreSaved(t *testing.T) {
 	m := newMachine(t)
 	secret, public, err := NewKey()
 	m.write("key.pub", public)
 	m.write("etc/systemd/system/rowel-backup.timer.d/hourly.conf", "[Timer]\n")
 	m.write("etc/systemd/system/sshd.service.d/other.conf", "")
+	m.write("etc/rowel/"+UnitsName+"/left by an earlier version", "")
+	must(t, os.Mkdir(m.path("etc/rowel/empty"), 0o700))
 	must(t, err, os.Chmod(m.path("etc/rowel/tls"), 0o750|fs.ModeSetgid|fs.ModeSticky))
 	sealed, err := Seal(m.collect("# shared"), m.path("key.pub"))
 	must(t, err)
@@ -121,10 +178,13 @@ func TestDropInsAndSpecialModesAreSaved(t *testing.T) {
 	var got []string
 	for _, file := range files {
 		got = append(got, fmt.Sprint(file.Path, " ", file.Mode))
+		if isKnown := os.Geteuid() == 0 || file.Path == SettingsName; isKnown && file.Owner+":"+file.Group != "root:root" {
+			t.Errorf("%s belongs to %s:%s", file.Path, file.Owner, file.Group)
+		}
 	}
 	for _, want := range []string{"tls dgtrwxr-x---", UnitsName + "/rowel-backup.timer.d/hourly.conf -rw-------", SettingsName + " -rw-------"} {
-		if !slices.Contains(got, want) || len(got) != 9 {
-			t.Errorf("got %q, want %q among 9", got, want)
+		if !slices.Contains(got, want) || len(got) != 10 {
+			t.Errorf("got %q, want %q among 10", got, want)
 		}
 	}
 }

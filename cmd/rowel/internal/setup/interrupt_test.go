@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -155,6 +156,29 @@ func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
 			return nil
 		}, host, nil
 	})
+}
+
+func TestRebuildRestoresNothingIntoAClusterInUse(t *testing.T) {
+	testenv.Slow(t)
+	host := newTestHost(t, "n1")
+	plan := Plan{Cluster: "prod", Port: portOf(host.addresses[0]), Hosts: map[string][]string{}, TokenLife: time.Hour}
+	initialize := func() error {
+		m := host.machine()
+		m.Advertise = hostOf(host.addresses[0])
+		_, err := m.Init(t.Context(), plan)
+		return err
+	}
+	must(t, initialize())
+	restores := 0
+	plan.Rebuild = &Rebuild{Restore: func(string) error {
+		restores++
+		return nil
+	}}
+	must(t, initialize())
+	host.ok("scontrol", "create", "NodeName=later", "CPUs=1", "State=CLOUD")
+	if err := initialize(); core.KindOf(err) != core.Conflict || restores != 1 {
+		t.Errorf("after %d restores: %v", restores, err)
+	}
 }
 
 // sealConfig returns an archive with a backup's encrypted part. "rowel backup save" would take that of this machine.

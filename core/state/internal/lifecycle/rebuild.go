@@ -41,6 +41,9 @@ func (j *Jobs) AwaitNodes() {
 		job.SetPause(pause)
 		j.Dependencies.SetPendingReason(job)
 	}
+	if j.Has(feature.RebuildRecords) { // staged jobs are missing from the count that the restore reports
+		j.Flush()
+	}
 }
 
 // EndWaitForNodes ends that delay once it has no cause. Nothing is staged when it is called.

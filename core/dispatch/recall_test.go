@@ -1,0 +1,320 @@
+package dispatch_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// outside stands in for the history, which has no record, and for the log.
+type outside struct {
+	*room
+	unreadable error
+	refuse     func(core.Command) error
+	log        strings.Builder
+}
+
+func (o *outside) Unrecorded(_ context.Context, _ uint64, jobs []*core.Job) ([]*core.Job, error) {
+	return jobs, o.unreadable
+}
+
+func (o *outside) Propose(ctx context.Context, command core.Command) (core.Result, error) {
+	if o.refuse != nil && o.refuse(command) != nil {
+		return nil, o.refuse(command)
+	}
+	return o.room.Propose(ctx, command)
+}
+
+func refusing[C core.Command](kind core.Kind) func(core.Command) error {
+	return func(command core.Command) error {
+		if _, is := command.(C); is {
+			return core.Errorf(kind, "injected")
+		}
+		return nil
+	}
+}
+
+// rebuilt is a cluster whose backup has job 1 running on n1 for an hour, and the pending jobs 2 and 3. Job 3 must not start twice.
+type rebuilt struct{ *outside }
+
+func rebuild(r *room, edits ...func(*core.RestoreState)) rebuilt {
+	r.stop()
+	time.Sleep(time.Hour)
+	r.node("n1")
+	r.node("n2")
+	hour := r.submitWith(func(s *core.Submission) { s.Spec.TimeLimit = time.Hour }, 1)
+	r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: hour, Nodes: []string{"n1"}}}}})
+	r.submit(1)
+	r.submitWith(func(s *core.Submission) { s.Spec.NoRequeue = true }, 1)
+	saved := r.save()
+	time.Sleep(time.Hour)
+
+	next := newRoom(r.t)
+	next.stop()
+	next.apply(core.BeginUpload{Upload: "u", SHA256: "ab", Packed: uint64(len(saved)), Snapshot: true})
+	next.apply(core.UploadPiece{Upload: "u", Data: saved})
+	restore := core.RestoreState{Upload: "u", Foreign: true, ClusterID: "lost"}
+	for _, edit := range edits {
+		edit(&restore)
+	}
+	next.apply(restore)
+	o := &outside{room: next}
+	config := dispatch.Config{Cluster: recoveredCluster{}, Records: o}
+	next.Dispatch = dispatch.New(config, next.View, o, &next.heart, hclog.New(&hclog.LoggerOptions{Output: &o.log}))
+	next.lead()
+	synctest.Wait()
+	return rebuilt{o}
+}
+
+// launch returns that of a saved job's first attempt, a minute after the save.
+func (r rebuilt) launch(id core.JobID, nodes ...string) *wire.Job {
+	job := *r.job(id)
+	job.State, job.Attempt, job.StartedAt, job.Placements = core.JobRunning, 1, r.View().Rebuild().SavedAt.Add(time.Minute), nil
+	for _, node := range nodes {
+		job.Placements = append(job.Placements, core.Placement{Node: node, Resources: core.Resources{CPUs: 1}})
+	}
+	return wire.FromJob(&job)
+}
+
+func (r rebuilt) result(launch *wire.Job, report core.JobReport) *wire.Recalled {
+	report.Job, report.Attempt = core.JobID(launch.GetId()), 1
+	return &wire.Recalled{Results: []*wire.KeptResult{{Job: launch, Report: wire.FromReport(report)}}}
+}
+
+func helloOf(node string, runs ...core.JobID) *wire.AgentHello {
+	return &wire.AgentHello{
+		Node: wire.FromRegisterNode(registration(node, "nobody")), Cluster: &wire.ClusterBinding{Id: "lost"}, Recalls: true, Running: running(runs...),
+	}
+}
+
+// greet reports whether a node is asked to recall, and whether it is then welcomed.
+func (r rebuilt) greet(hello *wire.AgentHello, answer *wire.Recalled) (isAsked, isWelcomed bool) {
+	a := r.open(hello.GetNode().GetName())
+	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
+	for {
+		select {
+		case <-a.ended:
+			return isAsked, isWelcomed
+		case m := <-a.down:
+			if m.GetRecall() != nil {
+				isAsked = true
+				a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: answer}})
+			} else if m.GetWelcome() != nil {
+				isWelcomed = slices.Equal(m.GetWelcome().GetCluster().GetReplaces(), []string{"lost"})
+				a.Abort()
+			}
+		}
+	}
+}
+
+// recall lets a node of the lost cluster return.
+func (r rebuilt) recall(node string, answer *wire.Recalled, runs ...core.JobID) {
+	if isAsked, isWelcomed := r.greet(helloOf(node, runs...), answer); !isAsked || !isWelcomed {
+		r.t.Fatalf("asked: %t, welcomed: %t", isAsked, isWelcomed)
+	}
+}
+
+func (r rebuilt) ended() string {
+	var all []string
+	for _, job := range slices.AppendSeq(slices.Collect(r.View().AttemptsEndedSince(0)), r.View().Terminal()) {
+		all = append(all, fmt.Sprintf("%d %s %s %d:%d %s", job.ID, job.State, job.Elapsed(job.EndedAt), job.ExitCode, job.Signal, job.BatchHost()))
+	}
+	slices.Sort(all)
+	return strings.Join(all, "; ")
+}
+
+func TestNodeOfALostClusterRecallsWhatTheBackupLacks(t *testing.T) {
+	completed, cancelled := core.JobReport{State: core.JobCompleted, Ran: time.Minute}, core.JobReport{State: core.JobCancelled, Ran: time.Second}
+	unfinished := func(launches ...*wire.Job) *wire.Recalled { return &wire.Recalled{Unfinished: launches} }
+	for name, test := range map[string]struct {
+		returns func(rebuilt)
+		want    string
+	}{
+		"a result": {want: "2 COMPLETED 1m0s 0:0 n2", returns: func(r rebuilt) { r.recall("n2", r.result(r.launch(2, "n2"), completed)) }},
+		"running attempts": {want: "2 NODE_FAIL 0s 1:0 n2; 3 NODE_FAIL 0s 1:0 n2", returns: func(r rebuilt) {
+			r.recall("n2", unfinished(r.launch(2, "n2"), r.launch(3, "n2")), 2, 3)
+		}},
+		"an older agent": {want: "3 NODE_FAIL 0s 1:0 n2", returns: func(r rebuilt) { r.recall("n2", &wire.Recalled{}, 2, 3, 99) }},
+		"a reboot": {want: "2 NODE_FAIL 0s 1:0 n2", returns: func(r rebuilt) {
+			r.recall("n2", r.result(r.launch(2, "n2"), core.JobReport{State: core.JobNodeFail}))
+		}},
+		"a requeue or a cancellation": {returns: func(r rebuilt) { r.recall("n2", r.result(r.launch(2, "n2"), cancelled)) }},
+		"a cancellation": {want: "3 CANCELLED 1s 0:15 n2", returns: func(r rebuilt) {
+			r.recall("n2", r.result(r.launch(3, "n2"), cancelled))
+		}},
+		"a failed launch": {returns: func(r rebuilt) {
+			r.recall("n2", r.result(r.launch(3, "n2"), core.JobReport{State: core.JobBootFail, Unstarted: true}))
+		}},
+		"another node's job": {returns: func(r rebuilt) { r.recall("n2", unfinished(r.launch(3, "n1"))) }},
+		"a launch before the save": {returns: func(r rebuilt) {
+			launch := r.launch(2, "n2")
+			launch.StartedAt = wire.FromTime(r.View().Rebuild().SavedAt)
+			r.recall("n2", unfinished(launch))
+		}},
+		"only the second node": {want: "3 NODE_FAIL 0s 1:0 n1", returns: func(r rebuilt) {
+			answer := r.result(r.launch(3, "n1", "n2"), completed)
+			answer.Unfinished = append(answer.Unfinished, r.launch(2, "n1", "n2"))
+			r.recall("n2", answer)
+		}},
+		"the first node later": {want: "3 FAILED 1m0s 2:0 n1", returns: func(r rebuilt) {
+			launch := r.launch(3, "n1", "n2")
+			r.recall("n2", r.result(launch, cancelled))
+			r.recall("n1", r.result(launch, core.JobReport{State: core.JobFailed, ExitCode: 2, Ran: time.Minute}), 1)
+		}},
+		"a result of an agent that measures no time": {want: "3 NODE_FAIL 0s 1:0 n2", returns: func(r rebuilt) {
+			r.recall("n2", r.result(r.launch(3, "n2"), core.JobReport{State: core.JobCompleted}))
+		}},
+		"a cancellation with a status": {want: "3 CANCELLED 1s 4:0 n2; 70 CANCELLED 1s 0:9 n2", returns: func(r rebuilt) {
+			later := r.launch(3, "n2")
+			later.Id = 70
+			answer := r.result(r.launch(3, "n2"), core.JobReport{State: core.JobCancelled, Ran: time.Second, ExitCode: 4})
+			answer.Results = append(answer.Results, r.result(later, core.JobReport{State: core.JobCancelled, Ran: time.Second, Signal: 9}).Results...)
+			r.recall("n2", answer)
+		}},
+		"a job that the backup lacks": {want: "70 NODE_FAIL 0s 1:0 n2", returns: func(r rebuilt) {
+			own, others := r.launch(2, "n2"), r.launch(3, "n1", "n2")
+			own.Id, others.Id = 70, 71
+			answer := unfinished(own, others)
+			again := r.launch(2, "n2")
+			again.Id = 72
+			answer.Results = r.result(again, cancelled).Results
+			r.recall("n2", answer)
+		}},
+		"requeues were allowed later": {want: "3 CANCELLED 1s 0:15 n2", returns: func(r rebuilt) {
+			launch := r.launch(3, "n2")
+			launch.Spec = r.launch(2, "n2").Spec
+			r.recall("n2", r.result(launch, cancelled))
+		}},
+		"another job with that ID": {returns: func(r rebuilt) {
+			launch := r.launch(3, "n1", "n2")
+			launch.SubmittedAt = launch.StartedAt
+			r.recall("n2", unfinished(launch))
+		}},
+		"a second node after the first": {want: "3 COMPLETED 1m0s 0:0 n1", returns: func(r rebuilt) {
+			launch := r.launch(3, "n1", "n2")
+			r.recall("n1", r.result(launch, completed), 1)
+			launch.Attempt++
+			r.recall("n2", unfinished(launch))
+		}},
+		"results without a launch that end nothing": {returns: func(r rebuilt) {
+			own, others := &wire.Recalled{}, &wire.Recalled{}
+			for _, report := range []core.JobReport{
+				{Job: 1, Attempt: 1, State: core.JobCancelled, Ran: time.Second},
+				{Job: 1, Attempt: 2, State: core.JobCompleted, Ran: time.Second},
+				{Job: 2, State: core.JobCompleted, Ran: time.Second},
+				{Job: 99, Attempt: 1, State: core.JobCompleted, Ran: time.Second},
+			} {
+				own.Results = append(own.Results, &wire.KeptResult{Report: wire.FromReport(report)})
+			}
+			others.Results = r.result(&wire.Job{Id: 1}, completed).Results
+			r.refuse = refusing[core.ReportJobs](core.Unavailable)
+			r.recall("n1", own, 1)
+			r.recall("n2", others)
+		}},
+		"a late result": {want: "1 COMPLETED", returns: func(r rebuilt) {
+			answer := r.result(&wire.Job{Id: 1}, completed)
+			r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: 1, Attempt: 1, State: core.JobNodeFail}}})
+			r.recall("n1", answer)
+		}},
+		"a saved attempt": {want: "1 COMPLETED", returns: func(r rebuilt) {
+			answer := r.result(r.launch(1, "n1"), completed)
+			answer.Results[0].Job = nil
+			r.recall("n1", answer)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuild(lost)
+				defer r.stop()
+				test.returns(r)
+				got := r.ended()
+				hasAllRecords := strings.Count(got, ";") == strings.Count(test.want, ";") && (test.want == "") == (got == "")
+				if !strings.HasPrefix(got, test.want) || !hasAllRecords {
+					t.Errorf("got %q, want %q", got, test.want)
+				}
+			})
+		})
+	}
+}
+
+func TestOnlyANodeOfTheLostClusterIsAskedAndWelcomedOnceItsAnswerIsStored(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit                func(rebuilt, *wire.AgentHello)
+		rerun               bool
+		isAsked, isWelcomed bool
+		logs                string
+	}{
+		"as usual":     {isAsked: true, isWelcomed: true, logs: "results recovered"},
+		"with --rerun": {rerun: true, isWelcomed: true},
+		"an old agent": {isWelcomed: true, edit: func(_ rebuilt, hello *wire.AgentHello) { hello.Recalls = false }},
+		"its own node": {isWelcomed: true, edit: func(_ rebuilt, hello *wire.AgentHello) { hello.Cluster.Id = "own" }},
+		"a successor's": {edit: func(_ rebuilt, hello *wire.AgentHello) {
+			hello.Cluster = &wire.ClusterBinding{Id: "next", Replaces: []string{"own"}}
+		}},
+		"with its attempt numbers": {edit: func(_ rebuilt, hello *wire.AgentHello) { hello.Cluster.Restores = 1 << 20 }},
+		"no history":               {isAsked: true, edit: func(r rebuilt, _ *wire.AgentHello) { r.unreadable = context.DeadlineExceeded }},
+		"no records":               {isAsked: true, edit: func(r rebuilt, _ *wire.AgentHello) { r.refuse = refusing[core.RecoverJobs](core.Conflict) }},
+		"no new limit":             {isAsked: true, edit: func(r rebuilt, _ *wire.AgentHello) { r.refuse = refusing[core.UpdateJobs](core.Unavailable) }},
+		"a wrong limit": {
+			isAsked: true, isWelcomed: true, logs: "is refused",
+			edit: func(r rebuilt, _ *wire.AgentHello) { r.refuse = refusing[core.UpdateJobs](core.Invalid) },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r, hello := rebuild(lost, func(c *core.RestoreState) { c.Rerun = test.rerun }), helloOf("n1", 1)
+				if test.edit != nil {
+					test.edit(r, hello)
+				}
+				isAsked, isWelcomed := r.greet(hello, &wire.Recalled{
+					Unfinished: []*wire.Job{r.launch(2, "n1")}, TimeLimits: []*wire.SetTimeLimit{{Job: 1, Attempt: 1}},
+				})
+				warnings := strings.Join(r.Warnings(), "\n")
+				r.stop()
+				if isAsked != test.isAsked || isWelcomed != test.isWelcomed || !strings.Contains(r.log.String(), test.logs) {
+					t.Errorf("asked: %t, welcomed: %t, and the log has:\n%s", isAsked, isWelcomed, &r.log)
+				}
+				isOfSuccessor, isRefused := len(hello.GetCluster().GetReplaces()) > 0, !isAsked && !isWelcomed
+				if strings.Contains(warnings, "has replaced this one") != isOfSuccessor || (warnings != "") != isRefused {
+					t.Errorf("the warnings are %q", warnings)
+				}
+			})
+		})
+	}
+}
+
+func TestOnlyItsFirstNodeRaisesTheTimeLimitOfASavedAttempt(t *testing.T) {
+	for name, test := range map[string]struct {
+		node  string
+		order *wire.SetTimeLimit
+		want  time.Duration
+	}{
+		"raised":          {node: "n1", order: &wire.SetTimeLimit{Job: 1, Attempt: 1, Seconds: 7200}, want: 2 * time.Hour},
+		"removed":         {node: "n1", order: &wire.SetTimeLimit{Job: 1, Attempt: 1}, want: core.Unlimited},
+		"lowered":         {node: "n1", order: &wire.SetTimeLimit{Job: 1, Attempt: 1, Seconds: 60}, want: time.Hour},
+		"another attempt": {node: "n1", order: &wire.SetTimeLimit{Job: 1, Attempt: 2, Seconds: 7200}, want: time.Hour},
+		"another job":     {node: "n1", order: &wire.SetTimeLimit{Job: 99, Attempt: 1, Seconds: 7200}, want: time.Hour},
+		"another node":    {node: "n2", order: &wire.SetTimeLimit{Job: 1, Attempt: 1, Seconds: 7200}, want: time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuild(lost)
+				defer r.stop()
+				r.recall(test.node, &wire.Recalled{TimeLimits: []*wire.SetTimeLimit{test.order}}, 1)
+				if got := r.job(1).Spec.TimeLimit; got != test.want {
+					t.Errorf("the limit is %v, want %v", got, test.want)
+				}
+			})
+		})
+	}
+}
