@@ -15,9 +15,15 @@ import (
 // chanceNodes is how many nodes one element can cost.
 const chanceNodes = 2
 
+// The degrees of proof. An element that succeeds refutes a sequence, but not a repetition: a bug can depend on the input.
+const (
+	bySequence = iota + 1
+	byRepetition
+)
+
 // trail lists the nodes on which the elements of an array have met one fault, under "array/ID".
 type trail struct {
-	reruns // of the last element; its count is that of the proofs
+	reruns // of the last element; its count is one of the degrees of proof
 	check  string
 	nodes  []string
 }
@@ -42,8 +48,9 @@ func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault, hasMetItBefo
 		return false
 	}
 	t := h.trail(trailKey(job))
-	wasAccused := t.accuses()
-	continues := t.repeats(job, fault) && (h.now < t.end() || wasAccused)
+	isReleased := t.accuses() && h.may(abi.ActionHold) && job.Start > t.at // an operator has overruled the hold
+	wasAccused := t.accuses() && !isReleased
+	continues := t.repeats(job, fault) && h.now < t.end() && !isReleased
 	if !continues && wasAccused {
 		return false
 	}
@@ -51,8 +58,10 @@ func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault, hasMetItBefo
 		t = trail{check: fault.Cause}
 	}
 	isFreshNode := !slices.Contains(t.nodes, fault.Node)
-	if hasMetItBefore || (job.NoRequeue && continues && isFreshNode && job.Start >= t.at) {
-		t.count = 1
+	if hasMetItBefore {
+		t.count = byRepetition
+	} else if job.NoRequeue && continues && isFreshNode && job.Start >= t.at {
+		t.count = max(t.count, bySequence)
 	}
 	t.at, t.ran = h.now, int64(job.RunSeconds)
 	t.cause, t.finding = hash(fault.Cause), findingOf(fault.Node, fault.Reason)
@@ -61,15 +70,15 @@ func (h *healer) extendTrail(job *abi.JobInfo, fault abi.NodeFault, hasMetItBefo
 	}
 	h.write(trailKey(job), append([]string{t.check}, t.nodes...), t.fields()...)
 	h.Wake(h.now)
-	if t.accuses() && isFreshNode && h.may(abi.ActionHold) {
+	if t.accuses() && !wasAccused && h.may(abi.ActionHold) {
 		h.Do(abi.Action{Kind: abi.ActionHold, Job: job.ArrayID, Reason: sentence(verdictOnArray(job) + ": " + describe(fault))})
 	}
 	return t.accuses()
 }
 
-// acquitArray forgets the faults of an array of which an element has succeeded, unless it is accused already.
+// acquitArray forgets the faults of an array of which an element has succeeded, unless there is proof.
 func (h *healer) acquitArray(job *abi.JobInfo) {
-	if t := h.trail(trailKey(job)); t.check != "" && !t.accuses() && job.Start >= t.at {
+	if t := h.trail(trailKey(job)); !t.accuses() && t.count < byRepetition && job.Start >= t.at {
 		h.data.Delete(trailKey(job))
 	}
 }
@@ -80,18 +89,19 @@ func verdictOnArray(job *abi.JobInfo) string {
 }
 
 // followTrails sets the array of each node that still has a fault which an array seems to cause. It forgets the trails
-// that have ended, once their nodes have recovered.
+// that have ended, so that their nodes are repaired.
 func (h *healer) followTrails(nodes []*node) {
 	for _, key := range h.data.Keys("array/") {
-		t, isNeeded := h.trail(key), false
+		t := h.trail(key)
+		if h.after(t.end()) {
+			h.data.Delete(key)
+			continue
+		}
 		for _, n := range nodes {
 			hasFault := slices.Contains(n.Unhealthy, t.check) || slices.Contains(n.Failing, t.check)
 			if t.accuses() && hasFault && slices.Contains(t.nodes, n.Name) {
-				n.array, isNeeded = strings.TrimPrefix(key, "array/"), true
+				n.array = strings.TrimPrefix(key, "array/")
 			}
-		}
-		if h.after(t.end()) && !isNeeded {
-			h.data.Delete(key)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestArrayIsAccusedAfterAnElementHasMetItsFaultTwice(t *testing.T) {
 		"another finding":      {second: 11, third: found("n3", "something else")},
 		"a dead node":          {second: 11, third: faultOf("n3", abi.CauseDown)},
 		"an hour later":        {second: 11, third: faultOf("n3", "fs"), then: func(c *cluster) { c.pass(time.Hour) }},
-		"a success in between": {second: 11, third: faultOf("n3", "fs"), then: succeeds},
+		"a success in between": {second: 11, third: faultOf("n3", "fs"), then: succeeds, isAccused: true},
 	} {
 		c := judging(t, "")
 		c.checked(elementOn("n1", 11), faultOf("n1", "fs"))
@@ -69,21 +69,35 @@ func TestArrayWithoutRerunsIsHeldOnlyIfItsFaultsFollowOneAnother(t *testing.T) {
 	}
 }
 
-func TestNodesOfAnAccusedArrayAreLeftToAnOperator(t *testing.T) {
+func TestArrayIsHeldOnceAndStartsAfreshAfterItsRelease(t *testing.T) {
+	c := &cluster{Runner: sdktest.Automate(t, automation, "", "action:check", "action:blame", "action:hold"), t: t}
+	c.Nodes = judging(t, "").Nodes
+	holds := func(job *abi.JobInfo) bool {
+		actions := c.Send(abi.Event{Kind: abi.EventChecked, Job: job, Faults: []abi.NodeFault{faultOf(job.Nodes[0], "fs")}}).Actions
+		return slices.ContainsFunc(actions, func(a abi.Action) bool { return a.Kind == abi.ActionHold })
+	}
+	for i, node := range []string{"n1", "n2", "n3"} {
+		c.checked(elementOn(node, uint64(11+i)), faultOf(node, "fs"))
+	}
+	if first, second := holds(elementOn("n2", 11)), holds(elementOn("n4", 12)); !first || second {
+		t.Errorf("the proof holds it: %t; the next fault: %t", first, second)
+	}
+	c.done = nil
+	c.checked(elementOn("n5", 15, startedLate), faultOf("n5", "fs"))
+	c.does("", "blame n5", "requeue 15")
+}
+
+func TestRepairsWaitUntilAnAccusedArrayHasStopped(t *testing.T) {
 	c := judging(t, `{"outage_nodes": 0}`)
 	for i, node := range []string{"n1", "n2", "n3"} {
 		c.checked(elementOn(node, uint64(11+i/2)), faultOf(node, "fs"))
 		c.change(1+i, fail)
 	}
 	c.done = nil
-	c.pass(time.Hour)
+	c.pass(9 * time.Minute)
 	c.does("cancel it: array 5 on n1, array 5 on n2, array 5 on n3")
-
-	for node := 1; node <= 3; node++ {
-		c.change(node, succeed)
+	c.pass(5 * time.Minute)
+	if !slices.Contains(c.done, "reboot n1") || strings.Contains(c.warning, "array") {
+		t.Errorf("actions %q and the warning %q", c.done, c.warning)
 	}
-	c.pass(time.Minute)
-	c.does("")
-	c.checked(elementOn("n4", 14), faultOf("n4", "fs"))
-	c.does("", "blame n4", "requeue 14")
 }

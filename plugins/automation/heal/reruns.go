@@ -26,10 +26,11 @@ type reruns struct {
 	cause     int64 // a hash of its cause
 
 	node, finding int64 // hashes of the last node that was blamed, and of what its check has found
+	earlier       int64 // a hash of the cause and the finding before those
 }
 
 func (r *reruns) fields() []*int64 {
-	return []*int64{&r.at, &r.count, &r.ran, &r.cause, &r.node, &r.finding}
+	return []*int64{&r.at, &r.count, &r.ran, &r.cause, &r.node, &r.finding, &r.earlier}
 }
 
 // findingOf tells the faults of one check apart, by the first words of a reason that are no measurement, device or node.
@@ -53,6 +54,7 @@ func findingOf(node, reason string) int64 {
 // noteBlame remembers the fault for which a job is about to be rerun.
 func (h *healer) noteBlame(job *abi.JobInfo, fault abi.NodeFault) {
 	past := h.reruns(leaderOf(job))
+	past.earlier = past.cause ^ past.finding
 	past.at, past.node, past.finding = h.now, hash(fault.Node), findingOf(fault.Node, fault.Reason)
 	h.write(rerunKey(leaderOf(job)), nil, past.fields()...)
 }
@@ -100,7 +102,8 @@ func (h *healer) noteLostAttempt(job *abi.JobInfo) {
 // repeats reports whether a job seems to cause the fault itself: it has met the same one on another node, soon or
 // after about the same time.
 func (r *reruns) repeats(job *abi.JobInfo, fault abi.NodeFault) bool {
-	isSame := r.cause == hash(fault.Cause) && (r.finding == 0 || r.finding == findingOf(fault.Node, fault.Reason))
+	cause, finding := hash(fault.Cause), findingOf(fault.Node, fault.Reason)
+	isSame := (r.cause == cause && (r.finding == 0 || r.finding == finding)) || r.earlier == cause^finding
 	ran, slack := int64(job.RunSeconds), int64(0)
 	if isRunning(job) {
 		slack = detection

@@ -164,6 +164,22 @@ func TestOnlyTheSameFindingCountsAsARepetition(t *testing.T) {
 	}
 }
 
+func TestJobThatAlternatesBetweenTwoFindingsIsNamed(t *testing.T) {
+	c := judging(t, "")
+	for i, code := range []string{"119", "120", "119"} {
+		c.checked(training(), found(training().Nodes[i], "GPU 0: Xid "+code))
+	}
+	if len(c.done) != 4 || !strings.Contains(c.verdict, "this job, 7,") {
+		t.Errorf("actions %q and the verdict %q", c.done, c.verdict)
+	}
+}
+
+func TestJobIsRerunFromABrokenNodeThatStaysInService(t *testing.T) {
+	c := judging(t, "")
+	c.checked(training(), abi.NodeFault{Node: "n2", Cause: "gpu", InService: true})
+	c.does("", "blame n2", "requeue 7")
+}
+
 func TestJobsThatSharedAFaultyNodeAreSuspectedTogether(t *testing.T) {
 	for _, node := range []string{"n2", "n3"} {
 		c := judging(t, "")

@@ -182,7 +182,7 @@ func (h *healer) warn(nodes []*node, outages []string) {
 			warnings = append(warnings, text+strings.Join(names, ", "))
 		}
 	}
-	add("an array seems to cause the faults of its nodes, so they are not repaired; correct or cancel it: ", arrays, 3)
+	add("an array seems to cause the faults of its nodes, so their repairs wait; correct or cancel it: ", arrays, 3)
 	add("many nodes fail the check "+strings.Join(outages, ", ")+" together, so their repairs are paused; look for a shared cause: ", paused, 5)
 	add("nodes were not rebooted, and stay drained until an operator resumes them: ", unbooted, 1)
 	add("nodes are kept out until an operator resumes them: ", out, 2)

@@ -129,7 +129,7 @@ func (h *healer) whyNoBlame(job *abi.JobInfo, faults []abi.NodeFault, fault abi.
 		return h.verdictOnRepetition(job)
 	case h.isShared(job, faults, fault):
 		return "other nodes have the same fault, as in a shared outage"
-	case slices.ContainsFunc(faults, func(f abi.NodeFault) bool { return f.InService }):
+	case slices.ContainsFunc(faults, func(f abi.NodeFault) bool { return f.InService && !isBroken(f) }): // a broken one rests
 		return "a faulty node stays in service, since the drain limit is reached"
 	case past.count >= settings.maxReruns:
 		return "the job has had its " + strconv.FormatInt(settings.maxReruns, 10) + " reruns"

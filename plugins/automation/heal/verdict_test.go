@@ -95,7 +95,7 @@ func TestVerdicts(t *testing.T) {
 		"no-requeue":           {job: training(noRequeue), faults: []abi.NodeFault{gpu("n2")}, want: []string{"blame n2"}},
 		"half of its nodes":    {job: training(), faults: []abi.NodeFault{gpu("n1"), gpu("n2")}, verdict: "shared outage"},
 		"at the drain limit": {
-			job: training(), faults: []abi.NodeFault{{Node: "n2", Cause: "gpu", InService: true}}, verdict: "drain limit",
+			job: training(), faults: []abi.NodeFault{{Node: "n2", Cause: "gpu", InService: true, Closed: true}}, verdict: "drain limit",
 		},
 		"a check that is ignored": {config: `{"checks": ["disk"]}`, job: training(), faults: []abi.NodeFault{gpu("n2")}},
 		"no reruns":               {config: `{"max_reruns": 0}`, job: training(), faults: []abi.NodeFault{gpu("n2")}, verdict: "0 reruns"},
