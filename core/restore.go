@@ -43,7 +43,9 @@ type Rebuild struct {
 	// node has registered or is down.
 	WaitUntil time.Time
 
-	Earlier string // see RestoreState
+	// These are set from feature level 9.
+	Earlier string    // see RestoreState
+	At      time.Time // of the restore
 }
 
 // Predecessors returns the IDs of the clusters that the rebuilt one replaces, oldest first.

@@ -107,7 +107,7 @@ func TestDrillStopsNothingInProductionAndANodeOnlyWarns(t *testing.T) {
 	production.addAgent("n2", 1)
 	production.rowel("backup", "save", backup)
 	drill.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
-	drill.awaitOutput("still writes to the database", "status")
+	drill.awaitOutput("has used the database lately", "status")
 
 	production.restartAgent(node, drill)
 	node.awaitLogged("node registered")

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/hex"
 	"io"
+	"strings"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -23,6 +24,8 @@ type SnapshotContents struct {
 	Nodes   int
 	Members int // controllers that announced themselves
 	Plugins int
+
+	MemberAddresses string // of their APIs, separated by spaces
 }
 
 // InspectSnapshot reads a whole snapshot, as restoring it would, and says what is in it.
@@ -43,6 +46,9 @@ func InspectSnapshot(r io.Reader) (SnapshotContents, error) {
 		contents.Nodes++
 	}
 	contents.Members = len(view.Members())
+	for _, member := range view.Members() {
+		contents.MemberAddresses = strings.TrimSpace(contents.MemberAddresses + " " + member.APIAddress)
+	}
 	for range view.Plugins() {
 		contents.Plugins++
 	}

@@ -160,20 +160,58 @@ func TestJobThatStartsOnceAlsoWaitsForNodesThatTheBackupLacks(t *testing.T) {
 	want(t, "a later start", starts(once), true)
 }
 
+func TestNobodyPaysForTheOutageOfASavedAttempt(t *testing.T) {
+	report := func(state core.JobState) func(*replica, core.JobID) {
+		return func(r *replica, id core.JobID) {
+			one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: state, EndedAt: r.now, Ran: time.Hour}}})
+		}
+	}
+	losesSecondNode := func(state core.JobState) func(*replica, core.JobID) {
+		return func(r *replica, id core.JobID) {
+			r.markDown("n0")
+			report(state)(r, id)
+		}
+	}
+	for name, test := range map[string]struct {
+		after  time.Duration
+		end    func(*replica, core.JobID)
+		isFree bool
+	}{
+		"its node has booted meanwhile": {end: report(core.JobNodeFail), isFree: true},
+		"its second node is lost":       {end: losesSecondNode(core.JobCancelled), isFree: true},
+		"and is marked down late":       {after: time.Hour, end: losesSecondNode(core.JobCancelled), isFree: true},
+		"it succeeds without that node": {end: losesSecondNode(core.JobCompleted)},
+		"it fails by itself":            {end: report(core.JobFailed)},
+		"its node fails later":          {after: time.Hour, end: report(core.JobNodeFail)},
+	} {
+		lost := billedSite(t)
+		id := lost.submit(job(func(spec *core.JobSpec) { spec.Nodes, spec.Tasks, spec.TimeLimit = 2, 2, core.Unlimited }))[0]
+		lost.mustStart(id, "n1", "n0")
+		savedAt := lost.View().Time()
+		r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+		r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+		r.now = r.now.Add(test.after)
+		test.end(r, id)
+		want(t, name, r.View().Job(id).EndedAt.Equal(savedAt), test.isFree)
+		want(t, name+": the bill", slices.Max(append(slices.Collect(maps.Values(r.costs())), 0)) <= 2, test.isFree)
+	}
+}
+
 func TestRebuildKeepsTheReusableTokensOfComputeNodes(t *testing.T) {
 	lost := billedSite(t)
 	lost.bill(func(s *core.ClusterSpec) { s.Rights.LoginNodes = "login1" })
 	for id, token := range map[string]core.Token{
 		"nodes":  {Hosts: "n[1-4]", Reusable: true},
-		"login":  {Hosts: "n1,login1", Reusable: true},
+		"login":  {Hosts: "login1", Reusable: true},
+		"both":   {Hosts: "n1,login1", Reusable: true},
 		"single": {Hosts: "n[1-4]"},
 	} {
-		token.ID, token.Hash, token.Role, token.Name = id, fmt.Sprintf("%064x", len(id)), core.TokenAgent, token.Hosts
+		token.ID, token.Hash, token.Role, token.Name = id, "hash of "+id, core.TokenAgent, token.Hosts
 		token.ExpiresAt = lost.now.Add(48 * time.Hour)
 		lost.accepted(core.CreateToken{Token: token})
 	}
 	r, restored := lost.rebuildNow(snapshot(t, lost.Store))
-	want(t, "kept", restored.KeptTokens, "nodes n[1-4]")
+	want(t, "kept", restored.KeptTokens, "both n1\nnodes n[1-4]")
 	want(t, "dropped", restored.TokensDropped, 2)
 	want(t, "valid", []bool{r.View().Token("nodes") != nil, r.View().Token("login") != nil}, []bool{true, false})
 }

@@ -2888,6 +2888,9 @@ func decodeRebuild(v *core.Rebuild, m *Rebuild) (err error) {
 		return err
 	}
 	v.Earlier = m.Earlier
+	if v.At, err = ToTime(m.At); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -5216,6 +5219,7 @@ func encodeRebuild(m *Rebuild, v *core.Rebuild) {
 	m.Rerun = v.Rerun
 	m.WaitUntil = FromTime(v.WaitUntil)
 	m.Earlier = v.Earlier
+	m.At = FromTime(v.At)
 }
 
 func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {

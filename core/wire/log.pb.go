@@ -5315,6 +5315,7 @@ type Rebuild struct {
 	Rerun         bool                   `protobuf:"varint,3,opt,name=rerun,proto3" json:"rerun,omitempty"`
 	WaitUntil     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"` // not set: all nodes have reported their results, or are down
 	Earlier       string                 `protobuf:"bytes,5,opt,name=earlier,proto3" json:"earlier,omitempty"`                      // the IDs of the clusters that the lost one had replaced, separated by spaces
+	At            *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=at,proto3" json:"at,omitempty"`                                // of the restore
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5382,6 +5383,13 @@ func (x *Rebuild) GetEarlier() string {
 		return x.Earlier
 	}
 	return ""
+}
+
+func (x *Rebuild) GetAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.At
+	}
+	return nil
 }
 
 // Notes the outcome of a scheduled backup.
@@ -7829,7 +7837,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05rerun\x18\a \x01(\bR\x05rerun\x12\x18\n" +
 	"\aearlier\x18\b \x01(\tR\aearlier\"'\n" +
 	"\vRecoverJobs\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\fR\arecords\"\xca\x01\n" +
+	"\arecords\x18\x01 \x01(\fR\arecords\"\xf6\x01\n" +
 	"\aRebuild\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
@@ -7837,7 +7845,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05rerun\x18\x03 \x01(\bR\x05rerun\x129\n" +
 	"\n" +
 	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12\x18\n" +
-	"\aearlier\x18\x05 \x01(\tR\aearlier\"\xdb\x01\n" +
+	"\aearlier\x18\x05 \x01(\tR\aearlier\x12*\n" +
+	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"\xdb\x01\n" +
 	"\fRecordBackup\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x121\n" +
 	"\x14interval_nanoseconds\x18\x02 \x01(\x03R\x13intervalNanoseconds\x12\x18\n" +
@@ -8312,62 +8321,63 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	123, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
 	111, // 144: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
 	111, // 145: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	111, // 146: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	111, // 147: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	111, // 148: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	111, // 149: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	68,  // 150: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	123, // 151: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	69,  // 152: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	73,  // 153: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	124, // 154: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	125, // 155: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	125, // 156: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	74,  // 157: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	76,  // 158: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	126, // 159: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	127, // 160: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	128, // 161: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	129, // 162: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	130, // 163: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	104, // 164: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	102, // 165: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 166: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	131, // 167: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	132, // 168: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	133, // 169: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	72,  // 170: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	70,  // 171: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	106, // 172: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	71,  // 173: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	134, // 174: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	135, // 175: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	136, // 176: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	137, // 177: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	79,  // 178: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	138, // 179: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	139, // 180: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	136, // 181: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 182: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	138, // 183: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 184: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	77,  // 185: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 186: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	62,  // 187: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	64,  // 188: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 189: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	140, // 190: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	105, // 191: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	141, // 192: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	108, // 193: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	75,  // 194: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	142, // 195: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	143, // 196: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	197, // [197:197] is the sub-list for method output_type
-	197, // [197:197] is the sub-list for method input_type
-	197, // [197:197] is the sub-list for extension type_name
-	197, // [197:197] is the sub-list for extension extendee
-	0,   // [0:197] is the sub-list for field type_name
+	111, // 146: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	111, // 147: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	111, // 148: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	111, // 149: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	111, // 150: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	68,  // 151: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	123, // 152: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	69,  // 153: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	73,  // 154: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	124, // 155: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	125, // 156: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	125, // 157: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	74,  // 158: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	76,  // 159: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	126, // 160: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	127, // 161: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	128, // 162: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	129, // 163: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	130, // 164: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	104, // 165: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	102, // 166: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 167: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	131, // 168: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	132, // 169: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	133, // 170: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	72,  // 171: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	70,  // 172: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	106, // 173: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	71,  // 174: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	134, // 175: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	135, // 176: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	136, // 177: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	137, // 178: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	79,  // 179: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	138, // 180: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	139, // 181: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	136, // 182: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 183: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	138, // 184: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 185: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	77,  // 186: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 187: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	62,  // 188: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	64,  // 189: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 190: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	140, // 191: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	105, // 192: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	141, // 193: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	108, // 194: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	75,  // 195: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	142, // 196: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	143, // 197: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	198, // [198:198] is the sub-list for method output_type
+	198, // [198:198] is the sub-list for method input_type
+	198, // [198:198] is the sub-list for extension type_name
+	198, // [198:198] is the sub-list for extension extendee
+	0,   // [0:198] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

@@ -15,7 +15,9 @@ import (
 
 // Rows are keyed by the cluster's name, so a cluster and the one that replaces it write the same rows. The successor may be
 // a drill, and the predecessor may be a pair of lost controllers that have returned. Only an administrator knows which.
-// Until TakeOver, the successor therefore writes only while its predecessors are silent. After it, they are refused.
+// Until TakeOver, the successor therefore writes only if its predecessors have been silent since it began. A successor that
+// holds back also leaves its own time as it is, so a pause of its predecessor does not release it. After TakeOver, the
+// predecessors are refused.
 
 // silenceTime is how long a cluster must not have written to count as stopped.
 const silenceTime = 3 * checkEvery
@@ -38,7 +40,7 @@ const takeOverCommand = `"rowel backup take-over-archive"`
 var (
 	errTakenOver = errors.New("another cluster of this name has taken the database over. If that one replaces this cluster, " +
 		"stop these controllers; otherwise run " + takeOverCommand + " here")
-	errPredecessorWrites = errors.New("the cluster that this one replaces still writes to the database. In a drill, leave it so; " +
+	errPredecessorWrites = errors.New("the cluster that this one replaces has used the database lately. In a drill, leave it so; " +
 		"otherwise stop its controllers, and run " + takeOverCommand)
 )
 
@@ -65,23 +67,39 @@ func (g *guard) check(ctx context.Context) error {
 	if time.Since(g.checkedAt) < checkEvery && slices.Equal(predecessors, g.checked) {
 		return nil
 	}
-	var accepted, writing int
 	err := within(ctx, func(ctx context.Context) error {
-		if _, err := g.pool.Exec(ctx, touch, g.clusterID, g.cluster); err != nil || len(predecessors) == 0 {
+		if err := g.checkPredecessors(ctx, predecessors); err != nil {
 			return err
 		}
-		const query = `SELECT count(*), count(*) FILTER (WHERE written_at > now() - make_interval(secs => $3)) FROM rowel_marks m
-			WHERE cluster_id = ANY ($1) AND cluster = $2 AND to_jsonb(m) ->> 'refused_after' IS NULL`
-		return g.pool.QueryRow(ctx, query, predecessors, g.cluster, silenceTime.Seconds()).Scan(&accepted, &writing)
+		_, err := g.pool.Exec(ctx, touch, g.clusterID, g.cluster)
+		return err
 	})
 	if err != nil {
+		return err
+	}
+	g.checkedAt, g.checked = time.Now(), predecessors
+	return nil
+}
+
+func (g *guard) checkPredecessors(ctx context.Context, predecessors []string) error {
+	if len(predecessors) == 0 {
+		return nil
+	}
+	const begin = "INSERT INTO rowel_marks (cluster_id, cluster, mark, written_at) VALUES ($1, $2, '', now()) ON CONFLICT DO NOTHING"
+	if _, err := g.pool.Exec(ctx, begin, g.clusterID, g.cluster); err != nil {
+		return err
+	}
+	const query = `SELECT count(*), count(*) FILTER (WHERE m.written_at > least(own.written_at, now() - make_interval(secs => $3)))
+		FROM rowel_marks m JOIN rowel_marks own USING (cluster)
+		WHERE m.cluster_id = ANY ($1) AND own.cluster_id = $2 AND to_jsonb(m) ->> 'refused_after' IS NULL`
+	var accepted, writing int
+	if err := g.pool.QueryRow(ctx, query, predecessors, g.clusterID, silenceTime.Seconds()).Scan(&accepted, &writing); err != nil {
 		return err
 	}
 	g.awaitsTakeOver.Store(accepted > 0 && writing == 0)
 	if writing > 0 {
 		return errPredecessorWrites
 	}
-	g.checkedAt, g.checked = time.Now(), predecessors
 	return nil
 }
 

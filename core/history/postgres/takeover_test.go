@@ -35,7 +35,10 @@ func TestSuccessorWritesBesideNoPredecessorAndRefusesItAfterATakeOver(t *testing
 	wantGuard("a drill", successor, "new", errPredecessorWrites)
 	wantGuard("production beside a drill", old, "old", nil)
 
-	must(old.pool.Exec(ctx, "UPDATE rowel_marks SET written_at = now() - interval '31 seconds'"))
+	must(old.pool.Exec(ctx, "UPDATE rowel_marks SET written_at = written_at - interval '1 hour'"))
+	wantGuard("a drill while production pauses", successor, "new", errPredecessorWrites)
+
+	must(old.pool.Exec(ctx, "DELETE FROM rowel_marks WHERE cluster_id = 'new'"))
 	wantGuard("after the loss", successor, "new", nil)
 	if len(successor.Warnings()) != 1 {
 		t.Error("nothing asks for the take-over")
@@ -54,7 +57,8 @@ func TestSuccessorWritesBesideNoPredecessorAndRefusesItAfterATakeOver(t *testing
 
 	must(old.TakeOver(ctx, "old"))
 	wantGuard("after the undo", old, "old", nil)
-	wantGuard("after the undo", successor, "new", errTakenOver)
+	wantGuard("after the undo", successor, "new", errPredecessorWrites)
+	wantGuard("after the undo", neighbour, "new", errTakenOver)
 }
 
 func TestRefusedClusterAddsNoRowUntilItTakesTheDatabaseBack(t *testing.T) {

@@ -111,6 +111,7 @@ func runInit(c *cli.Context, verify BackupVerifier) (err error) {
 		if c.Bool("dry-run") {
 			return tryRebuild(c, plan.Rebuild, summary)
 		}
+		plan.Rebuild.Controllers = summary.Controllers
 		for _, lack := range summary.Lacks {
 			m.Warn("the backup lacks " + lack + ": put it back")
 		}

@@ -17,6 +17,8 @@ const (
 	// nodeSilence is how long the command waits for a further node. An agent tries to connect every few seconds.
 	nodeSilence = 6 * time.Second
 	nodePoll    = 200 * time.Millisecond
+
+	reportTime = time.Second // in which a node that has returned reports the saved attempts that it has lost
 )
 
 // endedAttempt is one that a rebuild has ended.
@@ -70,7 +72,7 @@ func (r *restorer) findEnded(ctx context.Context) error {
 			lastReturn = time.Now()
 		}
 		r.out.AbsentNodes = absent
-		if len(absent) == 0 {
+		if len(absent) == 0 && time.Since(lastReturn) >= reportTime {
 			break
 		}
 	}

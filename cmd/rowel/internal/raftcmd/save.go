@@ -62,7 +62,7 @@ func runSave(c *cli.Context, client *api.Client, kind string) error {
 	defer stop()
 	s := &saver{Context: c, client: client, kind: kind}
 	err := s.save(ctx)
-	if c.IsSet("every") || (err == nil && s.contents.config && !c.Bool("stale")) {
+	if c.IsSet("every") || (err == nil && s.isOfController && !c.Bool("stale")) {
 		s.record(err)
 	}
 	if err != nil {
@@ -100,6 +100,8 @@ type saver struct {
 	to       destination
 	written  *countingWriter
 	contents backupContents
+
+	isOfController bool // see savedConfig
 }
 
 func (s *saver) save(ctx context.Context) (err error) {
@@ -194,7 +196,7 @@ func (s *saver) writeBackup(ctx context.Context, snapshot []byte) error {
 		return err
 	}
 	s.contents.history, s.contents.format = &backup.records, backupFormat
-	s.contents.config, s.contents.lacks = saved.sealed != nil, saved.lacks
+	s.contents.config, s.contents.lacks, s.isOfController = saved.sealed != nil, saved.lacks, saved.isOfController
 	return backup.archive.Close()
 }
 

@@ -19,6 +19,8 @@ import (
 type savedConfig struct {
 	sealed []byte   // nil: the backup has no configuration
 	lacks  []string // the configured files that it does not have, each with its key or the cause
+
+	isOfController bool // root has saved it on a controller, so it is meant for a rebuild
 }
 
 // localConfig returns this machine's config.hcl, or nil if the caller cannot read one.
@@ -57,12 +59,12 @@ func readConfig(dir, cluster string, shared core.SharedSettings, unreadable erro
 	case unreadable != nil:
 		return savedConfig{}, fmt.Errorf("read the shared settings: %w", unreadable)
 	default:
-		return sealConfig(dir, key, shared.Text)
+		return sealConfig(dir, key, shared.Text, keptElsewhere(own, shared.Text))
 	}
 	if recovery.IsBelow(dir, keptElsewhere(own, shared.Text)) {
 		return savedConfig{}, nil
 	}
-	return savedConfig{lacks: []string{dir + " (" + why + ")"}}, nil
+	return savedConfig{lacks: []string{dir + " (" + why + ")"}, isOfController: os.Geteuid() == 0 && own.TLS.CAKey != ""}, nil
 }
 
 func keptElsewhere(own *config.Config, settings string) []string {
@@ -73,7 +75,8 @@ func keptElsewhere(own *config.Config, settings string) []string {
 	return shared.For(config.ControllerDaemon, "").Backup.KeptElsewhere
 }
 
-func sealConfig(dir, key, settings string) (saved savedConfig, _ error) {
+func sealConfig(dir, key, settings string, elsewhere []string) (savedConfig, error) {
+	saved := savedConfig{isOfController: true}
 	files, err := recovery.Collect(dir, settings)
 	if err != nil {
 		return saved, err
@@ -81,6 +84,11 @@ func sealConfig(dir, key, settings string) (saved savedConfig, _ error) {
 	for _, lack := range recovery.Lacks(dir, files) {
 		if lack.IsRequired || exists(lack.Path) { // a shared command may be only for the nodes
 			saved.lacks = append(saved.lacks, lack.String())
+		}
+	}
+	for _, link := range recovery.SkippedLinks(dir, files) {
+		if !recovery.IsBelow(link, elsewhere) {
+			saved.lacks = append(saved.lacks, link+" (a link to a directory)")
 		}
 	}
 	saved.sealed, err = recovery.Seal(files, key)

@@ -100,7 +100,8 @@ func VerifyBackup(path string) (recovery.Summary, error) {
 	if err != nil {
 		return recovery.Summary{}, err
 	}
-	return recovery.Summary{Text: snapshotText(toSnapshotOutput(path, info.Size(), contents)), Lacks: contents.lacks}, nil
+	text := snapshotText(toSnapshotOutput(path, info.Size(), contents))
+	return recovery.Summary{Text: text, Lacks: contents.lacks, Controllers: strings.Fields(contents.MemberAddresses)}, nil
 }
 
 // snapshotOutput is the JSON output of snapshot save, snapshot inspect, backup save, backup inspect.

@@ -61,7 +61,7 @@ func (c *collector) addDirectory(relative string, named []namedFile) error {
 	if err != nil {
 		return err
 	}
-	if err := c.add(relative, info, nil); err != nil {
+	if err := c.add(path, relative, info, nil); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(path)
@@ -102,15 +102,74 @@ func (c *collector) addFile(path, name string) error {
 	if err != nil {
 		return err
 	}
-	return c.add(name, info, contents)
+	return c.add(path, name, info, contents)
 }
 
-func (c *collector) add(name string, info fs.FileInfo, contents []byte) error {
-	header, err := tar.FileInfoHeader(info, "") // for the owner's names
-	if err == nil {
-		c.files = append(c.files, File{Path: name, Mode: info.Mode(), Owner: header.Uname, Group: header.Gname, Contents: contents})
+func (c *collector) add(path, name string, info fs.FileInfo, contents []byte) error {
+	file := describe(info)
+	file.Path, file.Contents = name, contents
+	if link, err := os.Lstat(path); err == nil && link.Mode()&fs.ModeSymlink != 0 {
+		if err := file.restrictLike(path); err != nil {
+			return err
+		}
+	}
+	c.files = append(c.files, file)
+	return nil
+}
+
+func describe(info fs.FileInfo) File {
+	file := File{Mode: info.Mode()}
+	if header, err := tar.FileInfoHeader(info, ""); err == nil { // it fails only for a socket
+		file.Owner, file.Group = header.Uname, header.Gname
+	}
+	return file
+}
+
+// restrictLike gives the copy of a link's target no more readers than the directories above that target admit.
+func (f *File) restrictLike(link string) error {
+	target, err := filepath.EvalSymlinks(link)
+	for path := filepath.Dir(target); err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
+		var info fs.FileInfo
+		if info, err = os.Stat(path); err == nil {
+			f.restrictBy(describe(info))
+		}
 	}
 	return err
+}
+
+func (f *File) restrictBy(dir File) {
+	const groupSearches, othersSearch, groupBits, otherBits = 0o010, 0o001, 0o070, 0o007
+	if dir.Mode&othersSearch != 0 {
+		return
+	}
+	public := f.Mode & otherBits
+	f.Mode &^= otherBits
+	switch {
+	case dir.Mode&groupSearches != 0 && public != 0:
+		f.Group, f.Mode = dir.Group, f.Mode&^groupBits|public<<3
+	case dir.Mode&groupSearches != 0 && f.Group == dir.Group:
+	case public != 0: // of those who could read it, only the directory's owner is left
+		f.Owner, f.Mode = dir.Owner, f.Mode&^groupBits
+	default:
+		f.Mode &^= groupBits
+	}
+}
+
+// SkippedLinks returns the links to directories that Collect has not followed.
+func SkippedLinks(dir string, files []File) (paths []string) {
+	for _, parent := range files {
+		if !parent.Mode.IsDir() {
+			continue
+		}
+		entries, _ := os.ReadDir(filepath.Join(dir, parent.Path)) // Collect has just read it
+		for _, entry := range entries {
+			name := filepath.Join(parent.Path, entry.Name())
+			if path := filepath.Join(dir, name); entry.Type() == fs.ModeSymlink && isDirectory(path) && !has(files, name) {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths
 }
 
 func has(files []File, relative string) bool {

@@ -96,6 +96,13 @@ func namedFiles(dir string, files []File) (named []namedFile) {
 		want("accounting.postgres.dsn", filepath.Join(c.DataDir, ".pgpass")) // the home of the controller's user
 	}
 	want("join_dir", filepath.Join(cmp.Or(c.JoinDir, filepath.Join(dir, "join")), PublicKeyName))
+	for _, command := range c.Commands {
+		want("command."+command.Name, scriptOf(command.Argv))
+	}
+	if words := strings.FieldsFunc(c.Backup.Pipe, func(r rune) bool { return strings.ContainsRune(" \t\n'\";", r) }); len(words) > 0 {
+		want("backup.pipe", words[0])
+		want("backup.pipe", scriptOf(words))
+	}
 	want("reconfigure.slurm_conf", c.Reconfigure.SlurmConf)
 	want("web.cert", c.Web.Cert)
 	want("web.key", c.Web.Key)
@@ -108,6 +115,20 @@ func namedFiles(dir string, files []File) (named []namedFile) {
 		named[i].Path = filepath.Clean(named[i].Path)
 	}
 	return slices.DeleteFunc(named, func(file namedFile) bool { return !filepath.IsAbs(file.Path) })
+}
+
+var interpreter = regexp.MustCompile(`^(env|(ba|da|k|z)?sh|(python|perl|ruby|lua)[\d.]*)$`)
+
+// scriptOf returns the file that an interpreter is given in a command line, or "".
+func scriptOf(argv []string) string {
+	isInterpreter := func(word string) bool { return interpreter.MatchString(filepath.Base(word)) }
+	isOperand := func(word string) bool {
+		return !isInterpreter(word) && !strings.HasPrefix(word, "-") && !strings.Contains(word, "=")
+	}
+	if at := slices.IndexFunc(argv, isOperand); at > 0 {
+		return argv[at]
+	}
+	return ""
 }
 
 // fileVariable matches the settings of a unit that name a file of variables, or one of the database's client.

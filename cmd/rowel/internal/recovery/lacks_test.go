@@ -99,6 +99,14 @@ func TestEachConfiguredFileIsSavedOrNamed(t *testing.T) {
 		"shared settings that are not followed": {settings: `mail { program = "ROOT/opt/mail" }`, edit: func(m machine) {
 			m.write("etc/rowel/config.hcl", strings.Replace(baseConfig, "true", "false", 1))
 		}},
+		"scripts": {want: "/opt/a.py /opt/b /opt/ship", settings: `command "a" { argv = ["/usr/bin/python3.12", "-u", "ROOT/opt/a.py", "ROOT/log"] }
+			command "b" { argv = ["/usr/bin/env", "A=/b", "bash", "ROOT/opt/b"] }
+			command "c" { argv = ["/usr/bin/tee", "ROOT/log"] }`, edit: func(m machine) {
+			m.write("etc/rowel/config.hcl", baseConfig+`backup { pipe = "'ROOT/opt/ship' $1 ROOT/vault" }`)
+		}},
+		"a pipe to a script": {want: "/opt/ship", edit: func(m machine) {
+			m.write("etc/rowel/config.hcl", baseConfig+`backup { pipe = "sh ROOT/opt/ship" }`)
+		}},
 		"invalid shared settings": {settings: "{"},
 		"an invalid file":         {edit: func(m machine) { m.write("etc/rowel/config.hcl", "{") }},
 	} {
@@ -109,6 +117,40 @@ func TestEachConfiguredFileIsSavedOrNamed(t *testing.T) {
 		if got := m.lacks(test.settings); got != test.want {
 			t.Errorf("%s: it lacks %q, want %q", name, got, test.want)
 		}
+	}
+}
+
+func TestCopyOfALinkHasNoMoreReadersThanItsTarget(t *testing.T) {
+	for _, test := range []struct{ file, dir, want string }{
+		{file: "644 root root", dir: "711 root root", want: "644 root root"},
+		{file: "644 root root", dir: "750 root rowel", want: "640 root rowel"},
+		{file: "660 root rowel", dir: "750 root rowel", want: "660 root rowel"},
+		{file: "640 root users", dir: "750 root rowel", want: "600 root users"},
+		{file: "644 root root", dir: "700 rowel rowel", want: "600 rowel root"},
+		{file: "640 root rowel", dir: "700 ann rowel", want: "600 root rowel"},
+	} {
+		var file, dir File
+		_, _ = fmt.Sscanf(test.file+" "+test.dir, "%o %s %s %o %s %s", &file.Mode, &file.Owner, &file.Group, &dir.Mode, &dir.Owner, &dir.Group)
+		file.restrictBy(dir)
+		if got := fmt.Sprintf("%o %s %s", uint32(file.Mode), file.Owner, file.Group); got != test.want {
+			t.Errorf("%s in %s: got %s, want %s", test.file, test.dir, got, test.want)
+		}
+	}
+
+	m := newMachine(t)
+	m.write("private/public/secret", "")
+	m.write("etc/rowel/plain", "")
+	must(t, os.Chmod(m.path("private/public"), 0o755), os.Chmod(m.path("private/public/secret"), 0o644), os.Chmod(m.path("etc/rowel/plain"), 0o644),
+		os.Symlink(m.path("private/public/secret"), m.path("etc/rowel/smtp")), os.Symlink(m.path("private"), m.path("etc/rowel/hooks")),
+		os.Mkdir(m.path("etc/rowel/"+FormerName), 0o700), os.Symlink("gone", m.path("etc/rowel/broken")))
+	files := m.collect("")
+	for name, want := range map[string]fs.FileMode{"smtp": 0o600, "plain": 0o644} {
+		if got := files[slices.IndexFunc(files, func(file File) bool { return file.Path == name })].Mode; got != want {
+			t.Errorf("%s has the mode %v", name, got)
+		}
+	}
+	if got := SkippedLinks(m.path("etc/rowel"), files); !slices.Equal(got, []string{m.path("etc/rowel/hooks")}) {
+		t.Errorf("skipped: %q", got)
 	}
 }
 

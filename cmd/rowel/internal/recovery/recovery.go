@@ -7,6 +7,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"crypto/fips140"
 	"errors"
 	"fmt"
 	"io"
@@ -119,6 +120,9 @@ func Unseal(backup string, secret func() (string, error)) ([]File, error) {
 	sealed, err := archive.Open(EntryName)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "%s has no configuration: put your copy of %s back, and repeat", backup, Dir)
+	}
+	if fips140.Enforced() {
+		return nil, core.Errorf(core.Conflict, "GODEBUG=fips140=only forbids the cipher of the configuration in %s: see docs/backup.md", backup)
 	}
 	text, err := secret()
 	if err != nil {

@@ -15,6 +15,8 @@ import (
 type Summary struct {
 	Text  string   // as "rowel backup inspect" prints it
 	Lacks []string // the configured files that its save has named
+
+	Controllers []string // the API addresses of those that have led its cluster
 }
 
 // Try checks that the files of a backup suffice for a rebuild in dir, and returns their settings. It does not look at the disk.

@@ -23,6 +23,8 @@ type Rebuild struct {
 	Backup  string                 // the file
 	Key     func() (string, error) // asks for the recovery key
 	Restore func(address string) error
+
+	Controllers []string // the API addresses that the backup's state has
 }
 
 // createRecoveryKey gives a controller that has none the public half of a key, and starts the first backup.
@@ -67,7 +69,7 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 			return core.Errorf(core.Invalid, "the configuration in %s is invalid:\n%w", p.Rebuild.Backup, err)
 		}
 	}
-	others := slices.Concat(p.Hosts[Controller], saved.Agent.Controllers)
+	others := slices.Concat(p.Hosts[Controller], saved.Agent.Controllers, p.Rebuild.Controllers)
 	for _, peer := range saved.Raft.Peers {
 		others = append(others, hostOf(peer))
 	}
@@ -160,12 +162,19 @@ func (m *Machine) restoreUnsavedDir(relative string) error {
 // restore gives the new controller the backup, unless it has a cluster's nodes or jobs already.
 func (m *Machine) restore(ctx context.Context, r *Rebuild) error {
 	address := "unix:" + filepath.Join(m.config.DataDir, controller.SocketName)
+	local, err := m.local()
+	if err != nil {
+		return err
+	}
+	defer local.Close()
+	status, err := local.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if len(status.GetMembers()) > 1 { // an empty controller joins the cluster that calls it
+		return core.Errorf(core.Conflict, "this controller is a member of a cluster in use, with other controllers, and nothing was restored: omit --restore")
+	}
 	if !m.founded {
-		local, err := m.local()
-		if err != nil {
-			return err
-		}
-		defer local.Close()
 		nodes, err := local.Nodes(ctx, false)
 		jobs, unlisted := local.Jobs(ctx, client.JobFilter{All: true})
 		if err := cmp.Or(err, unlisted); err != nil {

@@ -91,7 +91,9 @@ func (v *State) Digest() core.Digest {
 	if r := v.Rebuild; r != (core.Rebuild{}) {
 		b = fmt.Appendf(b, "%q %d %t %d", r.ClusterID, UnixNano(r.SavedAt), r.Rerun, UnixNano(r.WaitUntil))
 	}
-	b = append(b, v.Rebuild.Earlier...)
+	if r := v.Rebuild; !r.At.IsZero() {
+		b = fmt.Appendf(b, "%q %d", r.Earlier, UnixNano(r.At))
+	}
 	if s := v.Backup; s.Lacks != "" {
 		b = fmt.Appendf(b, "%d %q %q", UnixNano(s.LackedAt), s.LackedOn, s.Lacks)
 	}

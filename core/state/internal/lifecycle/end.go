@@ -69,6 +69,9 @@ func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	if j.lostWithCluster(job, end) {
 		end.EndedAt = j.Rebuild.SavedAt
 	}
+	if j.lostInOutage(job, end) {
+		end.EndedAt, end.Ran = j.Rebuild.SavedAt, 0
+	}
 	switch end.source {
 	case byReport:
 		end, succeeded = j.ReportedEnd(job, end)

@@ -27,6 +27,17 @@ func (j *Jobs) lostWithCluster(job *core.Job, end Ending) bool {
 	return undated && j.Rebuild.ClusterID != "" && job.State.Allocated() && j.Rebuild.Unheard(j.Node(job.BatchHost()))
 }
 
+// lostInOutage reports whether an end is the node failure of a saved attempt, and comes while the nodes return. Whatever
+// time it has is that of a node's boot or of the rebuild, so it would bill the outage.
+func (j *Jobs) lostInOutage(job *core.Job, end Ending) bool {
+	isSaved := job.State.Allocated() && !job.StartedAt.After(j.Rebuild.SavedAt)
+	if j.Rebuild.At.IsZero() || !isSaved || job.Result != 0 || end.source == byDecision || end.State == core.JobCompleted {
+		return false
+	}
+	isNodeFailure := end.source == byInference || end.State == core.JobNodeFail || StoppedByNodeFailure(job)
+	return isNodeFailure && (j.At.Sub(j.Rebuild.At) <= maxRebuildWait || j.Rebuild.Unheard(j.Node(job.Failed().Node)))
+}
+
 // AwaitNodes delays the pending jobs of a rebuilt cluster, unless no node is to be waited for.
 func (j *Jobs) AwaitNodes() {
 	j.Flush()

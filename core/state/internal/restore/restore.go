@@ -105,11 +105,11 @@ func (e *entry) keepTokens(now *entry, saved *db.State, foreign bool) (kept stri
 	isRebuild := foreign && now.Restores == 0 && now.Has(feature.ImageTokens)
 	var lines []string
 	for token := range db.Tokens.All(saved.Read(), nil) {
-		switch {
+		switch narrowed := e.forComputeNodes(*token); {
 		case now.Credentials.Token(token.ID) != nil || !token.ExpiresAt.After(now.At):
-		case isRebuild && e.isForComputeNodes(token):
-			db.Tokens.Put(e.Txn, token)
-			lines = append(lines, token.ID+" "+token.Hosts)
+		case isRebuild && narrowed != nil:
+			db.Tokens.Put(e.Txn, narrowed)
+			lines = append(lines, narrowed.ID+" "+narrowed.Hosts)
 		default:
 			dropped++
 		}
@@ -117,14 +117,19 @@ func (e *entry) keepTokens(now *entry, saved *db.State, foreign bool) (kept stri
 	return strings.Join(lines, "\n"), dropped
 }
 
-// isForComputeNodes reports whether a token is reusable, and enrols no machine that is trusted with more than its own jobs.
-func (e *entry) isForComputeNodes(token *core.Token) bool {
+// forComputeNodes returns a reusable token without the machines that are trusted with more than their own jobs, or nil.
+func (e *entry) forComputeNodes(token core.Token) *core.Token {
 	if token.Role != core.TokenAgent || !token.Reusable {
-		return false
+		return nil
 	}
 	names, _ := core.ExpandHosts(token.Hosts) // FoldHosts has made the list
-	isTrusted := func(name string) bool { return e.Rules.TrustOf(name) != cluster.ComputeNode }
-	return token.IsForImage() || !slices.ContainsFunc(names, isTrusted) // an image's is checked at each use
+	names = slices.DeleteFunc(names, func(name string) bool { return e.Rules.TrustOf(name) != cluster.ComputeNode })
+	if len(names) == 0 {
+		return nil
+	}
+	token.Hosts = core.FoldHosts(names)
+	token.Name = token.Hosts
+	return &token
 }
 
 // mergePresent brings a saved state, on which e is the first entry, up to the present.
@@ -176,7 +181,11 @@ func rebuildAfter(now *entry, c core.RestoreState, savedAt time.Time) core.Rebui
 		if c.ClusterID == "" {
 			return core.Rebuild{}
 		}
-		return core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun, Earlier: c.Earlier}
+		rebuild := core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun}
+		if now.Has(feature.RebuildRecords) {
+			rebuild.Earlier, rebuild.At = c.Earlier, now.At
+		}
+		return rebuild
 	}
 	earlier := now.Rebuild
 	earlier.WaitUntil = time.Time{}
