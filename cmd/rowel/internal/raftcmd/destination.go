@@ -29,7 +29,7 @@ type destination interface {
 }
 
 func openDestination(ctx context.Context, c *cli.Context, path string) (destination, error) {
-	switch pipe := pipeOf(c, path); {
+	switch pipe := pipeOf(c, path, recovery.Dir); {
 	case pipe != "":
 		return &pipeDestination{ctx: ctx, command: pipe, name: filepath.Base(path), messages: c.App.ErrWriter}, nil
 	case path != "-":
@@ -42,11 +42,11 @@ func openDestination(ctx context.Context, c *cli.Context, path string) (destinat
 }
 
 // pipeOf returns the command that gets a backup, or "". Only root's scheduled backups to a file take that of the configuration.
-func pipeOf(c *cli.Context, path string) string {
+func pipeOf(c *cli.Context, path, configDir string) string {
 	if c.String("pipe") != "" || c.Duration("every") == 0 || path == "-" || os.Geteuid() != 0 {
 		return c.String("pipe")
 	}
-	if own, _ := localConfig(recovery.Dir); own != nil {
+	if own, _ := localConfig(configDir); own != nil {
 		return own.Backup.Pipe
 	}
 	return ""

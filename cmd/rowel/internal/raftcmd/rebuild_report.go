@@ -54,11 +54,17 @@ func tokensText(tokens []keptToken) string {
 	return text
 }
 
+// rebuiltCluster is what findEnded asks of a client.
+type rebuiltCluster interface {
+	Nodes(ctx context.Context, stale bool) ([]*core.Node, error)
+	History(context.Context, client.HistoryFilter) (jobs []*core.Job, truncated bool, _ error)
+}
+
 // findEnded waits while the saved nodes return, since they know of the later attempts. It then notes those that have ended.
-func (r *restorer) findEnded(ctx context.Context) error {
+func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error {
 	rebuild := core.Rebuild{ClusterID: r.contents.ClusterID, SavedAt: r.contents.At}
 	for lastReturn := time.Now(); time.Since(lastReturn) < nodeSilence; time.Sleep(nodePoll) {
-		nodes, err := r.client.Nodes(ctx, false)
+		nodes, err := cluster.Nodes(ctx, false)
 		if err != nil {
 			return err
 		}
@@ -76,7 +82,7 @@ func (r *restorer) findEnded(ctx context.Context) error {
 			break
 		}
 	}
-	jobs, _, err := r.client.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
+	jobs, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
 	for _, job := range jobs {
 		if job.EndedByRebuild() || job.EndedAt.Equal(rebuild.SavedAt) {
 			r.out.Ended = append(r.out.Ended, endedAttempt{

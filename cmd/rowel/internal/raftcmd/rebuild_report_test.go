@@ -1,11 +1,17 @@
 package raftcmd
 
 import (
+	"context"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/devtest"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 )
 
 func TestRebuildListsItsEndsByOwner(t *testing.T) {
@@ -22,6 +28,73 @@ func TestRebuildListsItsEndsByOwner(t *testing.T) {
 	tokens := keptTokens(core.Restored{KeptTokens: "a n[1-4]\nb gpu1"})
 	if text := tokensText(tokens); !strings.HasSuffix(text, ":\n  a for n[1-4]\n  b for gpu1\n") {
 		t.Errorf("got %q", text)
+	}
+}
+
+// returningNodes is a rebuilt cluster whose nodes register at given times.
+type returningNodes struct {
+	savedAt time.Time
+	returns map[string]time.Time
+	err     error
+}
+
+func (c returningNodes) Nodes(context.Context, bool) ([]*core.Node, error) {
+	nodes := []*core.Node{
+		{Name: "down", RegisteredAt: c.savedAt, Down: true}, {Name: "off", RegisteredAt: c.savedAt, Power: core.Power{State: core.PoweredDown}},
+	}
+	for name, at := range c.returns {
+		if at.After(time.Now()) {
+			at = c.savedAt
+		}
+		nodes = append(nodes, &core.Node{Name: name, RegisteredAt: at})
+	}
+	return nodes, c.err
+}
+
+func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs []*core.Job, _ bool, _ error) {
+	add := func(user string, edit func(*core.Job)) {
+		job := &core.Job{ID: core.JobID(len(jobs) + 1), State: core.JobNodeFail, Spec: &core.JobSpec{User: user, Name: "j"}, EndedAt: time.Now()}
+		edit(job)
+		jobs = append(jobs, job)
+	}
+	add("zoe", func(job *core.Job) { job.EndedAt = c.savedAt })
+	add("ann", func(job *core.Job) { job.Coded, job.RequeuedBy = core.NewMessage("ended_by_rebuild"), "controller" })
+	add("bob", func(*core.Job) {}) // before the loss
+	if !f.Attempts || !f.Since.Equal(c.savedAt) || !slices.Equal(f.States, []core.JobState{core.JobNodeFail}) {
+		return nil, false, fmt.Errorf("the filter is %+v", f)
+	}
+	return jobs, false, nil
+}
+
+func TestRebuildWaitsWhileItsNodesReturn(t *testing.T) {
+	for name, test := range map[string]struct {
+		returns []time.Duration
+		waits   time.Duration
+		absent  []string
+	}{
+		"all at once":       {returns: []time.Duration{0, 0}, waits: reportTime},
+		"one after another": {returns: []time.Duration{5 * time.Second, 10 * time.Second}, waits: 10*time.Second + reportTime},
+		"one is lost":       {returns: []time.Duration{2 * time.Second, time.Hour}, waits: 2*time.Second + nodeSilence, absent: []string{"n1"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			began, r := time.Now(), &restorer{}
+			cluster := returningNodes{savedAt: began.Add(-time.Hour), returns: map[string]time.Time{}}
+			for i, after := range test.returns {
+				cluster.returns[fmt.Sprint("n", i)] = began.Add(after)
+			}
+			r.contents.ClusterID, r.contents.At = "lost", cluster.savedAt
+			err := r.findEnded(t.Context(), cluster)
+			if err != nil || time.Since(began) != test.waits || !slices.Equal(r.out.AbsentNodes, test.absent) {
+				t.Errorf("%s: after %v, %q are absent: %v", name, time.Since(began), r.out.AbsentNodes, err)
+			}
+			if got := fmt.Sprint(r.out.Ended); got != "[{ann 2 j true} {zoe 1 j false}]" {
+				t.Errorf("%s: ended: %s", name, got)
+			}
+			cluster.err = context.Canceled
+			if err := r.findEnded(t.Context(), cluster); err == nil {
+				t.Errorf("%s: no error", name)
+			}
+		})
 	}
 }
 

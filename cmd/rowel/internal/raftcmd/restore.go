@@ -242,7 +242,7 @@ func (r *restorer) writeResult(restored core.Restored) error {
 	}
 	notes += tokensText(r.out.KeptTokens)
 	if r.options.Foreign && !r.options.Rerun && r.contents.Nodes > 0 {
-		if err := r.findEnded(r.Context.Context); err != nil {
+		if err := r.findEnded(r.Context.Context, r.client); err != nil {
 			command.Warn(r.App.ErrWriter, "the restore has succeeded, but the attempts that it has ended cannot be listed: "+err.Error())
 		}
 		notes += r.endedText()

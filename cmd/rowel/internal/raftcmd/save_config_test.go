@@ -2,15 +2,57 @@ package raftcmd
 
 import (
 	"errors"
+	"flag"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/urfave/cli/v2"
 )
+
+func TestOnlyScheduledBackupsToAFileTakeTheConfiguredPipe(t *testing.T) {
+	testenv.Root(t, "read the configured pipe")
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "config.hcl"), []byte(`backup { pipe = "ship" }`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for args, want := range map[string]string{"-every=1h f": "ship", "f": "", "-every=1h -": "", "-every=1h -pipe=own f": "own"} {
+		flags := flag.NewFlagSet("", flag.PanicOnError)
+		flags.String("pipe", "", "")
+		flags.Duration("every", 0, "")
+		_ = flags.Parse(strings.Fields(args))
+		if got := pipeOf(cli.NewContext(nil, flags, nil), flags.Arg(0), dir); got != want {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
+	}
+}
+
+func TestBackupKeepsTheListOfWhatItLacks(t *testing.T) {
+	file, err := os.Create(filepath.Join(t.TempDir(), "backup"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	saved := savedConfig{sealed: []byte("sealed"), lacks: []string{"/srv/ca.key (tls.ca_key)"}}
+	w, err := beginBackup(file, time.Now(), unreadableSnapshot(wire.FeatureLevel+1), saved)
+	if err := errors.Join(err, w.archive.Close()); err != nil {
+		t.Fatal(err)
+	}
+	contents, err := inspectFile(file, io.Discard)
+	text := snapshotText(toSnapshotOutput("backup", 1, contents))
+	for _, want := range []string{"format 2\n", "Config    /etc/rowel", "Lacks     /srv/ca.key (tls.ca_key)\n"} {
+		if err != nil || !strings.Contains(text, want) || contents.format != backupFormat {
+			t.Errorf("got %q, want %q: %v", text, want, err)
+		}
+	}
+}
 
 func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 	testenv.Root(t, "seal the configuration")
@@ -18,7 +60,7 @@ func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 	const programs = "mail { program = \"DIR/../mail\" }\ncommand \"of-nodes\" { argv = [\"/nonexistent\"] }\n"
 	for name, test := range map[string]struct {
 		config, shared string
-		without        string
+		without, link  string
 		unreadable     error
 		isSealed       bool
 		lacks          string
@@ -32,6 +74,8 @@ func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 		"without a recovery key":      {config: controller, without: "join/recovery.pub", lacks: "has no recovery key"},
 		"without its CA key":          {config: controller, without: "ca.key", isSealed: true, lacks: "ca.key (tls.ca_key)"},
 		"with programs":               {config: controller + programs, isSealed: true, lacks: "mail (mail.program)"},
+		"with a linked directory":     {config: controller, link: "hooks", isSealed: true, lacks: "hooks (a link to a directory)"},
+		"that is kept elsewhere":      {config: controller + `backup { kept_elsewhere = ["DIR/hooks"] }`, link: "hooks", isSealed: true},
 		"with an invalid file":        {config: "{", isSealed: true},
 		"without the shared settings": {config: controller, unreadable: errors.New("no leader")},
 	} {
@@ -48,8 +92,14 @@ func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		if test.link != "" {
+			_ = os.Symlink(t.TempDir(), filepath.Join(dir, test.link))
+		}
 		shared := core.SharedSettings{Version: uint64(min(len(test.shared), 1)), Text: strings.ReplaceAll(test.shared, "DIR", dir)}
 		saved, err := readConfig(dir, "prod", shared, test.unreadable)
+		if isOfController := test.isSealed || test.lacks == "has no recovery key"; saved.isOfController != isOfController {
+			t.Errorf("%s: it is of a controller: %t", name, saved.isOfController)
+		}
 		isNamed := len(saved.lacks) == min(len(test.lacks), 1) && strings.Contains(strings.Join(saved.lacks, ""), test.lacks)
 		if !errors.Is(err, test.unreadable) || (saved.sealed != nil) != test.isSealed || !isNamed {
 			t.Errorf("%s: %d bytes that lack %q, %v", name, len(saved.sealed), saved.lacks, err)

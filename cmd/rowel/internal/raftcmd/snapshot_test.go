@@ -64,6 +64,18 @@ func TestSavedFileIsPrivateAndDescribed(t *testing.T) {
 	}
 }
 
+func TestScheduledBackupGoesThroughItsPipeAndItsFailureIsKept(t *testing.T) {
+	c := devtest.Start(t, "cpus = 2")
+	prints(t, c, `sent\nSaved .*`, "save", "--every=1h", "--pipe", `cat >"`+c.Dir+`/$1"; echo sent`, "/elsewhere/daily")
+	prints(t, c, `.*Checksum +valid.*`, "inspect", filepath.Join(c.Dir, "daily"))
+	if err := c.Execute(Backup(), "", "save", "--every=1h", "--pipe=exit 3", "daily").Err; err == nil {
+		t.Error("a failed pipe gives no error")
+	}
+	if status := c.Rowel("status"); !strings.Contains(status, "backup failed") {
+		t.Errorf("the status is:\n%s", status)
+	}
+}
+
 func TestCorruptFileIsReportedAndChangesNothing(t *testing.T) {
 	c, _ := savedCluster(t)
 	c.Execute(Snapshot(), "", "save", filepath.Join(c.Dir, "snapshot"))
