@@ -131,6 +131,10 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	change("upgrade", func(h *db.Head) { h.UpgradedFrom++ })
 	change("rebuild", func(h *db.Head) { h.Rebuild.WaitUntil = start })
 	change("backups", func(h *db.Head) { h.Backup.Records++ })
+	change("time of a rebuild", func(h *db.Head) { h.Rebuild.At = start })
+	change("earlier clusters", func(h *db.Head) { h.Rebuild.At, h.Rebuild.Earlier = start, "first" })
+	change("lacking files", func(h *db.Head) { h.Backup.Lacks = "/ca.key" })
+	change("host that lacks them", func(h *db.Head) { h.Backup.Lacks, h.Backup.LackedOn = "/ca.key", "ctl-1" })
 	change("lease", func(h *db.Head) { h.ImportLease.Cancels = true })
 	change("seeds", func(h *db.Head) { h.Seeded = true })
 }

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 func startsOnce(spec *core.JobSpec) { spec.Requeue, spec.NoRequeue = false, true }
@@ -172,6 +174,10 @@ func TestNobodyPaysForTheOutageOfASavedAttempt(t *testing.T) {
 			report(state)(r, id)
 		}
 	}
+	cancelled := func(r *replica, id core.JobID) {
+		must(r.cancel(whole(id)))
+		report(core.JobCancelled)(r, id)
+	}
 	for name, test := range map[string]struct {
 		after  time.Duration
 		end    func(*replica, core.JobID)
@@ -181,7 +187,10 @@ func TestNobodyPaysForTheOutageOfASavedAttempt(t *testing.T) {
 		"its second node is lost":       {end: losesSecondNode(core.JobCancelled), isFree: true},
 		"and is marked down late":       {after: time.Hour, end: losesSecondNode(core.JobCancelled), isFree: true},
 		"it succeeds without that node": {end: losesSecondNode(core.JobCompleted)},
+		"its first node goes down":      {end: func(r *replica, _ core.JobID) { r.markDown("n1") }, isFree: true},
+		"while the nodes return":        {after: 4 * time.Minute, end: report(core.JobNodeFail), isFree: true},
 		"it fails by itself":            {end: report(core.JobFailed)},
+		"its owner cancels it":          {end: cancelled},
 		"its node fails later":          {after: time.Hour, end: report(core.JobNodeFail)},
 	} {
 		lost := billedSite(t)
@@ -195,6 +204,51 @@ func TestNobodyPaysForTheOutageOfASavedAttempt(t *testing.T) {
 		want(t, name, r.View().Job(id).EndedAt.Equal(savedAt), test.isFree)
 		want(t, name+": the bill", slices.Max(append(slices.Collect(maps.Values(r.costs())), 0)) <= 2, test.isFree)
 	}
+}
+
+func TestNodeFailureOfALaterAttemptHasItsOwnTime(t *testing.T) {
+	lost := billedSite(t)
+	id := lost.submit(job())[0]
+	r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+	r.markDown("n0")
+	r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+	r.mustStart(id, "n1")
+	r.now = r.now.Add(time.Minute)
+	attempt := r.View().Job(id).Attempt
+	one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: attempt, State: core.JobNodeFail, EndedAt: r.now, Ran: time.Minute}}})
+	want(t, "records", r.outcomes(), []string{"1 NODE_FAIL false 1m0s"})
+}
+
+// A replica of 0.6.0 must get the same state from the same log.
+func TestRebuildAtTheOlderLevelIsUnchanged(t *testing.T) {
+	lost := billedSite(t)
+	lost.accepted(table("due"))
+	due := lost.now.Truncate(time.Second).Add(time.Minute)
+	one[core.Controlled](lost, core.UpdateJobs{JobSelection: core.SelectionOf(lost.View().Job(1)), Changes: core.JobChanges{Begin: &due}, By: "ann"})
+	ran := lost.mustStart(lost.submit(job(func(spec *core.JobSpec) { spec.TimeLimit = core.Unlimited }))[0], "n1")
+	once := lost.submit(job(startsOnce))[0]
+	r := lost.rebuild(snapshot(t, lost.Store), nil)
+	want(t, "the time of the rebuild", r.View().Rebuild().At, time.Time{})
+	want(t, "the entry's time", r.View().Job(1).Spec.On().Begin, due)
+
+	r.markDown("n0")
+	r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+	want(t, "starts", len(r.plan(core.Start{Job: once, Nodes: []string{"n1"}}).Started), 1)
+	one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{{Job: ran, Attempt: 1, State: core.JobNodeFail, EndedAt: r.now, Ran: time.Hour}}})
+	want(t, "records", r.outcomes(), []string{"2 NODE_FAIL false 1h0m0s"})
+
+	lost.markDown("n0")
+	lost.markDown("n1")
+	want(t, "the wait without nodes", lost.rebuild(snapshot(t, lost.Store), nil).View().Job(once).Paused().Backoff.Until, time.Time{})
+	newer, _ := lost.rebuildNow(snapshot(t, lost.Store))
+	want(t, "the newer level waits", newer.View().Job(once).Paused().Backoff.Until.After(newer.now), true)
+}
+
+func TestLongListOfLackingFilesIsShortened(t *testing.T) {
+	r := atLevel(feature.RebuildRecords, newReplica(t))
+	r.accepted(core.RecordBackup{Host: "ctl-1", Lacks: strings.Repeat("/etc/file ", 10_000), Unscheduled: true})
+	lacks := r.View().state.Backup.Lacks
+	want(t, "is shortened", len(lacks) > 0 && len(lacks) <= db.MaxMessageBytes, true)
 }
 
 func TestRebuildKeepsTheReusableTokensOfComputeNodes(t *testing.T) {
@@ -213,6 +267,7 @@ func TestRebuildKeepsTheReusableTokensOfComputeNodes(t *testing.T) {
 	r, restored := lost.rebuildNow(snapshot(t, lost.Store))
 	want(t, "kept", restored.KeptTokens, "both n1\nnodes n[1-4]")
 	want(t, "dropped", restored.TokensDropped, 2)
+	want(t, "the name of a narrowed one", r.View().Token("both").Name, "n1")
 	want(t, "valid", []bool{r.View().Token("nodes") != nil, r.View().Token("login") != nil}, []bool{true, false})
 }
 
@@ -243,6 +298,7 @@ func TestRestoreRunsNoEntryTwiceForOneDueTime(t *testing.T) {
 	rebuilt, _ := r.rebuildNow(saved)
 	want(t, "after a rebuild", begins(rebuilt), []time.Time{undecided, undecided, undecided, tomorrow})
 	want(t, "asked", rebuilt.askedForTimes(), []core.JobID{1, 2, 3})
+	want(t, "the reason", rebuilt.View().Job(1).Reason, core.ReasonBeginTime)
 	r.restoreState(saved, false)
 	want(t, "after a restore", begins(r), []time.Time{tomorrow, undecided, due, tomorrow})
 	checkInvariants(t, r.View())

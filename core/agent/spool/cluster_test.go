@@ -10,6 +10,16 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
+func TestSpoolKeepsItsWholeBinding(t *testing.T) {
+	s, want := At(t.TempDir()), &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 9, Replaces: []string{"first", "second"}}
+	if err := s.SetCluster(want); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := s.Cluster(); !proto.Equal(got, want) || err != nil {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 func TestClusterOfStoredSpools(t *testing.T) {
 	for name, test := range map[string]struct {
 		files   map[string]string

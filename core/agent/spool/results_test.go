@@ -1,10 +1,12 @@
 package spool
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -83,6 +85,41 @@ func TestLongJobKeepsItsLaunchAndItsLastTimeLimit(t *testing.T) {
 	}
 	if limits := all.GetTimeLimits(); len(limits) != 1 || limits[0].GetSeconds() != 40 {
 		t.Errorf("the limits are %v", limits)
+	}
+}
+
+func TestLaunchOfAVeryWideJobDisplacesNoResult(t *testing.T) {
+	s := At(t.TempDir())
+	for job := range uint64(3) {
+		_ = s.KeepLaunch(&wire.Job{Id: job + 1, Attempt: 1, Message: strings.Repeat("x", maxResultBytes)})
+		_ = s.KeepResult(core.JobReport{Job: core.JobID(job + 1), Attempt: 1, State: core.JobCompleted})
+	}
+	if got, want := kept(t, s), "1.1:false 2.1:false 3.1:false "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestUnusableFileOfResultsIsReported(t *testing.T) {
+	s := At(t.TempDir())
+	path := filepath.Join(s.dir, resultsName)
+	_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobCompleted})
+	if err := errors.Join(os.Rename(path, filepath.Join(s.dir, oldResultsName)), os.Mkdir(path, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.KeepLaunch(&wire.Job{Id: 2, Attempt: 1}); !errors.Is(err, syscall.EISDIR) {
+		t.Errorf("a write: %v", err)
+	}
+	if all, err := s.Recall(); !errors.Is(err, syscall.EISDIR) || len(all.GetResults()) != 1 {
+		t.Errorf("a read: %v, %v", all, err)
+	}
+}
+
+func TestTimeLimitWithoutItsLaunchIsRecalledAlone(t *testing.T) {
+	s := At(t.TempDir())
+	_ = s.KeepTimeLimit(&wire.SetTimeLimit{Job: 1, Attempt: 1, Seconds: 60})
+	_ = s.KeepLaunch(&wire.Job{Id: 2, Attempt: 1})
+	if all, err := s.Recall(); err != nil || len(all.GetTimeLimits()) != 1 || len(all.GetUnfinished()) != 1 {
+		t.Errorf("got %v, %v", all, err)
 	}
 }
 

@@ -50,6 +50,17 @@ tls {
 	return path, key
 }
 
+func TestOptionsOfARebuildRequireRestore(t *testing.T) {
+	for _, option := range []string{"--dry-run", "--rerun"} {
+		app := cli.App{Commands: []*cli.Command{Init(nil)}, ExitErrHandler: func(*cli.Context, error) {}}
+		// The invalid port keeps a wrongly accepted option from setting this machine up.
+		err := app.RunContext(t.Context(), []string{"rowel", "init", "--port", "1", option})
+		if err == nil || !strings.Contains(err.Error(), "require --restore") {
+			t.Errorf("%s: got %v", option, err)
+		}
+	}
+}
+
 func TestDryRunTriesTheBackupAndTheKey(t *testing.T) {
 	corrupt := core.Errorf(core.Invalid, "corrupt")
 	otherKey, _, _ := recovery.NewKey()
