@@ -13,13 +13,16 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/dispatch"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
+	"google.golang.org/protobuf/proto"
 )
 
 // outside stands in for the history, which has no record, and for the log.
 type outside struct {
 	*room
 	unreadable error
+	refusal    error // that has ended the last session
 	refuse     func(core.Command) error
 	log        strings.Builder
 }
@@ -103,14 +106,16 @@ func (r rebuilt) greet(hello *wire.AgentHello, answer *wire.Recalled) (isAsked, 
 	a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
 	for {
 		select {
-		case <-a.ended:
+		case r.refusal = <-a.ended:
 			return isAsked, isWelcomed
 		case m := <-a.down:
 			if m.GetRecall() != nil {
 				isAsked = true
 				a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: answer}})
 			} else if m.GetWelcome() != nil {
-				isWelcomed = slices.Equal(m.GetWelcome().GetCluster().GetReplaces(), []string{"lost"})
+				isWelcomed = proto.Equal(m.GetWelcome().GetCluster(), &wire.ClusterBinding{
+					Id: "own", Restores: r.View().Restores(), FeatureLevel: r.View().Level(), Replaces: []string{"lost"},
+				})
 				a.Abort()
 			}
 		}
@@ -226,6 +231,20 @@ func TestNodeOfALostClusterRecallsWhatTheBackupLacks(t *testing.T) {
 			r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: 1, Attempt: 1, State: core.JobNodeFail}}})
 			r.recall("n1", answer)
 		}},
+		"a loss that the archive has brought": {want: "3 COMPLETED", returns: func(r rebuilt) {
+			launch := r.launch(3, "n2")
+			lost, _ := wire.ToJob(launch)
+			lost.State, lost.Reason, lost.EndedAt = core.JobNodeFail, core.ReasonNodeDown, lost.StartedAt.Add(5*time.Minute)
+			packed, _ := state.PackHistory([]*core.Job{lost})
+			r.apply(core.RecoverJobs{Records: packed})
+			r.recall("n2", r.result(launch, completed))
+		}},
+		"an old drain": {want: "1 FAILED", returns: func(r rebuilt) {
+			r.recall("n1", r.result(&wire.Job{Id: 1}, core.JobReport{State: core.JobFailed, ExitCode: 1, Ran: time.Minute, Drain: "epilog failed"}))
+			if reason := r.View().Node("n1").DrainReason; reason != "" {
+				r.t.Errorf("the node is drained again: %s", reason)
+			}
+		}},
 		"a saved attempt": {want: "1 COMPLETED", returns: func(r rebuilt) {
 			answer := r.result(r.launch(1, "n1"), completed)
 			answer.Results[0].Job = nil
@@ -285,12 +304,29 @@ func TestOnlyANodeOfTheLostClusterIsAskedAndWelcomedOnceItsAnswerIsStored(t *tes
 					t.Errorf("asked: %t, welcomed: %t, and the log has:\n%s", isAsked, isWelcomed, &r.log)
 				}
 				isOfSuccessor, isRefused := len(hello.GetCluster().GetReplaces()) > 0, !isAsked && !isWelcomed
+				if strings.Contains(fmt.Sprint(r.refusal), "has replaced this one") != isOfSuccessor {
+					t.Errorf("the agent is told: %v", r.refusal)
+				}
 				if strings.Contains(warnings, "has replaced this one") != isOfSuccessor || (warnings != "") != isRefused {
 					t.Errorf("the warnings are %q", warnings)
 				}
 			})
 		})
 	}
+}
+
+func TestRecalledTimeLimitShortensNoUnlimitedJob(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuild(lost)
+		defer r.stop()
+		r.apply(core.UpdateJobs{
+			JobSelection: core.SelectionOf(r.job(1)), Changes: core.JobChanges{TimeLimit: new(core.Unlimited)}, By: "root", Running: true,
+		})
+		r.recall("n1", &wire.Recalled{TimeLimits: []*wire.SetTimeLimit{{Job: 1, Attempt: 1, Seconds: 7200}}}, 1)
+		if got := r.job(1).Spec.TimeLimit; got != core.Unlimited {
+			t.Errorf("the limit is %v", got)
+		}
+	})
 }
 
 func TestOnlyItsFirstNodeRaisesTheTimeLimitOfASavedAttempt(t *testing.T) {

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -128,6 +129,34 @@ func TestEndedAttemptIsRequeuedOnlyIfItsJobRunsAgain(t *testing.T) {
 		want(t, name, fmt.Sprint(record.QueuedAgain(), " ", r.View().Job(id).State), test.want)
 		want(t, name+": the record", fmt.Sprint(record.EndedAt.Equal(launch.StartedAt), record.Pause == nil, record.Message != ""), "true true true")
 	}
+}
+
+func TestRecordsOfARebuildAreTakenInAnyOrder(t *testing.T) {
+	lost := billedSite(t)
+	elements := lost.submit(job(array(t, "1-3")))[0]
+	saved := snapshot(t, lost.Store)
+	for range 3 {
+		lost.now = lost.now.Add(time.Minute)
+		lost.report(lost.mustStart(elements, "n1"), core.JobCompleted)
+	}
+	records := lost.endedAttempts()
+	slices.SortFunc(records, func(a, b *core.Job) int { return cmp.Compare(a.ID, b.ID) }) // the last element first
+	past, err := PackHistory(records)
+	must(err)
+	r := atLevel(feature.RebuildRecords, newReplica(t))
+	r.now = lost.now.Add(time.Hour)
+	restored := one[core.Restored](r, core.RestoreState{
+		Upload: r.uploadPacked(r.pack(past, saved)), Foreign: true, ClusterID: "lost", HistoryBytes: uint64(len(past)),
+	})
+	want(t, "recovered", restored.Recovered, 3)
+	want(t, "records", r.outcomes(), lost.outcomes())
+}
+
+func TestRebuildWithRerunRemembersThat(t *testing.T) {
+	r := atLevel(feature.RebuildRecords, newReplica(t))
+	upload := r.uploadPacked(r.pack(nil, snapshot(t, billedSite(t).Store)))
+	one[core.Restored](r, core.RestoreState{Upload: upload, Foreign: true, ClusterID: "lost", Rerun: true})
+	want(t, "rerun", r.View().Rebuild().Rerun, true)
 }
 
 func TestOnlyAPendingJobWithoutRequeueIsEndedWithoutItsLaunch(t *testing.T) {

@@ -51,11 +51,11 @@ tls {
 }
 
 func TestOptionsOfARebuildRequireRestore(t *testing.T) {
-	for _, option := range []string{"--dry-run", "--rerun"} {
+	for _, option := range []string{"--dry-run", "--rerun", "--json"} {
 		app := cli.App{Commands: []*cli.Command{Init(nil)}, ExitErrHandler: func(*cli.Context, error) {}}
 		// The invalid port keeps a wrongly accepted option from setting this machine up.
 		err := app.RunContext(t.Context(), []string{"rowel", "init", "--port", "1", option})
-		if err == nil || !strings.Contains(err.Error(), "require --restore") {
+		if err == nil || strings.Contains(err.Error(), "require --restore") == (option == "--json") {
 			t.Errorf("%s: got %v", option, err)
 		}
 	}
