@@ -4,11 +4,11 @@ package core
 // have been started since, and an agent accepts no attempt number twice.
 const AttemptsBetweenRestores = 1000
 
-// RestartCount returns how often a job with this attempt number was started before, since the last restore. It is right
-// for the first 1000 starts; see Job.Restarts.
+// RestartCount returns how often a job with this attempt number was started before. It is right for the first 1000
+// starts; see Job.Restarts. Below feature level 9, a restore starts the count again.
 func RestartCount(attempt uint32) uint32 { return (max(attempt, 1) - 1) % AttemptsBetweenRestores }
 
-// Restarts returns how often a job was started before its present attempt, since the last restore.
+// Restarts returns how often a job was started before its present attempt.
 func (j *Job) Restarts() uint32 { return max(j.PlacedBy().Restarts, RestartCount(j.Attempt)) }
 
 // PresumedEnd reports whether the end of an attempt was not reported by its node, but inferred from the node's silence or

@@ -66,7 +66,7 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 		}
 	case bound.GetId() == cluster.ClusterID(), isOfPredecessor && bound.GetId() != view.Rebuild().ClusterID:
 		return nil
-	case isOfPredecessor, view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
+	case isOfPredecessor, descendsFrom(bound, view.Rebuild().ClusterID), view.Restores() > 0 && sameSpool(view.Node(node.GetName()), node):
 		if view.Restores() > bound.GetRestores() {
 			return nil
 		}
@@ -78,6 +78,22 @@ func (d *Dispatch) checkCluster(hello *wire.AgentHello) error {
 	}
 	return core.Errorf(core.Denied, "cluster ID mismatch: node %s belongs to cluster %.64s, controller %s to cluster %s: %s",
 		node.GetName(), cmp.Or(bound.GetId(), "(ID not recorded)"), d.config.Leader, cluster.ClusterID(), remedy)
+}
+
+// descendsFrom reports whether a node's cluster has replaced another. A backup of that one is then of the node's past too.
+func descendsFrom(bound *wire.ClusterBinding, id string) bool {
+	return id != "" && slices.Contains(bound.GetReplaces(), id)
+}
+
+// isOfLostCluster reports whether an accepted node may have run jobs that a rebuilt cluster's backup lacks. It belongs to the
+// saved cluster, or to one that has replaced that and is lost too.
+func (d *Dispatch) isOfLostCluster(bound *wire.ClusterBinding) bool {
+	cluster, saved := d.config.Cluster, d.view().Rebuild().ClusterID
+	if cluster == nil || saved == "" || bound.GetId() == "" {
+		return false
+	}
+	isOwn := bound.GetId() == cluster.ClusterID() || slices.Contains(cluster.RecoveredFrom(), bound.GetId())
+	return bound.GetId() == saved || !isOwn
 }
 
 // sameSpool reports whether a known node, which may be nil, registered from the same spool.

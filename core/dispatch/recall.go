@@ -17,9 +17,8 @@ import (
 // It precedes the registration, which lets the saved jobs start. After an error the next session repeats it, since the
 // node belongs to the lost cluster until it is welcomed.
 func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) error {
-	t, rebuild := s.term, s.term.view().Rebuild()
-	ofLostCluster := rebuild.ClusterID != "" && hello.GetCluster().GetId() == rebuild.ClusterID
-	if !ofLostCluster || rebuild.Rerun || !hello.GetRecalls() || t.config.Records == nil {
+	t := s.term
+	if !t.isOfLostCluster(hello.GetCluster()) || t.view().Rebuild().Rerun || !hello.GetRecalls() || t.config.Records == nil {
 		return nil
 	}
 	s.outbox.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Recall{Recall: &wire.Recall{}}})

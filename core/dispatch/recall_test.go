@@ -280,6 +280,9 @@ func TestOnlyANodeOfTheLostClusterIsAskedAndWelcomedOnceItsAnswerIsStored(t *tes
 		"a successor's": {edit: func(_ rebuilt, hello *wire.AgentHello) {
 			hello.Cluster = &wire.ClusterBinding{Id: "next", Replaces: []string{"own"}}
 		}},
+		"of a later cluster that is lost too": {isAsked: true, isWelcomed: true, edit: func(_ rebuilt, hello *wire.AgentHello) {
+			hello.Cluster = &wire.ClusterBinding{Id: "later", Replaces: []string{"lost"}}
+		}},
 		"with its attempt numbers": {edit: func(_ rebuilt, hello *wire.AgentHello) { hello.Cluster.Restores = 1 << 20 }},
 		"no history":               {isAsked: true, edit: func(r rebuilt, _ *wire.AgentHello) { r.unreadable = context.DeadlineExceeded }},
 		"no records":               {isAsked: true, edit: func(r rebuilt, _ *wire.AgentHello) { r.refuse = refusing[core.RecoverJobs](core.Conflict) }},
@@ -303,7 +306,7 @@ func TestOnlyANodeOfTheLostClusterIsAskedAndWelcomedOnceItsAnswerIsStored(t *tes
 				if isAsked != test.isAsked || isWelcomed != test.isWelcomed || !strings.Contains(r.log.String(), test.logs) {
 					t.Errorf("asked: %t, welcomed: %t, and the log has:\n%s", isAsked, isWelcomed, &r.log)
 				}
-				isOfSuccessor, isRefused := len(hello.GetCluster().GetReplaces()) > 0, !isAsked && !isWelcomed
+				isOfSuccessor, isRefused := slices.Contains(hello.GetCluster().GetReplaces(), "own"), !isAsked && !isWelcomed
 				if strings.Contains(fmt.Sprint(r.refusal), "has replaced this one") != isOfSuccessor {
 					t.Errorf("the agent is told: %v", r.refusal)
 				}

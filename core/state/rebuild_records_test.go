@@ -152,6 +152,33 @@ func TestRecordsOfARebuildAreTakenInAnyOrder(t *testing.T) {
 	want(t, "records", r.outcomes(), lost.outcomes())
 }
 
+func TestCountOfRestartsGoesOnAfterARebuild(t *testing.T) {
+	lost := billedSite(t)
+	ids := lost.submit(job(requeueable), job(requeueable), job(requeueable))
+	twice, later := ids[0], ids[1]
+	lost.requeue(lost.mustStart(twice, "n1"))
+	lost.report(twice, core.JobCancelled)
+	lost.now = lost.now.Add(time.Hour)
+	lost.mustStart(twice, "n1")
+	saved := snapshot(t, lost.Store)
+	lost.now = lost.now.Add(time.Minute)
+	lost.mustStart(later, "n1")
+	launch := lost.View().Job(later)
+
+	r, _ := lost.rebuildNow(saved)
+	r.recoverJobs([]*core.Job{EndedByRebuild(launch)})
+	r.markDown("n0")
+	r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "2/s", Capacity: core.Resources{CPUs: 99}})
+	r.now = r.now.Add(time.Hour)
+	var restarts []uint32
+	for _, id := range ids {
+		r.mustStart(id, "n1")
+		restarts = append(restarts, r.View().Job(id).Restarts())
+	}
+	want(t, "restarts", restarts, []uint32{2, 1, 0})
+	checkInvariants(t, r.View())
+}
+
 func TestRebuildWithRerunRemembersThat(t *testing.T) {
 	r := atLevel(feature.RebuildRecords, newReplica(t))
 	upload := r.uploadPacked(r.pack(nil, snapshot(t, billedSite(t).Store)))

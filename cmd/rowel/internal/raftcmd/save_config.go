@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/fips140"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -82,7 +83,11 @@ func sealConfig(dir, key, settings string, elsewhere []string) (savedConfig, err
 		return saved, err
 	}
 	for _, lack := range recovery.Lacks(dir, files) {
-		if lack.IsRequired || exists(lack.Path) { // a shared command may be only for the nodes
+		isNeeded := exists // a shared command may be only for the nodes
+		if lack.IsOperand {
+			isNeeded = isProgram
+		}
+		if lack.IsRequired || isNeeded(lack.Path) {
 			saved.lacks = append(saved.lacks, lack.String())
 		}
 	}
@@ -95,12 +100,18 @@ func sealConfig(dir, key, settings string, elsewhere []string) (savedConfig, err
 	return saved, err
 }
 
-// exists reports true for a path on a file system that hangs, so that no backup waits for one.
-func exists(path string) bool {
+func exists(path string) bool { return statWithin(path, func(fs.FileInfo) bool { return true }) }
+
+func isProgram(path string) bool {
+	return statWithin(path, func(info fs.FileInfo) bool { return info.Mode().IsRegular() && info.Mode()&0o111 != 0 })
+}
+
+// statWithin reports whether a file exists and matches. It reports true on a file system that hangs, so that no backup waits for one.
+func statWithin(path string, matches func(fs.FileInfo) bool) bool {
 	answer := make(chan bool, 1)
 	go func() {
-		_, err := os.Stat(path)
-		answer <- err == nil
+		info, err := os.Stat(path)
+		answer <- err == nil && matches(info)
 	}()
 	select {
 	case found := <-answer:

@@ -74,6 +74,9 @@ func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 		"without a recovery key":      {config: controller, without: "join/recovery.pub", lacks: "has no recovery key"},
 		"without its CA key":          {config: controller, without: "ca.key", isSealed: true, lacks: "ca.key (tls.ca_key)"},
 		"with programs":               {config: controller + programs, isSealed: true, lacks: "mail (mail.program)"},
+		"in a pipeline":               {config: controller + `backup { pipe = "gzip|DIR/../ship $1 DIR/../mail" }`, isSealed: true, lacks: "ship (backup.pipe)"},
+		"behind sudo":                 {config: controller + `command "a" { argv = ["/usr/bin/sudo", "timeout", "9", "DIR/../ship"] }`, isSealed: true, lacks: "ship"},
+		"in a shell's command":        {config: controller + `command "a" { argv = ["/bin/sh", "-c", "exec python3 DIR/../mail"] }`, isSealed: true, lacks: "mail"},
 		"with a linked directory":     {config: controller, link: "hooks", isSealed: true, lacks: "hooks (a link to a directory)"},
 		"that is kept elsewhere":      {config: controller + `backup { kept_elsewhere = ["DIR/hooks"] }`, link: "hooks", isSealed: true},
 		"with an invalid file":        {config: "{", isSealed: true},
@@ -92,6 +95,7 @@ func TestSaveSealsTheConfigurationOrSaysWhyNot(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		_ = os.WriteFile(filepath.Join(dir, "../ship"), nil, 0o700)
 		if test.link != "" {
 			_ = os.Symlink(t.TempDir(), filepath.Join(dir, test.link))
 		}

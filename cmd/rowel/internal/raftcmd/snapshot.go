@@ -88,8 +88,11 @@ func snapshotInspect(c *cli.Context, kind string) error {
 // VerifyBackup reads all of a backup, and fails if this version cannot restore it.
 func VerifyBackup(path string) (recovery.Summary, error) {
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() {
-		return recovery.Summary{}, core.Errorf(core.Invalid, "read the backup: %w", cmp.Or(err, errors.New(path+" is no regular file")))
+	if err == nil && !info.Mode().IsRegular() {
+		err = errors.New(path + " is no regular file")
+	}
+	if err != nil {
+		return recovery.Summary{}, core.Errorf(core.Invalid, "read the backup: %w", err)
 	}
 	file, err := os.Open(path)
 	if err != nil {

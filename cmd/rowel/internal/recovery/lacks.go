@@ -16,6 +16,7 @@ import (
 type namedFile struct {
 	Key, Path  string
 	IsRequired bool // a rebuild fails without it
+	IsOperand  bool // it is only a word of a command line, which counts if it names a program
 }
 
 // Lack is a configured file that is not in a backup.
@@ -97,12 +98,9 @@ func namedFiles(dir string, files []File) (named []namedFile) {
 	}
 	want("join_dir", filepath.Join(cmp.Or(c.JoinDir, filepath.Join(dir, "join")), PublicKeyName))
 	for _, command := range c.Commands {
-		want("command."+command.Name, scriptOf(command.Argv))
+		named = append(named, filesOfCommand("command."+command.Name, command.Argv)...)
 	}
-	if words := strings.FieldsFunc(c.Backup.Pipe, func(r rune) bool { return strings.ContainsRune(" \t\n'\";", r) }); len(words) > 0 {
-		want("backup.pipe", words[0])
-		want("backup.pipe", scriptOf(words))
-	}
+	named = append(named, filesOfCommand("backup.pipe", []string{c.Backup.Pipe})...)
 	want("reconfigure.slurm_conf", c.Reconfigure.SlurmConf)
 	want("web.cert", c.Web.Cert)
 	want("web.key", c.Web.Key)
@@ -119,16 +117,23 @@ func namedFiles(dir string, files []File) (named []namedFile) {
 
 var interpreter = regexp.MustCompile(`^(env|(ba|da|k|z)?sh|(python|perl|ruby|lua)[\d.]*)$`)
 
-// scriptOf returns the file that an interpreter is given in a command line, or "".
-func scriptOf(argv []string) string {
-	isInterpreter := func(word string) bool { return interpreter.MatchString(filepath.Base(word)) }
-	isOperand := func(word string) bool {
-		return !isInterpreter(word) && !strings.HasPrefix(word, "-") && !strings.Contains(word, "=")
+// filesOfCommand returns the words of a command line, also those of a shell's command within it. The first is a program, and
+// so is the first operand of an interpreter.
+func filesOfCommand(key string, argv []string) (named []namedFile) {
+	isProgram := true
+	for word := range strings.FieldsFuncSeq(strings.Join(argv, " "), func(r rune) bool { return strings.ContainsRune(" \t\n'\"`;|&()", r) }) {
+		if strings.HasPrefix(word, "-") || strings.Contains(word, "=") {
+			continue
+		}
+		named = append(named, namedFile{Key: key, Path: word, IsOperand: !isProgram})
+		isProgram = interpreter.MatchString(filepath.Base(word))
 	}
-	if at := slices.IndexFunc(argv, isOperand); at > 0 {
-		return argv[at]
+	for _, path := range argv { // it may have a space
+		if filepath.IsAbs(path) && strings.Contains(path, " ") {
+			named = append(named, namedFile{Key: key, Path: path, IsOperand: true})
+		}
 	}
-	return ""
+	return named
 }
 
 // fileVariable matches the settings of a unit that name a file of variables, or one of the database's client.

@@ -99,7 +99,7 @@ func TestEachConfiguredFileIsSavedOrNamed(t *testing.T) {
 		"shared settings that are not followed": {settings: `mail { program = "ROOT/opt/mail" }`, edit: func(m machine) {
 			m.write("etc/rowel/config.hcl", strings.Replace(baseConfig, "true", "false", 1))
 		}},
-		"scripts": {want: "/opt/a.py /opt/b /opt/ship", settings: `command "a" { argv = ["/usr/bin/python3.12", "-u", "ROOT/opt/a.py", "ROOT/log"] }
+		"scripts": {want: "/opt/a.py /log /opt/b /opt/ship /vault", settings: `command "a" { argv = ["/usr/bin/python3.12", "-u", "ROOT/opt/a.py", "ROOT/log"] }
 			command "b" { argv = ["/usr/bin/env", "A=/b", "bash", "ROOT/opt/b"] }
 			command "c" { argv = ["/usr/bin/tee", "ROOT/log"] }`, edit: func(m machine) {
 			m.write("etc/rowel/config.hcl", baseConfig+`backup { pipe = "'ROOT/opt/ship' $1 ROOT/vault" }`)

@@ -73,7 +73,11 @@ func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 	lifecycle.EndRecovery(job)
 	ap.StartedOrEnded = append(ap.StartedOrEnded, job.ID)
 	ap.limitByDeadline(job)
-	job.Attempt = max(job.Attempt, ap.Restores*core.AttemptsBetweenRestores) + 1
+	unused := ap.Restores * core.AttemptsBetweenRestores
+	if job.Attempt <= unused && ap.Has(feature.RebuildRecords) { // the count of its starts goes on
+		unused += job.Attempt % core.AttemptsBetweenRestores
+	}
+	job.Attempt = max(job.Attempt, unused) + 1
 	job.Placed = &core.Placer{Policy: plan.Policy, Cycle: plan.Cycle, JobsPerCPU: ap.Rules.JobsPerCPU(job.Spec), Blocked: start.Blocked}
 	restarts := job.Attempt - 1 - ap.Restores*core.AttemptsBetweenRestores
 	if restarts >= core.AttemptsBetweenRestores && ap.Has(feature.Rebuilds) {

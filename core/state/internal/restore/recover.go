@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/machine"
@@ -126,6 +127,9 @@ func (e *entry) recover(record core.Job) bool {
 		job = e.EditJob(job.ID)
 	}
 	if record.QueuedAgain() {
+		if e.Has(feature.RebuildRecords) && !job.ArrayMaster() { // its next start is a restart
+			job.Attempt = record.Attempt
+		}
 		e.recordRun(&record)
 		return true
 	}

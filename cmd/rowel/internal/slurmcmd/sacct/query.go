@@ -227,7 +227,8 @@ func compareJobs(a, b *core.Job) int {
 		return j.PayloadID()
 	}
 	return cmp.Or(a.SubmittedAt.Compare(b.SubmittedAt), cmp.Compare(group(a), group(b)),
-		cmp.Compare(index(a), index(b)), cmp.Compare(a.ID, b.ID), cmp.Compare(slurmjob.Of(a).Restarts(), slurmjob.Of(b).Restarts()))
+		cmp.Compare(index(a), index(b)), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Attempt, b.Attempt),
+		cmp.Compare(slurmjob.Of(a).Restarts(), slurmjob.Of(b).Restarts()))
 }
 
 // expandArrays returns a separate record for each pending array element.

@@ -126,10 +126,11 @@ func (j *Job) SlurmPriority() uint32 {
 
 // Restarts returns how often the job was requeued after it had started.
 func (j *Job) Restarts() uint32 {
-	if j.State == core.JobPending || j.StartedAt.IsZero() {
-		return j.Attempt
+	isRequeued := j.Attempt > 0 && (j.State == core.JobPending || j.StartedAt.IsZero())
+	if isRequeued {
+		return j.Job.Restarts() + 1
 	}
-	return max(j.Attempt, 1) - 1
+	return j.Job.Restarts()
 }
 
 // Requeueable reports whether scontrol requeue accepts the job.
