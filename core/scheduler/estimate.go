@@ -67,8 +67,9 @@ func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.Ex
 	scope := s.scopeOf(assignment{splits: true, components: true, alternatives: true}, view, now)
 	scope.Hidden, scope.Site = s.absent.hiddenNodes(), s.Site()
 	first = slices.DeleteFunc(first, func(job *core.Job) bool { return s.UnknownOrder(job.Spec.Partitions()...) != "" })
-	starts := s.forecast(view, scope, first, reserved, false)
-	later, priorities := append(eligible.AfterReservations(scope), s.afterDeferrals(view, scope)...), view.Priorities(now).With(scope.Site)
+	starts, postponed := s.forecast(view, scope, first, reserved, false)
+	later := slices.Concat(eligible.AfterReservations(scope), s.afterDeferrals(view, scope), postponed)
+	priorities := view.Priorities(now).With(scope.Site)
 	starts = slices.DeleteFunc(starts, func(start core.ExpectedStart) bool {
 		until, obstructed := obstacle(view, start)
 		if !until.IsZero() {
@@ -85,13 +86,14 @@ func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.Ex
 			jobs = append(jobs, view.Job(later[0].Job))
 		}
 		jobs = jobs[:min(len(jobs), maxEstimates)]
-		starts = extend(view, starts, s.forecast(view, scope, jobs, starts, true), scope.Now)
+		plan, _ := s.forecast(view, scope, jobs, starts, true)
+		starts = extend(view, starts, plan, scope.Now)
 	}
 	return starts
 }
 
 // afterDeferrals returns the first jobs that a rule defers until a known time, each with that time.
-func (s *Scheduler) afterDeferrals(view *state.View, scope eligible.Scope) (later []core.ExpectedStart) {
+func (s *Scheduler) afterDeferrals(view *state.View, scope eligible.Scope) []core.ExpectedStart {
 	var deferred []*core.Job
 	for job := range view.Pending() {
 		if job.Reason == core.ReasonPolicy && len(deferred) < maxDeferredEstimates {
@@ -105,6 +107,11 @@ func (s *Scheduler) afterDeferrals(view *state.View, scope eligible.Scope) (late
 	scope.Source = shortQueue{view, deferred}
 	p.queue.Update(scope)
 	s.applyRulesToForecast(&p, view, len(deferred))
+	return p.deferralEnds()
+}
+
+// deferralEnds returns the jobs that the rules have deferred until a known time, each with that time.
+func (p *pipeline) deferralEnds() (later []core.ExpectedStart) {
 	for _, d := range p.gates.Deferred {
 		if !d.Until.IsZero() {
 			later = append(later, core.ExpectedStart{Job: d.Job, At: d.Until})
@@ -152,8 +159,10 @@ func obstacle(view *state.View, start core.ExpectedStart) (until time.Time, obst
 }
 
 // forecast runs conservative backfill natively, behind the gates, on some jobs and those of fixed starts. If the scope's
-// time is in the future, the result also has the jobs that start at once.
-func (s *Scheduler) forecast(view *state.View, scope eligible.Scope, jobs []*core.Job, fixed []core.ExpectedStart, future bool) []core.ExpectedStart {
+// time is in the future, the result also has the jobs that start at once. postponed is that of deferralEnds.
+func (s *Scheduler) forecast(
+	view *state.View, scope eligible.Scope, jobs []*core.Job, fixed []core.ExpectedStart, future bool,
+) (starts, postponed []core.ExpectedStart) {
 	var p pipeline
 	jobs, fixed = forecastJobs(view, scope.Now, jobs, fixed, future)
 	scope.Source = shortQueue{view, jobs}
@@ -176,9 +185,9 @@ func (s *Scheduler) forecast(view *state.View, scope eligible.Scope, jobs []*cor
 		}
 	}
 	if p.check(plan) != nil {
-		return nil
+		return nil, nil
 	}
-	return earliestStarts(p.dropBehindUnplanned(view, slices.DeleteFunc(p.validator.Expected, hasNoTime), cut))
+	return earliestStarts(p.dropBehindUnplanned(view, slices.DeleteFunc(p.validator.Expected, hasNoTime), cut)), p.deferralEnds()
 }
 
 // forecastJobs returns by ID the jobs for a forecast from a time on, and the fixed starts that have not ended by then.

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -113,15 +112,20 @@ func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, p
 	if s.counts.Load() == nil {
 		return
 	}
-	starts := slices.Clone(plan.Starts)
-	for _, preempt := range plan.Preempts {
-		starts = append(starts, preempt.Start)
+	cycle, done := s.acquireRules(view)
+	defer done()
+	p.gates.Review(ctx, cycle, &p.queue, plan)
+	keepWholeJobs(view, plan)
+}
+
+// checkClaims truncates the policy's own plan where its reservations or starts have outdated the rules' verdicts.
+func (s *Scheduler) checkClaims(ctx context.Context, p *pipeline, view *state.View, plan *core.Plan) {
+	if !p.gates.HasLookedAhead() {
+		return
 	}
 	cycle, done := s.acquireRules(view)
 	defer done()
-	allowed := p.gates.Review(ctx, cycle, &p.queue, starts)
-	plan.Preempts = plan.Preempts[:max(allowed-len(plan.Starts), 0)]
-	plan.Starts = plan.Starts[:min(allowed, len(plan.Starts))]
+	p.gates.CheckClaims(ctx, cycle, &p.window, plan, p.validator.Expected)
 	keepWholeJobs(view, plan)
 }
 

@@ -82,7 +82,7 @@ func (p *pipeline) gatedBesideIdle(yield func(core.JobID) bool) {
 			}
 			idle[d.Shape] = count
 		}
-		if count >= d.Nodes && !yield(d.Job) {
+		if count >= d.Nodes && !d.IsBehindClaim && !yield(d.Job) {
 			return
 		}
 	}

@@ -78,6 +78,8 @@ func (s *Scheduler) schedule(ctx context.Context, view *state.View, a assignment
 	}
 	if out.Policy != "" && !out.FellBack { // the fallback reserves nothing in the policy's name
 		s.reserved.byPolicy[a.policy] = p.reservations()
+	} else if !p.hasWork() && len(p.queue.Carried) > 0 {
+		s.reserved.byPolicy[a.policy] = p.carriedReservations()
 	}
 	p.claims = nil
 	if a.hasOthers {
@@ -170,6 +172,9 @@ func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, pl
 	plan.Starts = s.absent.deferStarts(q, r.view, plan.Starts, began)
 	plan.Starts = s.dropAvoided(q, r.view, plan.Starts)
 	keepWholeJobs(r.view, &plan)
+	if out.Policy != "" && !out.FellBack {
+		s.checkClaims(ctx, p, r.view, &plan)
+	}
 	s.review(ctx, p, r.view, &plan)
 	if apart := q.StartsApart(plan.Starts); apart < len(plan.Starts) {
 		plan.Starts, plan.Preempts = plan.Starts[:apart], nil

@@ -65,12 +65,18 @@ func (p *pipeline) check(plan *abi.Plan) error {
 	return p.validator.Check(&p.window, &p.input, plan)
 }
 
-// reservations returns the backfill reservations of the last plan, and those that jobs keep while they lack licenses.
-func (p *pipeline) reservations() (starts []core.ExpectedStart) {
+// reservations returns the backfill reservations of the last plan, after the carried ones.
+func (p *pipeline) reservations() []core.ExpectedStart {
+	return append(p.carriedReservations(), p.validator.Expected...)
+}
+
+// carriedReservations returns those of the jobs that the policy does not see, because they lack licenses or a rule
+// keeps them off their nodes for now.
+func (p *pipeline) carriedReservations() (starts []core.ExpectedStart) {
 	for _, claim := range p.queue.Carried {
 		starts = append(starts, claim.ExpectedStart)
 	}
-	return append(starts, p.validator.Expected...)
+	return starts
 }
 
 func (p *pipeline) loadReservations(starts []core.ExpectedStart) { p.queue.Backfill.Load(starts) }

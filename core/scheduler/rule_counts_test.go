@@ -10,12 +10,16 @@ import (
 
 // withQuota returns a new scheduler, as after a failover, whose rule gives each user so many CPUs.
 func (c *cluster) withQuota(cpus float64) *scheduler.Scheduler {
-	return c.ruled(nativePolicy(sdk.Policy{}), ruleGate("quota", sdk.Rule{Count: countCPUs, Defer: func(job *sdk.Job, c *sdk.Cluster) string {
+	return c.ruled(nativePolicy(sdk.Policy{}), quotaGate(cpus))
+}
+
+func quotaGate(cpus float64) scheduler.Gate {
+	return ruleGate("quota", sdk.Rule{Count: countCPUs, Defer: func(job *sdk.Job, c *sdk.Cluster) string {
 		if c.Counts[job.User]+float64(job.CPUs) > cpus {
 			return "over quota"
 		}
 		return ""
-	}}))
+	}})
 }
 
 func TestQuotaCountsEveryComponent(t *testing.T) {

@@ -106,7 +106,7 @@ func TestTrapIsNarrowedDownToItsJobs(t *testing.T) {
 		}
 		calls, traps, c.now = 0, false, c.now.Add(10*time.Second)
 		c.cycles(s, 1)
-		if got := s.RuleFailures(); calls != 1 || len(got) != 1 || got[0].Jobs != 2 || got[0].Job != 8 {
+		if got := s.RuleFailures(); calls != 1+len(inputs) || len(got) != 1 || got[0].Jobs != 2 || got[0].Job != 8 {
 			t.Errorf("%d further calls, and the failures %+v", calls, got)
 		}
 		c.now = c.now.Add(time.Minute)

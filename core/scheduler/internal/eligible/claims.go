@@ -106,11 +106,7 @@ func (cs *claims) avoid(a *Assessor, c *Candidate) {
 func (cs *claims) nodesOf(a *Assessor, binding uint64) inventory.Set {
 	claimed := a.Nodes.NewSet()
 	for i := range (inventory.Set{binding}).All() {
-		for _, name := range cs.list[i].Nodes {
-			if row, known := a.Nodes.Rows[name]; known {
-				claimed.Insert(int(row))
-			}
-		}
+		a.Nodes.InsertNames(claimed, cs.list[i].Nodes)
 	}
 	return claimed
 }
@@ -123,6 +119,31 @@ func (a *Assessor) without(set uint32, claimed inventory.Set) uint32 {
 	left := a.Nodes.NewSet()
 	left.AddExcept(a.Match.Sets.Nodes(set), claimed)
 	return a.Match.Sets.AddRows(slices.Collect(left.All()))
+}
+
+// Outlasts reports whether a job that starts now may still run at the time of a claim.
+func (q *Queue) Outlasts(c *Candidate, claim *Claim) bool { return q.outlasts(c.TimeLimit, claim.at()) }
+
+// Enforce keeps candidates off the nodes of further claims, except those whose victims are exiting.
+func (q *Queue) Enforce(more []Claim, jobs []*Candidate) {
+	added := newClaims(more)
+	q.claims = newClaims(q.claims.list, more)
+	for _, c := range jobs {
+		if !q.IsPreempting(c.ID) {
+			added.avoid(&q.Assessor, c)
+		}
+	}
+}
+
+// ClaimsOn returns the claims that rank ahead of a job and have one of some nodes.
+func (q *Queue) ClaimsOn(c *Candidate, nodes []string) (ahead []core.ExpectedStart) {
+	for _, claim := range q.claims.list {
+		hasNode := slices.ContainsFunc(claim.Nodes, func(name string) bool { return slices.Contains(nodes, name) })
+		if hasNode && claim.Job != c.ID && claim.Rank.Precedes(c.Rank()) {
+			ahead = append(ahead, claim.ExpectedStart)
+		}
+	}
+	return ahead
 }
 
 // keepNodes claims the nodes of a job's last attempt, for as long as its recovery says.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 )
 
 // The choices for a job are made before the site's rules are asked. These methods make them again after the answer.
@@ -53,6 +54,60 @@ func (q *Queue) OtherPartitions(c *Candidate) (others []Candidate) {
 
 // HasRoom reports whether enough nodes of a candidate's set have room for it now.
 func (q *Queue) HasRoom(c *Candidate) bool { return q.availableAt(c.Request) == 0 }
+
+// AvailableAt returns when enough nodes of a candidate's set have room for it, in Unix milliseconds; 0 means now.
+func (q *Queue) AvailableAt(c *Candidate) int64 { return q.availableAt(c.Request) }
+
+// EarliestNodes returns those nodes.
+func (q *Queue) EarliestNodes(c *Candidate) []string {
+	_, nodes := q.earliestNodes(c.Request)
+	return nodes
+}
+
+// FitTogether reports whether some candidates have room now, if each in turn takes the first nodes with room.
+func (q *Queue) FitTogether(jobs []*Candidate) bool {
+	taken := map[int]core.Resources{}
+	for _, c := range jobs {
+		missing := c.Nodes
+		for row := range q.Match.Sets.Nodes(c.Set).All() {
+			both := taken[row].Plus(c.Need)
+			if missing > 0 && both.FitsIn(q.Nodes.Free[row]) && q.Nodes.AvailableAt(row, c.Need, c.Whole) == 0 {
+				taken[row] = both
+				missing--
+			}
+		}
+		if missing > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// Honours reports whether a policy can keep a backfill reservation with a candidate as it is.
+func (q *Queue) Honours(c *Candidate, reserved *core.ExpectedStart) bool {
+	return q.covers(c, reserved)
+}
+
+// Avoid removes nodes from a candidate's set, and reports whether enough are left.
+func (q *Queue) Avoid(c *Candidate, nodes inventory.Set) bool {
+	c.Restrict(q.without(c.Set, nodes))
+	return q.Match.Sets.Nodes(c.Set).Len() >= c.Nodes
+}
+
+// MakeExclusive lets a candidate ask the policy for idle nodes, although it is allocated no more than before. It reports
+// false for a job that fits only in unequal shares.
+func (q *Queue) MakeExclusive(c *Candidate) bool {
+	if c.Uneven {
+		return false
+	}
+	r := *c.Request
+	spare := max(r.Need.CPUs, q.Match.Sets.MinCPUs(r.Set)) - r.Need.CPUs
+	r.Need.CPUs += spare
+	r.spareCPUs += spare
+	r.Whole, r.Split = true, nil
+	c.Request = &r
+	return true
+}
 
 // Forecast is the forecast of Explain for a candidate.
 func (q *Queue) Forecast(c *Candidate) core.ExpectedStart {

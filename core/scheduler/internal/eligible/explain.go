@@ -67,40 +67,45 @@ func Explain(scope Scope, job *core.Job, restriction Restriction, forecast bool)
 
 // forecast returns the first nodes to have room for a request. It has no time if they wait for a job without a limit.
 func (a *Assessor) forecast(id core.JobID, r *Request) core.ExpectedStart {
-	if r.Split != nil && (r.Uneven || a.availableAt(&Request{Shape: a.shape(r.Spec, r.Region), Whole: r.Whole}) > 0) {
-		return a.forecastSplit(id, r)
+	at, nodes := a.earliestNodes(r)
+	if at == inventory.Never {
+		return core.ExpectedStart{Job: id}
 	}
-	type room struct {
+	return core.ExpectedStart{Job: id, At: time.UnixMilli(max(at, a.Now.UnixMilli())).UTC(), Nodes: nodes}
+}
+
+// earliestNodes returns the first nodes to have room for a request, and when they all have.
+func (a *Assessor) earliestNodes(r *Request) (at int64, nodes []string) {
+	if r.Split != nil && (r.Uneven || a.availableAt(&Request{Shape: a.shape(r.Spec, r.Region), Whole: r.Whole}) > 0) {
+		return a.earliestSplit(r)
+	}
+	type offer struct {
 		at   int64
 		node string
 	}
-	var rooms []room
+	var offers []offer
 	for row := range a.Match.Sets.Nodes(r.Set).All() {
 		if node := a.Nodes.List[row]; r.Split == nil || r.Need.FitsIn(node.Capacity) {
-			rooms = append(rooms, room{a.Nodes.AvailableAt(row, r.Need, r.Whole), node.Name})
+			offers = append(offers, offer{at: a.Nodes.AvailableAt(row, r.Need, r.Whole), node: node.Name})
 		}
 	}
-	if len(rooms) < int(r.Nodes) { // a limit on nodes has left only those that take unequal shares
-		return a.forecastSplit(id, r)
+	if len(offers) < int(r.Nodes) { // a limit on nodes has left only those that take unequal shares
+		return a.earliestSplit(r)
 	}
-	slices.SortStableFunc(rooms, func(x, y room) int { return cmp.Compare(x.at, y.at) })
-	start := core.ExpectedStart{Job: id}
-	if at := rooms[r.Nodes-1].at; at != inventory.Never {
-		start.At = time.UnixMilli(max(at, a.Now.UnixMilli())).UTC()
-		for _, room := range rooms[:r.Nodes] {
-			start.Nodes = append(start.Nodes, room.node)
-		}
+	slices.SortStableFunc(offers, func(x, y offer) int { return cmp.Compare(x.at, y.at) })
+	for _, offer := range offers[:r.Nodes] {
+		nodes = append(nodes, offer.node)
 	}
-	return start
+	return offers[r.Nodes-1].at, nodes
 }
 
-func (a *Assessor) forecastSplit(id core.JobID, r *Request) core.ExpectedStart {
-	start := core.ExpectedStart{Job: id}
-	if at, rows := a.Match.SplitForecast(r.Shape); at != inventory.Never {
-		start.At = time.UnixMilli(max(at, a.Now.UnixMilli())).UTC()
-		for _, row := range rows {
-			start.Nodes = append(start.Nodes, a.Nodes.List[row].Name)
-		}
+func (a *Assessor) earliestSplit(r *Request) (at int64, nodes []string) {
+	if r.Split == nil { // claims have left it too few nodes
+		return inventory.Never, nil
 	}
-	return start
+	at, rows := a.Match.SplitForecast(r.Shape)
+	for _, row := range rows {
+		nodes = append(nodes, a.Nodes.List[row].Name)
+	}
+	return at, nodes
 }

@@ -120,6 +120,9 @@ func (f *freed) keepLicenses(limits *Limits, t *Table, takers []uint32) {
 	}
 }
 
+// IsPreempting reports whether a job waits for its victims to exit.
+func (q *Queue) IsPreempting(id core.JobID) bool { return q.freed.jobs[id] }
+
 // Allows reports whether a job is eligible, and may have a start that an earlier cycle chose for it.
 func (q *Queue) Allows(start core.Start) bool {
 	record, found := q.Find(start.Job)

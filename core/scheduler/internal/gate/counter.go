@@ -17,6 +17,19 @@ import (
 type Counts struct {
 	version uint64 // changes with the sums
 	sums    map[ruleKey]map[string]float64
+	jobs    map[ruleKey]map[core.JobID]countedJob
+}
+
+// amountsOf returns what a rule has counted of some jobs, in their order, since a sum of fractions depends on it.
+func (c *Counts) amountsOf(g *Gate, jobs []*core.Job) (amounts []abi.JobAmount) {
+	if c == nil {
+		return nil
+	}
+	counted := c.jobs[g.key()]
+	for _, job := range jobs {
+		amounts = append(amounts, counted[job.ID].amounts...)
+	}
+	return amounts
 }
 
 func (c *Counts) of(g *Gate) map[string]float64 {
@@ -37,8 +50,7 @@ func (c *Counts) versionFor(gates ...Gate) uint64 {
 // Counter keeps the Counts current. It asks about a job when that has started, and about all again after verdictLife,
 // or after ten times as long as that took. One goroutine at a time may use it. The zero value is ready for Update.
 type Counter struct {
-	counts  *Counts
-	version uint64
+	last    Counts
 	tallies map[ruleKey]*tally
 	sizer   eligible.Sizer
 }
@@ -60,7 +72,8 @@ type countedJob struct {
 
 // Update counts the running jobs of a cycle's view.
 func (k *Counter) Update(ctx context.Context, c Cycle, scope eligible.Scope) *Counts {
-	tallies, sums := map[ruleKey]*tally{}, map[ruleKey]map[string]float64{}
+	tallies := map[ruleKey]*tally{}
+	next := &Counts{version: k.last.version, sums: map[ruleKey]map[string]float64{}, jobs: map[ruleKey]map[core.JobID]countedJob{}}
 	for i := range c.Gates {
 		g := &c.Gates[i]
 		if !g.Has(abi.InputCounts) {
@@ -71,17 +84,17 @@ func (k *Counter) Update(ctx context.Context, c Cycle, scope eligible.Scope) *Co
 			t = &tally{edition: g.Edition}
 		}
 		t.update(ctx, c, g, &k.sizer, scope)
-		tallies[g.key()], sums[g.key()] = t, t.sums
+		tallies[g.key()] = t
+		next.sums[g.key()], next.jobs[g.key()] = t.sums, t.jobs
 	}
-	k.tallies = tallies
-	switch {
-	case len(sums) == 0:
-		k.counts = nil
-	case k.counts == nil || !maps.EqualFunc(sums, k.counts.sums, maps.Equal):
-		k.version++
-		k.counts = &Counts{version: k.version, sums: sums}
+	if !maps.EqualFunc(next.sums, k.last.sums, maps.Equal) {
+		next.version++
 	}
-	return k.counts
+	k.tallies, k.last = tallies, *next
+	if len(tallies) == 0 {
+		return nil
+	}
+	return next
 }
 
 func (t *tally) update(ctx context.Context, c Cycle, g *Gate, sizer *eligible.Sizer, scope eligible.Scope) {
@@ -123,8 +136,16 @@ func (t *tally) update(ctx context.Context, c Cycle, g *Gate, sizer *eligible.Si
 	for _, id := range running { // in the same order each time, since a sum of fractions depends on it
 		amounts = append(amounts, jobs[id].amounts...)
 	}
-	t.jobs, t.sums = jobs, abi.SumCounts(amounts)
-	for key, sum := range t.sums {
-		t.sums[key] = max(-math.MaxFloat64, min(sum, math.MaxFloat64)) // JSON has no infinity
+	t.jobs, t.sums = jobs, finiteSums(amounts)
+}
+
+func finiteSums(amounts []abi.JobAmount) map[string]float64 {
+	sums := abi.SumCounts(amounts)
+	for key, sum := range sums {
+		if math.IsNaN(sum) {
+			sum = 0
+		}
+		sums[key] = max(-math.MaxFloat64, min(sum, math.MaxFloat64)) // JSON has no infinity
 	}
+	return sums
 }

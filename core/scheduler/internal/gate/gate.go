@@ -1,13 +1,15 @@
 // Package gate is the stage between the window and the policy's input, in clusters that have scheduling rules. A rule
-// is a gate in the ABI. The stage calls them in order, removes the jobs that they defer from the window, and the nodes
-// that they exclude from the jobs' sets.
+// is a gate in the ABI. A pass has these phases:
+//
+//  1. The Counter sums what the rules count of running jobs, and the Scorer asks for the scores that order the queue.
+//  2. Stage.Select calls the rules in order, removes the jobs that they defer from the window, and the nodes that they
+//     exclude from the jobs' sets (selection.go). It then looks beyond the verdicts that end with running jobs (lookahead.go).
+//  3. The policy plans. If it preempts, Costs asks which jobs are cheapest, and it plans again.
+//  4. Stage.Review and Stage.CheckClaims truncate the plan where its own starts have outdated the verdicts. Another pass
+//     plans the rest.
 //
 // A job reaches the policy only with a verdict of every rule. Verdicts are reused until an input changes, and for
-// verdictLife at most.
-//
-// Before the stage, the Counter sums what the rules count of running jobs, and the Scorer asks for the scores that order
-// the queue. After the policy, Stage.Review lets the rules that read these sums review its starts. Failures keeps a job
-// for which a rule fails from affecting the others.
+// verdictLife at most. Failures keeps a job for which a rule fails from affecting the others.
 package gate
 
 import (
@@ -39,6 +41,11 @@ func (g *Gate) Has(input string) bool { return slices.Contains(g.Inputs, input) 
 
 // seesAllJobs reports whether the rule's verdict on one job may depend on the other jobs of the request.
 func (g *Gate) seesAllJobs() bool { return g.Has(abi.InputRunning) || g.Has(abi.InputState) }
+
+// dependsOnRunningJobs reports whether the rule's verdicts may change when a job starts or ends.
+func (g *Gate) dependsOnRunningJobs() bool {
+	return g.Has(abi.InputCounts) || g.Has(abi.InputRunning) || g.Has(abi.InputFree)
+}
 
 // ruleKey tells a shadow rule from the active one of its name.
 type ruleKey struct {

@@ -39,7 +39,7 @@ func newPartitionChoices(q *eligible.Queue, jobs []*eligible.Candidate) *partiti
 }
 
 // advance prepares the jobs for another attempt, and reports whether one is needed.
-func (p *partitionChoices) advance(jobs []*eligible.Candidate, deferred map[*eligible.Candidate]Deferral) (again bool) {
+func (p *partitionChoices) advance(jobs []*eligible.Candidate, deferred deferrals) (again bool) {
 	for i := 0; i < len(jobs) && p.originals != nil; i++ {
 		if c := jobs[i]; hasChoice(c) && p.chooseNext(c, deferred) {
 			again = true
@@ -61,7 +61,7 @@ func (p *partitionChoices) advance(jobs []*eligible.Candidate, deferred map[*eli
 }
 
 // chooseNext reports whether it has given a job another partition.
-func (p *partitionChoices) chooseNext(c *eligible.Candidate, deferred map[*eligible.Candidate]Deferral) bool {
+func (p *partitionChoices) chooseNext(c *eligible.Candidate, deferred deferrals) bool {
 	q, original := p.queue, p.originals[c]
 	deferral, refused := deferred[c]
 	choice := p.choices[c]

@@ -15,17 +15,21 @@ import (
 
 // hashInputs covers the inputs whose change makes all verdicts stale. A rule's own state is not among them, or each
 // write would cause the next call.
-func hashInputs(c Cycle, g *Gate, q *eligible.Queue, data *abi.Data) uint64 {
-	hash := mix(mix(mix(c.Counts.versionFor(*g), g.Edition[0]), g.Edition[1]), q.Nodes.Version)
-	for _, feed := range data.Feeds() {
+func (s *requestSource) hashInputs() uint64 {
+	g := s.gate
+	hash := mix(mix(g.Edition[0], g.Edition[1]), s.assessor.Nodes.Version)
+	for _, feed := range s.data.Read(s.View, g.Name, g.Inputs).Feeds() {
 		hash = mix(mix(hash, feed.Version), uint64(feed.Updated))
 	}
+	if s.outlook != nil { // each has verdicts of its own
+		return hash
+	}
 	if g.Has(abi.InputRunning) || g.Has(abi.InputFree) {
-		for job := range q.Source.Allocated() {
+		for job := range s.assessor.Source.Allocated() {
 			hash = mix(mix(hash, uint64(job.ID)), uint64(job.Attempt))
 		}
 	}
-	return hash
+	return mix(hash, s.Counts.versionFor(*g))
 }
 
 func mix(hash, value uint64) uint64 {
@@ -41,7 +45,13 @@ type requestSource struct {
 	priorities *cluster.Priorities
 	data       *plugindata.Reader
 
+	outlook  *outlook                  // nil: the requests show the cluster as it is
+	counts   map[string]float64        // of the outlook; see countOutlook
 	smallest map[uint32]core.Resources // by set of nodes
+}
+
+func newRequestSource(c Cycle, g *Gate, q *eligible.Queue, data *plugindata.Reader) *requestSource {
+	return &requestSource{Cycle: c, gate: g, assessor: &q.Assessor, priorities: q.Priorities, data: data}
 }
 
 // pending returns the request for verdicts on some jobs.
@@ -69,23 +79,24 @@ func (s *requestSource) withoutJobs(room int) *abi.GateRequest {
 		Now: a.Now.UnixMilli(), Jobs: make([]abi.GateJob, 0, room), Counts: s.Counts.of(g),
 		Weights: factorsOf(s.priorities.Weights()), Data: s.data.Read(s.View, g.Name, g.Inputs),
 	}
+	if s.outlook != nil {
+		r.Counts = s.counts
+	}
 	if g.Has(abi.InputTimeZone) {
 		r.TimeZone = s.TimeZone
 	}
 	if g.Has(abi.InputRunning) {
-		for job := range a.Source.Allocated() {
-			r.Running = append(r.Running, s.runningJob(job))
-		}
+		r.Running = s.runningJobs()
 	}
 	if g.Has(abi.InputNodes) {
-		for row := range a.Nodes.List {
-			r.Nodes = append(r.Nodes, s.node(row))
+		for row, free := range s.freeResources() {
+			r.Nodes = append(r.Nodes, s.node(row, free))
 		}
 	}
 	return r
 }
 
-func (s *requestSource) node(row int) abi.GateNode {
+func (s *requestSource) node(row int, free core.Resources) abi.GateNode {
 	node, rules := s.assessor.Nodes.List[row], s.assessor.Source.Rules()
 	n := abi.GateNode{
 		Name: node.Name, CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB, GPUs: node.Capacity.Gres.Count("gpu"),
@@ -94,7 +105,7 @@ func (s *requestSource) node(row int) abi.GateNode {
 	if s.Values != nil {
 		n.Values = s.Values(node.Name)
 	}
-	if free := s.assessor.Nodes.Free[row]; s.gate.Has(abi.InputFree) {
+	if s.gate.Has(abi.InputFree) {
 		n.Free = &abi.FreeResources{CPUs: free.CPUs, MemoryMiB: free.MemoryMiB, GPUs: free.Gres.Count("gpu")}
 	}
 	return n

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -23,41 +24,127 @@ type refusal struct {
 	reason  string
 	version uint64 // of the counts
 	at      time.Time
+
+	onlyPreemption bool // the job's victims would not have ended its exclusion, so it is not offered them again
 }
 
-// Review returns how many of a plan's starts may be committed. It follows a Select on the same queue.
-func (s *Stage) Review(ctx context.Context, c Cycle, q *eligible.Queue, starts []core.Start) (allowed int) {
-	allowed, s.failedReview = len(starts), false
-	for i := range c.Gates {
-		if g := &c.Gates[i]; g.Has(abi.InputCounts) && g.Shadow == nil && allowed > 0 {
-			allowed = s.reviewBy(ctx, c, g, q, starts[:allowed])
+// review is the result of the rules' review of some starts.
+type review struct {
+	allowed   int
+	refused   place   // the next start, if a rule has refused it
+	refusal   refusal // without a reason: none has
+	hasFailed bool    // a call has
+}
+
+// Review truncates a plan at the first start or preemption that a rule no longer allows. It follows a Select on the same
+// queue.
+func (s *Stage) Review(ctx context.Context, c Cycle, q *eligible.Queue, plan *core.Plan) {
+	starts := startsOf(plan)
+	first, victims := s.findOfferedVictims(q, plan)
+
+	// Each rule reviews the starts before the first job that was offered its victims. That one and the rest are then
+	// reviewed without those victims.
+	r := reviewStarts(ctx, c, q, nil, starts[:first])
+	if r.allowed == first && first < len(starts) {
+		without := newOutlook(q, func(job *core.Job) bool { return victims[job.ID] })
+		r = reviewStarts(ctx, c, q, without.with(starts[:first]...), starts[first:endOfJob(q, starts, first+1)])
+		r.allowed += first
+		r.refusal.onlyPreemption = true
+	}
+
+	if r.refusal.reason != "" {
+		lazymap.Set(&s.refusals, r.refused, r.refusal)
+	}
+	if r.allowed < len(starts) {
+		s.Unfinished = !r.hasFailed // a further pass could fail as slowly
+		truncate(q, plan, r.allowed)
+	}
+}
+
+// startsOf returns the starts of a plan, and then those of its preemptions.
+func startsOf(plan *core.Plan) []core.Start {
+	starts := slices.Clone(plan.Starts)
+	for _, preempt := range plan.Preempts {
+		starts = append(starts, preempt.Start)
+	}
+	return starts
+}
+
+// truncate leaves so many of startsOf in a plan, and asks for a cycle for the others.
+func truncate(q *eligible.Queue, plan *core.Plan, allowed int) {
+	plan.Preempts = plan.Preempts[:max(allowed-len(plan.Starts), 0)]
+	plan.Starts = plan.Starts[:min(allowed, len(plan.Starts))]
+	q.WakeAt(q.Now.Add(refillInterval))
+}
+
+// findOfferedVictims returns the position in startsOf of the first job that preempts on the nodes from offerVictims, or their
+// number, and the jobs that exit for that one.
+func (s *Stage) findOfferedVictims(q *eligible.Queue, plan *core.Plan) (first int, victims map[core.JobID]bool) {
+	starts := startsOf(plan)
+	offered := slices.IndexFunc(plan.Preempts, func(p core.Preempt) bool { return s.lookahead.alone[placeOfStart(q, p.Start)] })
+	if offered < 0 {
+		return len(starts), nil
+	}
+	first = len(plan.Starts) + offered
+	for first > len(plan.Starts) && isSameJob(q, starts[first-1], starts[first]) {
+		first--
+	}
+	victims = map[core.JobID]bool{}
+	for _, preempt := range plan.Preempts[first-len(plan.Starts) : endOfJob(q, starts, first+1)-len(plan.Starts)] {
+		for _, id := range preempt.Victims {
+			victims[id] = true
 		}
 	}
-	if allowed < len(starts) {
-		s.Unfinished = !s.failedReview
-		q.WakeAt(q.Now.Add(refillInterval))
+	for job := range q.Source.Allocated() {
+		victims[job.ID] = victims[job.ID] || job.Exiting()
 	}
-	return allowed
+	return first, victims
 }
 
-func (s *Stage) reviewBy(ctx context.Context, c Cycle, g *Gate, q *eligible.Queue, starts []core.Start) (allowed int) {
-	source := requestSource{Cycle: c, gate: g, assessor: &q.Assessor, priorities: q.Priorities, data: new(plugindata.Reader)}
+func placeOfStart(q *eligible.Queue, start core.Start) place {
+	if start.Partition == "" {
+		return place{job: start.Job, partition: q.Source.Job(start.Job).Spec.Partition}
+	}
+	return place{job: start.Job, partition: start.Partition}
+}
+
+// reviewStarts asks each rule that counts, about the cluster as it is or about an outlook.
+func reviewStarts(ctx context.Context, c Cycle, q *eligible.Queue, o *outlook, starts []core.Start) review {
+	r := review{allowed: len(starts)}
+	for i := range c.Gates {
+		g := &c.Gates[i]
+		if !g.Has(abi.InputCounts) || g.Shadow != nil || r.allowed == 0 {
+			continue
+		}
+		source := newRequestSource(c, g, q, new(plugindata.Reader))
+		source.outlook = o
+		source.countOutlook(ctx)
+		own := reviewBy(ctx, source, q, starts[:r.allowed])
+		own.hasFailed = own.hasFailed || r.hasFailed
+		if own.allowed < r.allowed || own.hasFailed {
+			r = own
+		}
+	}
+	return r
+}
+
+func reviewBy(ctx context.Context, source *requestSource, q *eligible.Queue, starts []core.Start) review {
+	g := source.gate
 	request := source.withoutJobs(len(starts))
 	request.Starting = true
 	var positions []int // in starts, of each job in the request
 	for i, start := range starts {
-		job := source.plannedJob(start)
-		if !c.Failures.omits(g, place{job: start.Job, partition: job.Partition}) {
-			request.Jobs, positions = append(request.Jobs, job), append(positions, i)
+		if !source.Failures.omits(g, placeOfStart(q, start)) {
+			request.Jobs = append(request.Jobs, source.plannedJob(start))
+			positions = append(positions, i)
 		}
 	}
 	answer, err := g.Call(ctx, request)
-	if err != nil && g.Deny { // the verdicts hold for the first start, and a further pass could fail as slowly
-		s.failedReview = true
-		return endOfJob(q, starts, 1)
+	if err != nil && g.Deny { // the verdicts hold for the first start
+		return review{allowed: endOfJob(q, starts, 1), hasFailed: true}
 	}
 	if err != nil || answer.Review == nil {
-		return len(starts)
+		return review{allowed: len(starts)}
 	}
 	refused, reason := int(answer.Review.Allowed), answer.Review.Reason
 	for _, e := range answer.Errors {
@@ -65,27 +152,34 @@ func (s *Stage) reviewBy(ctx context.Context, c Cycle, g *Gate, q *eligible.Queu
 			refused, reason = int(e.Index), failureText(e.Function, e.Reason)
 		}
 	}
-	allowed = append(positions, len(starts))[refused]
+	allowed := append(positions, len(starts))[refused]
 	for _, index := range answer.Review.Lowered {
 		if end := endOfJob(q, starts, positions[index]); end*reorderShare >= len(starts) && end < allowed {
-			return end
+			return review{allowed: end}
 		}
 	}
-	if allowed < len(starts) {
-		at := place{job: starts[allowed].Job, partition: request.Jobs[refused].Partition}
-		lazymap.Set(&s.refusals, at, refusal{reason: g.Name + ": " + reason, version: c.Counts.versionFor(*g), at: q.Now})
+	if allowed == len(starts) {
+		return review{allowed: allowed}
 	}
-	return allowed
+	return review{
+		allowed: allowed, refused: placeOfStart(q, starts[allowed]),
+		refusal: refusal{reason: g.Name + ": " + reason, version: source.Counts.versionFor(*g), at: q.Now},
+	}
 }
 
 // endOfJob returns the least number of starts, from n on, that has at least one and divides no heterogeneous job.
 func endOfJob(q *eligible.Queue, starts []core.Start, n int) int {
-	leaderOf := func(i int) core.JobID { return q.Source.Job(starts[i].Job).HetLeader() }
 	n = max(n, 1)
-	for n < len(starts) && leaderOf(n) != 0 && leaderOf(n) == leaderOf(n-1) {
+	for n < len(starts) && isSameJob(q, starts[n-1], starts[n]) {
 		n++
 	}
 	return n
+}
+
+// isSameJob reports whether two starts are components of one heterogeneous job.
+func isSameJob(q *eligible.Queue, a, b core.Start) bool {
+	leader := q.Source.Job(a.Job).HetLeader()
+	return leader != 0 && leader == q.Source.Job(b.Job).HetLeader()
 }
 
 // dropOutdatedRefusals keeps those that hold in a cycle.

@@ -52,17 +52,13 @@ type exclusion struct {
 func (e *exclusion) in(nodes *inventory.Table) inventory.Set {
 	if e.rows == nil || e.version != nodes.Version {
 		e.rows, e.version = nodes.NewSet(), nodes.Version
-		for _, name := range e.names {
-			if row, known := nodes.Rows[name]; known {
-				e.rows.Insert(int(row))
-			}
-		}
+		nodes.InsertNames(e.rows, e.names)
 	}
 	return e.rows
 }
 
-// memory holds the verdicts of one rule.
-type memory struct {
+// verdictCache holds the verdicts of one rule.
+type verdictCache struct {
 	data       plugindata.Reader
 	activation uint64 // that has given them
 	inputs     uint64 // their hash
@@ -73,7 +69,7 @@ type memory struct {
 }
 
 // refresh starts a new generation if the rule could answer differently now.
-func (m *memory) refresh(g *Gate, inputs uint64, now time.Time) {
+func (m *verdictCache) refresh(g *Gate, inputs uint64, now time.Time) {
 	if m.verdicts == nil || m.activation != g.Edition[0] {
 		m.verdicts, m.activation = map[place]*verdict{}, g.Edition[0]
 	}
@@ -83,7 +79,7 @@ func (m *memory) refresh(g *Gate, inputs uint64, now time.Time) {
 }
 
 // stale returns the jobs to ask about. A rule that sees all jobs gets all of them or none.
-func (m *memory) stale(g *Gate, jobs []*eligible.Candidate, now time.Time) (stale []*eligible.Candidate) {
+func (m *verdictCache) stale(g *Gate, jobs []*eligible.Candidate, now time.Time) (stale []*eligible.Candidate) {
 	for _, c := range jobs {
 		if v := m.verdicts[placeOf(c)]; !v.covers(c, now) || v.generation != m.generation {
 			stale = append(stale, c)
@@ -96,7 +92,7 @@ func (m *memory) stale(g *Gate, jobs []*eligible.Candidate, now time.Time) (stal
 }
 
 // verdictsOf turns the result of a call into a verdict for each of its jobs.
-func (m *memory) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Queue, r *reply) map[core.JobID]*verdict {
+func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Queue, r *reply) map[core.JobID]*verdict {
 	verdicts, store := make(map[core.JobID]*verdict, len(jobs)), make([]verdict, len(jobs))
 	for i, c := range jobs {
 		store[i] = verdict{spec: c.Job.Spec, elements: c.Count, answered: true}
@@ -129,7 +125,7 @@ func (m *memory) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Que
 
 // withoutAnswer returns the verdict on a job for which the rule has not answered this time. Unless the job itself is
 // the cause, its last verdict stands.
-func (m *memory) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) verdict {
+func (m *verdictCache) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) verdict {
 	left, last := r.omitted[c], m.verdicts[placeOf(c)]
 	v := verdict{spec: c.Job.Spec, elements: c.Count}
 	switch {
@@ -180,7 +176,7 @@ func ranksOf(scores []float64) []uint32 {
 }
 
 // keep adds the verdicts on some jobs. Whenever their number has doubled, it forgets those of jobs that no longer wait.
-func (m *memory) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict, source eligible.Source) {
+func (m *verdictCache) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict, source eligible.Source) {
 	if g.seesAllJobs() {
 		clear(m.verdicts)
 	}
@@ -197,7 +193,7 @@ func (m *memory) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[core.Job
 }
 
 // report tells a shadow rule's verdicts that differ from its last ones.
-func (m *memory) report(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict) {
+func (m *verdictCache) report(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict) {
 	for _, c := range jobs {
 		finding := verdicts[c.ID].finding()
 		if old := m.verdicts[placeOf(c)]; old != nil && old.finding() == finding {

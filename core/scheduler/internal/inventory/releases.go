@@ -55,6 +55,19 @@ func (t *Table) FreeAt(row int, at int64, whole bool) core.Resources {
 	return free
 }
 
+// FreeWithout returns what each node would have free after the end of some running jobs.
+func (t *Table) FreeWithout(jobs []*core.Job) []core.Resources {
+	free := slices.Clone(t.Free)
+	for _, job := range jobs {
+		for _, placement := range Placements(job) {
+			if row, known := t.Rows[placement.Node]; known {
+				free[row] = free[row].Plus(t.Held(job, placement))
+			}
+		}
+	}
+	return free
+}
+
 // ReleaseTimes returns 0 and the times at which running jobs reach their limits, ascending.
 func (t *Table) ReleaseTimes() []int64 {
 	times := []int64{0}

@@ -11,6 +11,15 @@ type Set []uint64
 // NewSet returns an empty set with room for all rows of the table.
 func (t *Table) NewSet() Set { return make(Set, (len(t.List)+63)/64) }
 
+// InsertNames adds to a set the rows of those nodes that the table has.
+func (t *Table) InsertNames(s Set, names []string) {
+	for _, name := range names {
+		if row, known := t.Rows[name]; known {
+			s.Insert(int(row))
+		}
+	}
+}
+
 // Has reports whether the set contains a row.
 func (s Set) Has(row int) bool { return s[uint(row)/64]&(1<<(uint(row)%64)) != 0 }
 
@@ -38,6 +47,16 @@ func (s Set) Overlaps(other Set) bool {
 		}
 	}
 	return false
+}
+
+// Contains reports whether the set has all rows of other.
+func (s Set) Contains(other Set) bool {
+	for i, word := range other {
+		if word&^s[i] != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // Add adds the rows of other and reports whether any was new.

@@ -50,7 +50,7 @@ func (v *Validator) deferOvertakers() {
 }
 
 // extendTimeLimit raises a start from its --time-min towards the job's full time limit, as far as that delays no
-// backfill reservation, overlaps no advance reservation and exceeds no limit.
+// backfill reservation or claim, overlaps no advance reservation and exceeds no limit.
 func (v *Validator) extendTimeLimit(start *core.Start) {
 	c, now := v.jobs.flexible[choice{start.Job, start.Partition}], v.window.Queue.Now
 	if c == nil {
@@ -58,7 +58,7 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 	}
 	there := v.window.Queue.InPartition(c.Job.Spec, c.Spec.Partition)
 	limit, shortest := there.LimitAt(now), c.Spec.LimitAt(now)
-	for _, expected := range v.Expected {
+	for _, expected := range slices.Concat(v.Expected, v.window.Queue.ClaimsOn(c, start.Nodes)) {
 		left := expected.At.Sub(now).Truncate(time.Second)
 		shared := slices.ContainsFunc(expected.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) })
 		if shared && !expected.At.IsZero() && (limit == core.Unlimited || left < limit) {

@@ -1,0 +1,301 @@
+package gate
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
+)
+
+// The rules judge a job that would still run when a claimant ahead of it is to start as if that one were running. This
+// is how backfill keeps room for a reserved job under a limit of the specification. Three kinds of job have a claim:
+//
+//   - A job with a backfill reservation.
+//   - The first job for its nodes, if a temporary exclusion keeps the policy from reserving the best ones. The stage makes
+//     the reservation instead, and keeps later jobs off its nodes, since a rule need not be symmetric.
+//   - The first job that a rule defers for some reason, unless it would also be deferred beside jobs like itself. That is a
+//     quota, under which later jobs may overtake, as they do under a limit of the specification. It keeps no nodes.
+
+// maxClaims bounds the claims of a pass, and the searches for their times.
+const maxClaims = 8
+
+type claimKind uint8
+
+const (
+	byPolicy claimKind = iota
+	forExclusion
+	forDeferral
+)
+
+type claim struct {
+	eligible.Claim
+	kind       claimKind
+	keepsNodes bool // it stays so until the job starts, or a later job could bring the exclusion back
+}
+
+func (c claim) start() core.Start {
+	return core.Start{Job: c.Job, Nodes: c.Nodes, Shares: c.Shares, Partition: c.Partition}
+}
+
+// claimer finds the claims of one pass, in queue order.
+type claimer struct {
+	*selection
+	jobs       []*eligible.Candidate
+	components map[core.JobID][]*eligible.Candidate // of the heterogeneous ones, by leader
+	temporary  temporaries
+	last       []claim // of the pass before
+
+	claims   []claim
+	reserved map[place]*core.ExpectedStart // by the last pass
+	led      inventory.Set                 // the nodes that some waiting job may use
+	isLed    map[uint32]bool               // by node set: it has no others
+	taken    inventory.Set                 // the nodes of the claims
+	reasons  map[string]bool               // of the deferrals that were examined
+	searches int
+}
+
+// claim returns the claims among some jobs, and restricts the jobs behind them.
+func (x *selection) claim(ctx context.Context, jobs []*eligible.Candidate, temporary temporaries, last []claim) []claim {
+	q := x.queue
+	k := &claimer{
+		selection: x, jobs: jobs, temporary: temporary, last: last, reserved: map[place]*core.ExpectedStart{},
+		led: q.Nodes.NewSet(), isLed: map[uint32]bool{}, taken: q.Nodes.NewSet(), reasons: map[string]bool{},
+	}
+	for i := 0; i < len(jobs) && q.HasComponents; i++ {
+		if leader := jobs[i].Job.HetLeader(); leader != 0 {
+			lazymap.Set(&k.components, leader, append(k.components[leader], jobs[i]))
+		}
+	}
+	for i, start := range slices.Backward(q.Backfill.Starts) { // of an array only the first
+		k.reserved[place{job: start.Job, partition: start.Partition}] = &q.Backfill.Starts[i]
+	}
+	unbound := 0 // the first job that the claims ahead of it do not restrict yet
+	for i := 0; i < len(jobs) && len(k.claims) < maxClaims; i++ {
+		if found := k.claimsOf(ctx, jobs[i]); len(found) > 0 {
+			k.bind(ctx, jobs[unbound:i])
+			k.add(found)
+			unbound = i + 1
+		}
+	}
+	k.bind(ctx, jobs[unbound:])
+	k.keepNodes()
+	return k.claims
+}
+
+// claimsOf returns the claim of a job, those of all components of a heterogeneous one, or none.
+func (k *claimer) claimsOf(ctx context.Context, c *eligible.Candidate) []claim {
+	isTemporary := k.temporary[c] != nil
+	if isTemporary && k.hindered[c].isDeferred {
+		return k.claimForDeferral(ctx, c)
+	}
+	hasClaim := slices.ContainsFunc(k.claims, func(known claim) bool { return known.Job == c.ID && known.Partition == c.OtherPartition() })
+	if hasClaim || (!isTemporary && k.deferred.has(c)) {
+		return nil
+	}
+	if k.leads(c) {
+		if found := k.claimForExclusion(ctx, c); found != nil {
+			return found
+		}
+	}
+	reserved := k.reserved[place{job: c.ID, partition: c.OtherPartition()}]
+	if reserved == nil || !k.queue.Honours(c, reserved) {
+		return nil
+	}
+	k.bind(ctx, []*eligible.Candidate{c})
+	if k.deferred.has(c) {
+		return nil
+	}
+	hasKeptNodes := slices.ContainsFunc(k.last, func(known claim) bool { return known.Job == c.ID && known.keepsNodes })
+	return []claim{{Claim: eligible.Claim{ExpectedStart: *reserved, Rank: c.Rank()}, kind: byPolicy, keepsNodes: isTemporary || hasKeptNodes}}
+}
+
+// leads reports whether a job is the first that waits for any of its nodes, and notes that it waits.
+func (k *claimer) leads(c *eligible.Candidate) bool {
+	unhindered := c
+	if k.temporary[c] != nil {
+		unhindered = k.temporary[c]
+	}
+	if len(k.temporary) == 0 || k.isLed[unhindered.Set] || k.startOf(k.componentsOf(c)) == 0 {
+		return false
+	}
+	isFirst := !k.led.Contains(k.nodesOf(unhindered))
+	k.isLed[unhindered.Set] = !isFirst
+	if k.queue.AvailableAt(unhindered) != inventory.Never { // otherwise, as in backfill, the next job leads too
+		k.led.Add(k.nodesOf(unhindered))
+	}
+	return isFirst
+}
+
+// claimForExclusion reserves nodes for a job, and withdraws it from the policy, unless that can do as well.
+func (k *claimer) claimForExclusion(ctx context.Context, c *eligible.Candidate) (found []claim) {
+	components := k.componentsOf(c)
+	excluded := slices.IndexFunc(components, func(c *eligible.Candidate) bool { return k.hasTemporaryExclusion(c, k.temporary) })
+	if excluded < 0 || k.searches >= maxClaims {
+		return nil
+	}
+	k.searches++
+	var at int64
+	taken := slices.Clone(k.taken)
+	for _, component := range components {
+		first := k.findOpening(ctx, component, taken)
+		if first.job == nil { // it must share nodes with another component
+			first = k.findOpening(ctx, component, k.taken)
+		}
+		if first.job == nil {
+			return nil
+		}
+		at = max(at, first.at)
+		found = append(found, k.newClaim(first.job, forExclusion))
+		k.queue.Nodes.InsertNames(taken, found[len(found)-1].Nodes)
+	}
+	if at >= k.startOf(components) && !slices.ContainsFunc(components, k.deferred.has) {
+		return nil
+	}
+	for i, component := range components {
+		found[i].At = k.timeOf(at)
+		k.postpone(component, k.hindered[components[excluded]].exclusion, time.Time{})
+	}
+	return found
+}
+
+// claimForDeferral lets a deferred job count as running, unless the rule is a quota.
+func (k *claimer) claimForDeferral(ctx context.Context, c *eligible.Candidate) []claim {
+	reason := k.deferred[c].Reason
+	if k.reasons[reason] || len(k.reasons) >= maxClaims {
+		return nil
+	}
+	k.reasons[reason] = true
+	crowded := k.outlookAt(inventory.Never).withCrowd(k.newClaim(k.temporary[c], forDeferral).start())
+	if isQuota := len(k.passing(ctx, crowded, []*eligible.Candidate{c})) == 0; isQuota {
+		return nil
+	}
+	first := k.findOpening(ctx, c, k.queue.Nodes.NewSet())
+	if first.job == nil {
+		return nil
+	}
+	found := k.newClaim(first.job, forDeferral)
+	found.At = k.timeOf(first.at)
+	return []claim{found}
+}
+
+func (k *claimer) findOpening(ctx context.Context, c *eligible.Candidate, taken inventory.Set) opening {
+	return k.findOpenings(ctx, []*eligible.Candidate{c}, taken)[c]
+}
+
+// componentsOf returns the candidates that start together with one, or nil if some of them are not eligible.
+func (k *claimer) componentsOf(c *eligible.Candidate) (all []*eligible.Candidate) {
+	leader := c.Job.HetLeader()
+	if leader == 0 {
+		return []*eligible.Candidate{c}
+	}
+	all = k.components[leader]
+	if len(all) != int(c.Job.Spec.On().HetSize) {
+		return nil
+	}
+	return all
+}
+
+// startOf estimates when some components have room on the nodes that the rules have left them; 0 means now. Those that do
+// not fit now are taken to need nodes of their own.
+func (k *claimer) startOf(components []*eligible.Candidate) (at int64) {
+	if slices.ContainsFunc(components, k.deferred.has) {
+		return inventory.Never
+	}
+	if len(components) == 1 {
+		return k.queue.AvailableAt(components[0])
+	}
+	if k.queue.FitTogether(components) {
+		return 0
+	}
+	taken := k.queue.Nodes.NewSet()
+	for _, c := range components {
+		apart := *c
+		if !k.queue.Avoid(&apart, taken) {
+			return inventory.Never
+		}
+		at = max(at, k.queue.AvailableAt(&apart))
+		k.queue.Nodes.InsertNames(taken, k.queue.EarliestNodes(&apart))
+	}
+	return at
+}
+
+// newClaim returns one without a time, on the nodes of a job's set that have room first.
+func (k *claimer) newClaim(c *eligible.Candidate, kind claimKind) claim {
+	start := core.ExpectedStart{Job: c.ID, Partition: c.OtherPartition(), Nodes: k.queue.EarliestNodes(c)}
+	return claim{Claim: eligible.Claim{ExpectedStart: start, Rank: c.Rank()}, kind: kind, keepsNodes: kind == forExclusion}
+}
+
+// timeOf returns the ExpectedStart.At of an opening.
+func (k *claimer) timeOf(at int64) time.Time {
+	if at == inventory.Never {
+		return time.Time{}
+	}
+	return time.UnixMilli(max(at, k.queue.Now.UnixMilli())).UTC()
+}
+
+func (k *claimer) add(found []claim) {
+	k.claims = append(k.claims, found...)
+	for _, c := range found {
+		if c.kind != forDeferral && !c.At.IsZero() {
+			k.queue.Nodes.InsertNames(k.taken, c.Nodes)
+		}
+	}
+}
+
+// bind restricts those of some jobs that the claims so far concern.
+func (k *claimer) bind(ctx context.Context, jobs []*eligible.Candidate) {
+	if len(k.claims) == 0 {
+		return
+	}
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(c *eligible.Candidate) bool { return k.deferred.has(c) || !isBound(k.queue, c, k.claims) })
+	supposed := k.suppose(withClaims(k.queue, k.claims))
+	supposed.Gates = slices.DeleteFunc(supposed.Gates, func(g Gate) bool { return !g.dependsOnRunningJobs() })
+	supposed.applyRules(ctx, jobs)
+	for c, d := range supposed.deferred {
+		d.IsBehindClaim = true
+		k.deferred[c] = d
+	}
+	k.restricts = k.restricts || supposed.restricts
+}
+
+// isBound reports whether a job that starts now may still run at the time of one of some claims. A job's own claims do not
+// bind it, and none binds a job whose victims are already exiting.
+func isBound(q *eligible.Queue, c *eligible.Candidate, claims []claim) bool {
+	isOwn := func(k claim) bool {
+		return k.Job == c.ID || (c.Job.HetLeader() != 0 && c.Job.HetLeader() == q.Source.Job(k.Job).HetLeader())
+	}
+	isOutlasted := func(k claim) bool { return q.Outlasts(c, &k.Claim) }
+	return slices.ContainsFunc(claims, isOutlasted) && !slices.ContainsFunc(claims, isOwn) && !q.IsPreempting(c.ID)
+}
+
+// withClaims returns the present cluster with the claimants. A job that has claims in several partitions counts once.
+func withClaims(q *eligible.Queue, claims []claim) *outlook {
+	var starts []core.Start
+	for _, c := range claims {
+		if !slices.ContainsFunc(starts, func(s core.Start) bool { return s.Job == c.Job }) {
+			starts = append(starts, c.start())
+		}
+	}
+	return newOutlook(q, func(*core.Job) bool { return false }).with(starts...)
+}
+
+// keepNodes keeps the later jobs off the nodes of the claims that say so.
+func (k *claimer) keepNodes() {
+	var kept []eligible.Claim
+	for _, c := range k.claims {
+		if c.keepsNodes {
+			kept = append(kept, c.Claim)
+		}
+		if c.kind == forExclusion {
+			k.queue.Carried = append(k.queue.Carried, c.Claim)
+		}
+	}
+	if len(kept) > 0 {
+		k.restricts = true
+		k.queue.Enforce(kept, slices.DeleteFunc(slices.Clone(k.jobs), k.deferred.has))
+	}
+}
