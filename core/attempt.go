@@ -11,6 +11,14 @@ func RestartCount(attempt uint32) uint32 { return (max(attempt, 1) - 1) % Attemp
 // Restarts returns how often a job was started before its present attempt.
 func (j *Job) Restarts() uint32 { return max(j.PlacedBy().Restarts, RestartCount(j.Attempt)) }
 
+// StartNumber returns which start of a job the present attempt is, or its next if it is pending. The first is 1.
+func (j *Job) StartNumber() uint32 {
+	if j.Attempt > 0 && j.State == JobPending {
+		return j.Restarts() + 2
+	}
+	return j.Restarts() + 1
+}
+
 // PresumedEnd reports whether the end of an attempt was not reported by its node, but inferred from the node's silence or
 // decided by a restore. Such a record never replaces one with another result.
 func (j *Job) PresumedEnd() bool {

@@ -141,6 +141,8 @@ type Pause struct {
 	// Rerun is why an automation has had the job run again. This attempt then appends to its output, unless the job has
 	// --open-mode=truncate. Feature level 9.
 	Rerun Message
+
+	EarlierNodes string // host list of the last attempt before this one that had nodes. Feature level 9
 }
 
 // RerunForNode returns the node for whose fault an automation has had the job run again, or "".

@@ -110,6 +110,32 @@ func (p *Plugin) Validate() error {
 	return nil
 }
 
+// revisionDigits is how much of its checksum the version of a revision has.
+const revisionDigits = 8
+
+// AsRevision returns the plugin under a version of its own, such as 0.1.0+3f9a12bc, for a module that declares the same
+// version as another.
+func (p Plugin) AsRevision() Plugin {
+	separator := "+"
+	if strings.Contains(p.Version, "+") {
+		separator = "."
+	}
+	p.Version += separator + p.SHA256[:revisionDigits]
+	return p
+}
+
+// IsRevision reports whether the plugin's version is one of AsRevision.
+func (p *Plugin) IsRevision() bool { return p.DeclaredVersion() != p.Version }
+
+// DeclaredVersion returns the version in the plugin's manifest.
+func (p *Plugin) DeclaredVersion() string {
+	declared, hasDigits := strings.CutSuffix(p.Version, p.SHA256[:min(len(p.SHA256), revisionDigits)])
+	if !hasDigits || p.SHA256 == "" || !strings.Contains(declared, "+") {
+		return p.Version
+	}
+	return declared[:len(declared)-1]
+}
+
 // Activation is one version of a plugin in use, with its settings.
 type Activation struct {
 	PluginRef

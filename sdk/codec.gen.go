@@ -748,6 +748,15 @@ func appendGateAnswer(out []byte, v *abi.GateAnswer) []byte {
 		out = json.AppendField(out, "review")
 		out = appendStartReview(out, v.Review)
 	}
+	if len(v.Costs) > 0 {
+		out = json.AppendField(out, "costs")
+		out = append(out, '[')
+		for i := range v.Costs {
+			out = separate(out, i)
+			out = strconv.AppendFloat(out, v.Costs[i], 'g', -1, 64)
+		}
+		out = append(out, ']')
+	}
 	return append(out, '}')
 }
 
@@ -1234,6 +1243,17 @@ func readGateJob(d *json.Decoder, v *abi.GateJob) {
 			}
 		case "partitions":
 			v.Partitions = d.Texts()
+		case "attempt":
+			v.Attempt = uint32(d.Uint())
+		case "earlier_nodes":
+			v.EarlierNodes = d.Texts()
+		case "parent_accounts":
+			v.ParentAccounts = d.Texts()
+		case "values":
+			if !d.Null() {
+				v.Values = map[string]float64{}
+				d.Object(func(key string) { v.Values[key] = d.Value().Float(0) })
+			}
 		case "start":
 			v.Start = d.Int()
 		case "nodes":
@@ -1292,6 +1312,8 @@ func readGateRequest(d *json.Decoder, v *abi.GateRequest) {
 			v.Counting = d.Bool()
 		case "starting":
 			v.Starting = d.Bool()
+		case "costing":
+			v.Costing = d.Bool()
 		case "counts":
 			if !d.Null() {
 				v.Counts = map[string]float64{}

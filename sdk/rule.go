@@ -13,8 +13,8 @@ type (
 	Cluster = abi.GateRequest
 )
 
-// Rule is a site's scheduling rule, written one job at a time. It needs Info and at least one of Score, Defer, Exclude
-// and Prefer. It binds every kind of job under every policy. Infinite scores come first and last, and NaN counts as 0.
+// Rule is a site's scheduling rule, written one job at a time. It needs Info and at least one of Score, Defer, Exclude,
+// Prefer and PreemptCost. It binds every kind of job under every policy. Infinite scores come first and last, and NaN counts as 0.
 //
 // A panic concerns only the function and the job for which it happens: see abi.JobError. A function can panic with an
 // abi.JobError to choose the text.
@@ -52,6 +52,9 @@ type Rule struct {
 	// Count adds a running job's amounts to Cluster.Counts, which the other functions read. The counts include each job
 	// that starts before the one that is judged, also within a cycle.
 	Count func(job *Job, cluster *Cluster, add func(key string, amount float64))
+
+	// PreemptCost ranks the running jobs that the specification lets another preempt. The lowest is preempted first.
+	PreemptCost func(job *Job, cluster *Cluster) float64
 }
 
 // Gate returns the rule as one function for all jobs.
@@ -63,11 +66,14 @@ func (r Rule) Gate() Gate {
 	if r.Count != nil {
 		g.Inputs = withInputs(g.Inputs, abi.InputCounts)
 	}
+	if r.PreemptCost != nil {
+		g.Inputs = withInputs(g.Inputs, abi.InputCosts)
+	}
 	switch {
 	case r.Exclude != nil || r.Prefer != nil:
 		g.Inputs = withInputs(g.Inputs, abi.InputNodes)
-	case r.Defer == nil && r.Score == nil:
-		panic("the rule has none of Score, Defer, Exclude and Prefer")
+	case r.Defer == nil && r.Score == nil && r.PreemptCost == nil:
+		panic("the rule has none of Score, Defer, Exclude, Prefer and PreemptCost")
 	case r.Defer == nil:
 		g.Inputs = withInputs(g.Inputs, abi.InputOnlyScoring)
 	}
@@ -83,6 +89,8 @@ func (r Rule) judge(c *Cluster, answer *abi.GateAnswer) {
 	switch {
 	case c.Counting:
 		call.countAll()
+	case c.Costing:
+		call.costAll()
 	case c.Starting:
 		call.reviewStarts()
 	case c.Scoring:

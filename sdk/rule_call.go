@@ -72,6 +72,14 @@ func (r *ruleCall) scoreAll() {
 	}
 }
 
+func (r *ruleCall) costAll() {
+	for i := range r.cluster.Jobs {
+		cost := 0.0
+		r.report(i, abi.FunctionPreemptCost, r.try(func() { cost = r.PreemptCost(&r.cluster.Jobs[i], r.cluster) }))
+		r.answer.Costs = append(r.answer.Costs, finite(cost))
+	}
+}
+
 // scoreOf returns the job's own priority if Score fails.
 func (r *ruleCall) scoreOf(job *Job) (score float64, failure *abi.JobError) {
 	score = job.Priority

@@ -102,12 +102,13 @@ func testGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	now, inputs := time.Now().UnixMilli(), p.Manifest().Inputs
 	job := abi.GateJob{
 		ID: 1, Elements: 1, Name: "drill", User: "drill", Partition: core.DefaultPartition, NodeCount: 1, CPUs: 1,
-		TimeSeconds: 3600, Submitted: now,
+		TimeSeconds: 3600, Submitted: now, Attempt: 1,
 	}
 	if slices.Contains(inputs, abi.InputRequests) {
 		job.Request = &abi.Submission{JobName: job.Name, Partition: job.Partition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeSeconds: job.TimeSeconds}
 	}
 	request := &abi.GateRequest{Now: now, Scoring: slices.Contains(inputs, abi.InputScoring), Data: data, Jobs: []abi.GateJob{job}}
+	request.Costing = !request.Scoring && slices.Contains(inputs, abi.InputOnlyScoring)
 	if slices.Contains(inputs, abi.InputNodes) {
 		request.Nodes = []abi.GateNode{{Name: "drill", CPUs: 1, Free: &abi.FreeResources{CPUs: 1}}}
 	}

@@ -15,12 +15,15 @@ import (
 )
 
 // list lists nodes.
-func (s nodeService) list(_ context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
+func (s nodeService) list(ctx context.Context, q *wire.ListNodesRequest) (*wire.ListNodesResponse, error) {
 	if q.GetLoads() {
 		return &wire.ListNodesResponse{Loads: s.loads()}, nil
 	}
 	if q.GetMostCpus() {
 		return &wire.ListNodesResponse{MostCpus: s.mostCPUs()}, nil
+	}
+	if q.GetCheck() == core.ShadowSlot && callerOf(ctx).Role < core.RoleOperator { // like the examples of its report
+		return &wire.ListNodesResponse{}, nil
 	}
 	if q.GetCheck() != "" {
 		return &wire.ListNodesResponse{Results: s.resultsOf(q.GetCheck())}, nil
@@ -68,16 +71,31 @@ func (s nodeService) resultsOf(check string) (results []*wire.NodeResult) {
 			continue
 		}
 		result := &wire.NodeResult{Node: node.Name}
-		_, vitals, _ := s.server.config.Heard(node.Name)
-		for _, report := range vitals.Checks {
-			if report.Check == check {
-				report.Values = nil
-				result.Reports = wire.FromCheckReports([]core.CheckReport{report}, time.Now())
-			}
+		if report, isKnown := s.lastReport(node.Name, check); isKnown {
+			result.Reports = wire.FromCheckReports([]core.CheckReport{report}, time.Now())
 		}
 		results = append(results, result)
 	}
 	return results
+}
+
+// lastReport returns that of a check on a node. Only the shadow check's has values, and those are the node's.
+func (s nodeService) lastReport(node, check string) (core.CheckReport, bool) {
+	if ofShadow := s.server.config.ShadowReport; check == core.ShadowSlot && ofShadow != nil {
+		report, isKnown := ofShadow(node)
+		if report.Values != nil {
+			report.Values = &core.CheckValues{Node: report.Values.Node}
+		}
+		return report, isKnown
+	}
+	_, vitals, _ := s.server.config.Heard(node)
+	for _, report := range vitals.Checks {
+		if report.Check == check {
+			report.Values = nil
+			return report, true
+		}
+	}
+	return core.CheckReport{}, false
 }
 
 // mostCPUs returns the CPUs of each partition's largest node.

@@ -37,7 +37,9 @@ func (s pluginService) Install(ctx context.Context, stream *connect.ClientStream
 			if header.GetDryRun() {
 				return s.server.tryInstall(ctx, module, header.GetSignature())
 			}
-			plugin, duplicate, err := s.server.install(ctx, id.User, "", module, header.GetSignature())
+			plugin, duplicate, err := s.server.install(ctx, installation{
+				by: id.User, module: module, signature: header.GetSignature(), mayRevise: header.GetRevise(),
+			})
 			if err != nil {
 				return nil, err
 			}
@@ -69,17 +71,29 @@ func digest(module []byte) string {
 // InstallPlugin puts a module into the state as Install does, on the leader and for the
 // controller itself. The plugin must call itself name.
 func (s *Server) InstallPlugin(ctx context.Context, by, name string, module []byte, signature string) (*core.Plugin, error) {
-	plugin, _, err := s.install(ctx, by, name, module, signature)
+	plugin, _, err := s.install(ctx, installation{by: by, name: name, module: module, signature: signature})
 	return plugin, err
 }
 
-// install puts a module into the state. Repeating it is harmless: bytes that are there
-// are not sent again. name is what the plugin must call itself, if it is not empty.
-func (s *Server) install(ctx context.Context, by, name string, module []byte, signature string) (_ *core.Plugin, duplicate bool, err error) {
+// installation is a request for install.
+type installation struct {
+	by        string
+	name      string // what the plugin must call itself; empty: any
+	module    []byte
+	signature string
+	mayRevise bool // see wire.InstallPluginHeader
+}
+
+// install puts a module into the state. Repeating it is harmless: bytes that are there are not sent again.
+func (s *Server) install(ctx context.Context, request installation) (_ *core.Plugin, duplicate bool, err error) {
+	by, name, module, signature := request.by, request.name, request.module, request.signature
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, false, err
 	}
 	known := installed(s.config.View(), digest(module))
+	if known != nil && known.IsRevision() && !request.mayRevise { // the caller expects it under the version that it declares
+		return nil, false, core.Refuse(core.Conflict, "plugin_content_differs", core.PluginRef{Name: known.Name, Version: known.DeclaredVersion()})
+	}
 	if known != nil && (signature == "" || signature == known.Signature) {
 		return known, true, isCalled(known, name)
 	}
@@ -93,7 +107,13 @@ func (s *Server) install(ctx context.Context, by, name string, module []byte, si
 	if err != nil {
 		return nil, false, err
 	}
-	if other := s.config.View().Plugin(plugin.Ref()); other != nil && known == nil {
+	isTaken := s.config.View().Plugin(plugin.Ref()) != nil
+	switch {
+	case known != nil:
+		plugin.Version = known.Version
+	case isTaken && request.mayRevise:
+		plugin = plugin.AsRevision()
+	case isTaken:
 		return nil, false, core.Refuse(core.Conflict, "plugin_content_differs", plugin.Ref())
 	}
 	plugin.InstalledBy = by

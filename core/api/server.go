@@ -154,6 +154,9 @@ type Config struct {
 	Steps *StepConfig // nil: no job steps
 	// Imports serves HistoryService; nil: there are no imported jobs and no stored scripts.
 	Imports *ImportConfig
+	// ShadowReport returns the last report of the shadow check on a node, or false. It may be nil.
+	ShadowReport func(node string) (core.CheckReport, bool)
+
 	// Heard returns a node's last heartbeat, or false if this leader has received none.
 	Heard func(node string) (at time.Time, vitals core.Vitals, ok bool)
 	// Status describes this controller, without what the view holds.

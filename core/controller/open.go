@@ -216,6 +216,7 @@ func (c *Controller) openComponents(context.Context) error {
 		Steps:            c.stepConfig(),
 		Imports:          c.importConfig(),
 		Heard:            c.health.LastHeard,
+		ShadowReport:     c.health.ShadowReport,
 		Status:           c.status,
 		Statistics:       c.statistics,
 		Admit:            c.admit,

@@ -33,6 +33,7 @@ var (
 	_ scheduler.FaultError     = (*plugin.Fault)(nil)
 	_ scheduler.ShareAgents    = (*dispatch.Dispatch)(nil)
 	_ scheduler.AvoidingAgents = (*dispatch.Dispatch)(nil)
+	_ scheduler.JobValues      = (*health.Monitor)(nil)
 	_ scheduler.NodeValues     = (*health.Monitor)(nil)
 )
 

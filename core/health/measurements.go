@@ -15,9 +15,10 @@ import (
 //
 // A job has processes on a node other than its first only from its first step there. Until then, that node reports no
 // usage. The CPU time can fall when an agent restarts.
-func (m *Monitor) MeasureJob(job *core.Job) (at time.Time, cpu time.Duration, memoryBytes uint64, values map[string]float64) {
+func (m *Monitor) MeasureJob(job *core.Job) (at time.Time, cpu time.Duration, memoryBytes uint64, _ map[string]float64) {
 	view, now := m.view(), m.clock()
-	checks, counts := view.PluginSlots(core.PluginCheck), map[string]float64{}
+	checks := view.PluginSlots(core.PluginCheck)
+	var values meanValues
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i, placement := range job.Placements {
@@ -39,15 +40,35 @@ func (m *Monitor) MeasureJob(job *core.Job) (at time.Time, cpu time.Duration, me
 		if found >= 0 {
 			here = merged(here, gpuValues(measured.Jobs[found].GPU, placement.Resources))
 		}
-		for name, value := range here {
-			if values == nil {
-				values = map[string]float64{}
-			}
-			counts[name]++
-			values[name] += value/counts[name] - values[name]/counts[name] // a sum could overflow
-		}
+		values.add(here)
 	}
-	return at, cpu, memoryBytes, values
+	return at, cpu, memoryBytes, values.means
+}
+
+// JobValues returns the means of the values that have been published for a running job on its nodes, or nil.
+func (m *Monitor) JobValues(job *core.Job) map[string]float64 {
+	view, now := m.view(), m.clock()
+	checks := view.PluginSlots(core.PluginCheck)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var values meanValues
+	for _, placement := range job.Placements {
+		values.add(m.jobValues(view, checks, job, placement.Node, now))
+	}
+	return values.means
+}
+
+// meanValues averages each value over the nodes that have it.
+type meanValues struct{ means, counts map[string]float64 }
+
+func (v *meanValues) add(ofNode map[string]float64) {
+	for name, value := range ofNode {
+		if v.means == nil {
+			v.means, v.counts = map[string]float64{}, map[string]float64{}
+		}
+		v.counts[name]++
+		v.means[name] += value/v.counts[name] - v.means[name]/v.counts[name] // a sum could overflow
+	}
 }
 
 // jobValues returns the values of a job on one node. The caller holds mu.

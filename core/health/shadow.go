@@ -26,6 +26,18 @@ func namedAfter(slot *core.PluginSlot) *core.Activation {
 	return &check
 }
 
+// ShadowReport returns the last report of the shadow check on a node, if there is one.
+func (m *Monitor) ShadowReport(name string) (core.CheckReport, bool) {
+	view := m.view()
+	slot, node := view.PluginSlot(core.PluginCheck, core.ShadowSlot), view.Node(name)
+	if slot == nil || slot.Active == nil || node == nil {
+		return core.CheckReport{}, false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.word(node, namedAfter(slot))
+}
+
 // followShadow notes the new reports of the shadow check.
 func (m *Monitor) followShadow(view *state.View) {
 	slot := view.PluginSlot(core.PluginCheck, core.ShadowSlot)

@@ -39,10 +39,13 @@ func (p *Plugin) gate(ctx context.Context, mode callMode, request *abi.GateReque
 // checkJobReports checks the errors, the counts and the review of an answer.
 func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	jobs, functions := uint32(len(request.Jobs)), []string{abi.FunctionDefer, abi.FunctionExclude, abi.FunctionPrefer}
-	if request.Scoring {
+	switch {
+	case request.Scoring:
 		functions = []string{abi.FunctionScore}
-	} else if request.Counting {
+	case request.Counting:
 		functions = []string{abi.FunctionCount}
+	case request.Costing:
+		functions = []string{abi.FunctionPreemptCost}
 	}
 	for i := range answer.Errors {
 		e := &answer.Errors[i]
@@ -76,6 +79,11 @@ func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	switch {
 	case (request.Counting || request.Starting) && verdicts > 0:
 		return errors.New("a request with counting or starting takes no verdict")
+	case request.Costing && (verdicts > 0 || len(answer.Costs) != len(request.Jobs)):
+		return fmt.Errorf("%d costs and %d verdicts for %d jobs: a request with costing takes one cost for each job, and no verdict",
+			len(answer.Costs), verdicts, len(request.Jobs))
+	case !request.Costing && len(answer.Costs) > 0:
+		return fmt.Errorf("the request is not for costs: declare the input %s, and give them only if the request has costing", abi.InputCosts)
 	case request.Scoring && (verdicts > 0 || len(answer.Scores) != len(request.Jobs)):
 		return fmt.Errorf("%d scores and %d verdicts for %d jobs: a request for scores takes one score for each job, and no verdict",
 			len(answer.Scores), verdicts, len(request.Jobs))

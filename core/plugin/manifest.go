@@ -75,8 +75,9 @@ func checkInputs(m abi.Manifest) error {
 		abi.KindGate:       abi.GateInputs(),
 		abi.KindAutomation: abi.AutomationInputs(),
 	}[m.Kind]
-	if slices.Contains(m.Inputs, abi.InputOnlyScoring) && !slices.Contains(m.Inputs, abi.InputScoring) {
-		return fmt.Errorf("the input %s requires the input %s", abi.InputOnlyScoring, abi.InputScoring)
+	ranks := slices.Contains(m.Inputs, abi.InputScoring) || slices.Contains(m.Inputs, abi.InputCosts)
+	if slices.Contains(m.Inputs, abi.InputOnlyScoring) && !ranks {
+		return fmt.Errorf("the input %s requires the input %s or %s", abi.InputOnlyScoring, abi.InputScoring, abi.InputCosts)
 	}
 	for _, input := range m.Inputs {
 		if isData, err := checkDataInput(input); err != nil {

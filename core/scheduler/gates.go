@@ -37,6 +37,11 @@ type NodeValues interface {
 	NodeValues(node string) map[string]float64
 }
 
+// JobValues is a Loads that also knows the values of running jobs.
+type JobValues interface {
+	JobValues(job *core.Job) map[string]float64
+}
+
 // Gated reports whether the last cycle's rules deferred a job or excluded a node. Only the caller of Cycle may use it.
 func (s *Scheduler) Gated() bool {
 	for _, p := range s.pipelines {
@@ -73,6 +78,9 @@ func (s *Scheduler) newCycle(view *state.View) gate.Cycle {
 	c := gate.Cycle{View: view, TimeZone: s.config.TimeZone, Counts: s.counts.Load(), Failures: &s.ruleFailures}
 	if values, known := s.config.Loads.(NodeValues); known {
 		c.Values = values.NodeValues
+	}
+	if values, known := s.config.Loads.(JobValues); known {
+		c.JobValues = values.JobValues
 	}
 	return c
 }
@@ -116,6 +124,16 @@ func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, p
 	defer done()
 	p.gates.Review(ctx, cycle, &p.queue, plan)
 	keepWholeJobs(view, plan)
+}
+
+// preemptionCosts returns gate.Costs if a plan preempts.
+func (s *Scheduler) preemptionCosts(ctx context.Context, p *pipeline, r pass, plan *core.Plan) map[core.JobID]uint32 {
+	if len(plan.Preempts) == 0 || r.scope.Sharing.JobsPerCPU > 0 {
+		return nil
+	}
+	cycle, done := s.acquireRules(r.view)
+	defer done()
+	return gate.Costs(ctx, cycle, &p.queue)
 }
 
 // checkClaims truncates the policy's own plan where its reservations or starts have outdated the rules' verdicts.

@@ -110,6 +110,13 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 			}
 			plan, err = s.callPolicy(ctx, p, r, &out)
 		}
+		if costs := s.preemptionCosts(ctx, p, r, &plan); costs != nil { // few cycles preempt, and the costs must be fresh
+			if err := s.buildInput(ctx, p, r, false); err != nil {
+				return Outcome{}, err
+			}
+			p.input.AddCosts(costs)
+			plan, err = s.callPolicy(ctx, p, r, &out)
+		}
 	}
 	err = errors.Join(err, s.filterAndCommit(ctx, p, r, plan, &out))
 	if err == nil && ctx.Err() == nil {

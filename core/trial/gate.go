@@ -22,14 +22,14 @@ func (t *trial) queues() (questions []question) {
 		}
 	}
 	if slices.Contains(inputs, abi.InputCounts) {
-		counting, starting := t.gateRequest(min(t.config.Nodes, abi.ScoringBatch), t.config.Nodes, 0), t.gateRequest(1, t.config.Nodes, 0)
+		counting, starting := t.startedRequest(min(t.config.Nodes, abi.ScoringBatch)), t.startedRequest(1)
 		counting.Counting, starting.Starting = true, true
-		for _, jobs := range [][]abi.GateJob{counting.Jobs, starting.Jobs} {
-			for i := range jobs {
-				jobs[i].Start, jobs[i].Nodes = synthetic.Now-60_000, []string{nodeName(i)}
-			}
-		}
 		questions = append(questions, t.gateQuestion("counts", counting), t.gateQuestion("a start", starting))
+	}
+	if slices.Contains(inputs, abi.InputCosts) {
+		request := t.startedRequest(min(t.config.Nodes, abi.ScoringBatch))
+		request.Costing = true
+		questions = append(questions, t.gateQuestion("costs", request))
 	}
 	if slices.Contains(inputs, abi.InputScoring) {
 		request := t.gateRequest(min(t.config.Jobs, abi.ScoringBatch), t.config.Nodes, t.config.Nodes)
@@ -39,6 +39,15 @@ func (t *trial) queues() (questions []question) {
 	return questions
 }
 
+// startedRequest is gateRequest for so many jobs that have a node each.
+func (t *trial) startedRequest(jobs int) abi.GateRequest {
+	r := t.gateRequest(jobs, t.config.Nodes, 0)
+	for i := range r.Jobs {
+		r.Jobs[i].Start, r.Jobs[i].Nodes = synthetic.Now-60_000, []string{nodeName(i)}
+	}
+	return r
+}
+
 // gateRequest returns a synthetic request with the inputs that the gate declares.
 func (t *trial) gateRequest(pending, nodes, running int) abi.GateRequest {
 	r, inputs := abi.GateRequest{Now: synthetic.Now}, t.report.Manifest.Inputs
@@ -46,7 +55,7 @@ func (t *trial) gateRequest(pending, nodes, running int) abi.GateRequest {
 		j := abi.GateJob{
 			ID: uint64(i + 1), Name: "job", User: fmt.Sprint("user", i%20), Account: fmt.Sprint("account", i%5), Partition: "main",
 			NodeCount: 1, CPUs: 1 << (i % 7), MemoryMiB: 1024 << (i % 5), GPUs: uint64(i % 3), TimeSeconds: uint64(i%6) * 7200,
-			Submitted: r.Now - 3_600_000, WaitedSeconds: 3600,
+			Submitted: r.Now - 3_600_000, WaitedSeconds: 3600, Attempt: 1,
 		}
 		if slices.Contains(inputs, abi.InputRequests) {
 			j.Request = &abi.Submission{
@@ -106,6 +115,9 @@ func (t *trial) gateQuestion(name string, request abi.GateRequest) question {
 		}
 		if scores := answer.Scores; len(scores) > 0 {
 			words = fmt.Sprintf("scores %d jobs from %.6g to %.6g", len(scores), slices.Min(scores), slices.Max(scores))
+		}
+		if costs := answer.Costs; len(costs) > 0 {
+			words = fmt.Sprintf("gives %d jobs costs from %.6g to %.6g", len(costs), slices.Min(costs), slices.Max(costs))
 		}
 		if request.Counting {
 			words = fmt.Sprintf("counts %d jobs under %d keys", len(request.Jobs), len(abi.SumCounts(answer.Counted)))

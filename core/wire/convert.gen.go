@@ -2095,6 +2095,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 		decodeFailure(vPause.Failure, m.Failure)
 	}
 	vPause.Rerun = ToMessage(m.Rerun)
+	vPause.EarlierNodes = m.EarlierNodes
 	vPlaced.Imported = core.Columns(m.Imported)
 	if vPlaced != (core.Placer{}) {
 		v.Placed = new(vPlaced)
@@ -4617,6 +4618,7 @@ func encodeJob(m *Job, v *core.Job) {
 		encodeFailure(m.Failure, vPause.Failure)
 	}
 	m.Rerun = FromMessage(vPause.Rerun)
+	m.EarlierNodes = vPause.EarlierNodes
 	m.Imported = string(vPlaced.Imported)
 }
 

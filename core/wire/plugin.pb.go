@@ -114,6 +114,7 @@ type InstallPluginHeader struct {
 	// Only validate the module, and answer with its manifest. It requires feature level 6, and sha256 is not checked:
 	// set that to "dry-run", so that an older controller refuses the request instead of installing the module.
 	DryRun        bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Revise        bool `protobuf:"varint,4,opt,name=revise,proto3" json:"revise,omitempty"` // if another module has its name and version, add a part of its checksum to the version
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -165,6 +166,13 @@ func (x *InstallPluginHeader) GetSignature() string {
 func (x *InstallPluginHeader) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
+	}
+	return false
+}
+
+func (x *InstallPluginHeader) GetRevise() bool {
+	if x != nil {
+		return x.Revise
 	}
 	return false
 }
@@ -1672,11 +1680,12 @@ const file_core_wire_plugin_proto_rawDesc = "" +
 	"\x14InstallPluginRequest\x127\n" +
 	"\x06header\x18\x01 \x01(\v2\x1d.rowel.v1.InstallPluginHeaderH\x00R\x06header\x12\x14\n" +
 	"\x04data\x18\x02 \x01(\fH\x00R\x04dataB\x06\n" +
-	"\x04part\"d\n" +
+	"\x04part\"|\n" +
 	"\x13InstallPluginHeader\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\tR\tsignature\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\"_\n" +
+	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x16\n" +
+	"\x06revise\x18\x04 \x01(\bR\x06revise\"_\n" +
 	"\x15InstallPluginResponse\x12(\n" +
 	"\x06plugin\x18\x01 \x01(\v2\x10.rowel.v1.PluginR\x06plugin\x12\x1c\n" +
 	"\tduplicate\x18\x02 \x01(\bR\tduplicate\"\xfa\x01\n" +

@@ -1582,6 +1582,7 @@ type Job struct {
 	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
 	Failure              *Failure               `protobuf:"bytes,112,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // not set: nothing is known beyond its exit status
 	Rerun                *CodedMessage          `protobuf:"bytes,113,opt,name=rerun,proto3" json:"rerun,omitempty"`                                                     // why an automation has had the job run again; this attempt appends to the output
+	EarlierNodes         string                 `protobuf:"bytes,114,opt,name=earlier_nodes,json=earlierNodes,proto3" json:"earlier_nodes,omitempty"`                   // host list of the attempt before
 	Imported             string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                               // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -2000,6 +2001,13 @@ func (x *Job) GetRerun() *CodedMessage {
 		return x.Rerun
 	}
 	return nil
+}
+
+func (x *Job) GetEarlierNodes() string {
+	if x != nil {
+		return x.EarlierNodes
+	}
+	return ""
 }
 
 func (x *Job) GetImported() string {
@@ -4565,7 +4573,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xb6\x11\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xdb\x11\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4633,7 +4641,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"accrues_at\x18[ \x01(\v2\x1a.google.protobuf.TimestampR\taccruesAt\x12/\n" +
 	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12+\n" +
 	"\afailure\x18p \x01(\v2\x11.rowel.v1.FailureR\afailure\x12,\n" +
-	"\x05rerun\x18q \x01(\v2\x16.rowel.v1.CodedMessageR\x05rerun\x12\x1a\n" +
+	"\x05rerun\x18q \x01(\v2\x16.rowel.v1.CodedMessageR\x05rerun\x12#\n" +
+	"\rearlier_nodes\x18r \x01(\tR\fearlierNodes\x12\x1a\n" +
 	"\bimported\x18n \x01(\tR\bimported\"\xb2\x02\n" +
 	"\aFailure\x12+\n" +
 	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12#\n" +

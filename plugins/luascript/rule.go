@@ -25,6 +25,8 @@ type ruleFunctions struct {
 	Exclude *lua.LFunction `json:"exclude"`
 	Prefer  *lua.LFunction `json:"prefer"`
 	Count   *lua.LFunction `json:"count"`
+
+	PreemptCost *lua.LFunction `json:"preempt_cost"`
 }
 
 // declareRule is rowel.rule. With the function run, it equals rowel.gate.
@@ -38,7 +40,7 @@ func (c *call) declareRule(l *lua.LState) int {
 	decides := functions != ruleFunctions{Count: functions.Count}
 	onlyRuns := declared.Run != nil && functions == ruleFunctions{}
 	if !onlyRuns && (!decides || declared.Run != nil) {
-		l.RaiseError("rowel.rule requires one of the functions score, defer, exclude and prefer, or else only run")
+		l.RaiseError("rowel.rule requires one of the functions score, defer, exclude, prefer and preempt_cost, or else only run")
 	}
 	c.accept(l, declared.declaration, abi.OnFailureAllow, abi.OnFailureDeny)
 	if decides {
@@ -104,6 +106,11 @@ func (r *ruleCall) rule() sdk.Rule {
 	if f := functions.Prefer; f != nil {
 		rule.Prefer = func(_ *sdk.Job, node *sdk.Node, _ *sdk.Cluster) float64 {
 			return r.number(abi.FunctionPrefer, f, r.watched, r.node(node))
+		}
+	}
+	if f := functions.PreemptCost; f != nil {
+		rule.PreemptCost = func(job *sdk.Job, _ *sdk.Cluster) float64 {
+			return r.number(abi.FunctionPreemptCost, f, r.ToLua(reflect.ValueOf(job)))
 		}
 	}
 	if functions.Count != nil {

@@ -193,6 +193,11 @@ func (t *tester) callRule(l *lua.LState, around surroundings) *abi.GateAnswer {
 	}
 	ask(*request, answer)
 	t.data.Commit(around.data.Changes())
+	if slices.Contains(t.script.Inputs, abi.InputCosts) && !request.Starting {
+		costing := *request
+		costing.Costing, costing.Jobs = true, request.Running
+		ask(costing, answer)
+	}
 	if slices.Contains(t.script.Inputs, abi.InputScoring) && !request.Starting {
 		request.Scoring = true
 		ask(*request, answer)
@@ -214,12 +219,14 @@ func (t *tester) setClock(now *int64) {
 func (t *tester) gateRequest(l *lua.LState) *abi.GateRequest {
 	r := argument[abi.GateRequest](l, 1, "request")
 	t.setClock(&r.Now)
-	r.Scoring = false
+	r.Scoring, r.Costing = false, false
 	for i := range r.Jobs {
 		r.Jobs[i].Elements = max(r.Jobs[i].Elements, 1)
+		r.Jobs[i].Attempt = max(r.Jobs[i].Attempt, 1)
 		r.Jobs[i].Request = cmp.Or(r.Jobs[i].Request, &abi.Submission{})
 	}
 	for i := range r.Running {
+		r.Running[i].Attempt = max(r.Running[i].Attempt, 1)
 		r.Running[i].Request = cmp.Or(r.Running[i].Request, &abi.Submission{})
 	}
 	for i := range r.Nodes {

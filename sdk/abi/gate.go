@@ -3,7 +3,7 @@ package abi
 // The inputs that select the calls of a rule. Since ABI 1.6.
 const (
 	InputScoring     = "scoring"      // it also gets requests with Scoring
-	InputOnlyScoring = "only-scoring" // it gets no other requests
+	InputOnlyScoring = "only-scoring" // it gets no requests for verdicts
 )
 
 // The further inputs of a rule. Since ABI 1.7.
@@ -13,9 +13,12 @@ const (
 	InputTimeZone = "time-zone" // GateRequest.TimeZone
 )
 
+// InputCosts selects the requests with Costing. Since ABI 1.8.
+const InputCosts = "costs"
+
 // GateInputs returns the inputs that a rule can declare, besides state and feeds.
 func GateInputs() []string {
-	return []string{InputNodes, InputRunning, InputRequests, InputScoring, InputOnlyScoring, InputCounts, InputFree, InputTimeZone}
+	return []string{InputNodes, InputRunning, InputRequests, InputScoring, InputOnlyScoring, InputCounts, InputFree, InputTimeZone, InputCosts}
 }
 
 // ScoringBatch is the usual number of jobs in a request for scores.
@@ -45,6 +48,9 @@ type GateRequest struct {
 	// Starting asks for GateAnswer.Review. Jobs then has the starts that the policy has planned, in its order and with
 	// their nodes. An array is listed once for each element. Since ABI 1.7.
 	Starting bool `json:"starting,omitempty"`
+
+	// Costing asks for GateAnswer.Costs. Jobs is then any part of the running jobs. Since ABI 1.8.
+	Costing bool `json:"costing,omitempty"`
 
 	// Since ABI 1.7.
 	Counts   map[string]float64 `json:"counts,omitempty"`    // the sums of Counted for all running jobs; requires InputCounts
@@ -81,6 +87,12 @@ type GateJob struct {
 	Request       *Submission     `json:"request,omitempty"` // without Script, Argv and Environment; requires InputRequests
 
 	Partitions []string `json:"partitions,omitempty"` // of a pending job with a partition list: all of them; since ABI 1.7
+
+	// Since ABI 1.8.
+	Attempt        uint32             `json:"attempt,omitempty"`         // 1 for its first start; of a pending job, that of its next
+	EarlierNodes   []string           `json:"earlier_nodes,omitempty"`   // those of the attempt before that
+	ParentAccounts []string           `json:"parent_accounts,omitempty"` // those above Account, the nearest first
+	Values         map[string]float64 `json:"values,omitempty"`          // of a running job: from health checks, as the mean of its nodes
 
 	// Of a running job, or a planned start.
 	Start int64    `json:"start,omitempty"`
@@ -142,6 +154,8 @@ type GateAnswer struct {
 	Errors  []JobError   `json:"errors,omitempty"`
 	Counted []JobAmount  `json:"counted,omitempty"` // only with GateRequest.Counting
 	Review  *StartReview `json:"review,omitempty"`  // only with GateRequest.Starting; nil: all may start
+
+	Costs []float64 `json:"costs,omitempty"` // only with GateRequest.Costing: one for each job; lower is preempted first. Since ABI 1.8
 }
 
 // The values of JobError.Function.
@@ -151,6 +165,8 @@ const (
 	FunctionDefer   = "defer"   // on_failure decides for the job
 	FunctionExclude = "exclude" // likewise
 	FunctionCount   = "count"   // the job adds nothing
+
+	FunctionPreemptCost = "preempt_cost" // the job costs 0; since ABI 1.8
 )
 
 // JobError says that a rule has failed for one job. The rest of the answer holds.

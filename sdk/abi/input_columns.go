@@ -47,6 +47,7 @@ func (p *Picture) inputColumns(nodes, jobs, running int) []inputColumn {
 		{u32Column(56, running, &p.Running.User), InputRunning, toString},
 		{i64Column(57, running, &p.Running.Start), InputRunning, toNothing},
 		{u32Column(58, running, &p.Running.Peers), InputPeers, toNothing},
+		{u32Column(59, running, &p.Running.Cost), "", toNothing},
 		{u32Column(columnPromiseTasks, -1, &p.Promises.Tasks), InputShares, toNothing},
 		{u32Column(105, -1, &p.Promises.Gres), InputShares, toNothing},
 		{u32Column(110, -1, &p.Pairs.End), "", toNothing},
@@ -114,7 +115,8 @@ func (p *Picture) hasInputs() bool {
 	return len(p.Nodes.Labels)+len(p.Nodes.Load)+len(p.Jobs.Account)+len(p.Running.Account)+len(p.Pairs.End)+
 		len(p.Jobs.Peers)+len(p.Running.Peers)+p.Usage.Len()+p.Quotas.Len()+p.Finished.Len()+
 		len(p.Jobs.Split)+p.Splits.Len()+len(p.Promises.Tasks)+p.Devices.Len()+len(p.Reclaims.Job)+
-		p.Components.Len()+p.Alternatives.Len()+len(p.Jobs.Override)+len(p.Jobs.Preference)+len(p.Jobs.AgesSince) > 0
+		p.Components.Len()+p.Alternatives.Len()+len(p.Jobs.Override)+len(p.Jobs.Preference)+len(p.Jobs.AgesSince)+
+		len(p.Running.Cost) > 0
 }
 
 func appendInputs(columns []column, inputs []inputColumn) []column {

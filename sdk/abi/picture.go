@@ -131,6 +131,8 @@ type RunningColumns struct {
 	Start []int64
 
 	Peers []uint32 // with InputPeers: the peer group that may preempt it; 0: none
+
+	Cost []uint32 // only if a rule has ranked the jobs for this cycle's preemptions: a lower one goes first. Since ABI 1.8
 }
 
 // Len returns the number of placements.

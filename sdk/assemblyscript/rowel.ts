@@ -193,6 +193,7 @@ export class Picture {
   runningUser: Rows<u32> = new Rows<u32>(56); // input "running", a string
   runningStart: Rows<i64> = new Rows<i64>(57); // input "running"
   runningPeers: Rows<u32> = new Rows<u32>(58); // input "peers"
+  runningCost: Rows<u32> = new Rows<u32>(59);
   promiseTasks: Rows<u32> = new Rows<u32>(104); // input "shares"
   promiseGres: Rows<u32> = new Rows<u32>(105); // input "shares"
   pairEnd: Rows<u32> = new Rows<u32>(110);

@@ -176,9 +176,9 @@ func (h *hetJob) preempt() bool {
 	return h.evictAll(nodes, func(i int, n uint32) []uint32 { return victims[i][n] })
 }
 
-// assignByVictims is assign for a start now, on the nodes with the fewest victims.
+// assignByVictims is assign for a start now, on the nodes with the cheapest victims.
 func (h *hetJob) assignByVictims(sets [][]uint64, victims []map[uint32][]uint32) [][]uint32 {
-	return h.assign(sets, h.c.Now, func(i int, n uint32) pair { return pair{uint64(len(victims[i][n])), h.tie(n)} })
+	return h.assign(sets, h.c.Now, func(i int, n uint32) pair { return pair{priceOf(h.c, victims[i][n]), h.tie(n)} })
 }
 
 // evictAll proposes the preemptions of all components, given the victims on each of their nodes.

@@ -15,6 +15,7 @@ func orderLicenseVictims(c *cycle.Cycle, o Options) {
 	holders := slices.Clone(c.Reclaims.Holder)
 	SortBy(holders, func(row uint32) int64 { return int64(c.Running.Job[row]) })
 	SortBy(holders, func(row uint32) int64 { return -int64(c.Running.Priority[row]) })
+	SortBy(holders, func(row uint32) int64 { return -int64(c.PreemptionCost(row)) })
 	for _, p := range c.Plan().Proposals {
 		if _, lacks := slices.BinarySearch(c.Reclaims.Job, p.Job); lacks && (p.Kind == abi.Start || p.Kind == abi.Preempt) {
 			rows := slices.DeleteFunc(slices.Clone(holders), func(row uint32) bool { return !c.MayPreempt(p.Job, row) })

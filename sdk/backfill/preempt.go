@@ -49,7 +49,7 @@ type attempt struct {
 	level, split uint32
 }
 
-// fewestVictims prefers equal shares, unless unequal ones preempt fewer jobs.
+// fewestVictims prefers equal shares, unless unequal ones preempt cheaper or fewer jobs.
 func (s *scheduler) fewestVictims(job uint32, r request) (d division, victims []uint32) {
 	d.nodes, victims = s.victims(job, r)
 	x := s.splitterOf(job, r)
@@ -57,7 +57,7 @@ func (s *scheduler) fewestVictims(job uint32, r request) (d division, victims []
 		return d, victims
 	}
 	scattered, fewer := x.victims(withoutDivided(s.c, without(x.allowed(), s.reserved), r.more))
-	if scattered.nodes != nil && (d.nodes == nil || len(fewer) < len(victims)) {
+	if scattered.nodes != nil && (d.nodes == nil || priceOf(s.c, fewer) < priceOf(s.c, victims)) {
 		return scattered, fewer
 	}
 	return d, victims

@@ -59,13 +59,17 @@ func (s *scheduler) selectLater(b *bookings, job uint32, r request, set []uint64
 // selectPreemptible narrows a set to the nodes that Select chooses among those that preemption can free. It first
 // offers the nodes that need no victim, so that a job whose victims are still ending preempts no others.
 func (s *scheduler) selectPreemptible(job uint32, r request, set []uint64) []uint64 {
-	h, victims := hunt{c: s.c, job: job, alone: s.c.Whole(r.more)}, make([]int, s.c.Nodes.Len())
-	rank := func(n uint32) pair { return pair{uint64(victims[n]), s.tie(n)} }
+	h, prices := hunt{c: s.c, job: job, alone: s.c.Whole(r.more)}, make([]uint64, s.c.Nodes.Len())
+	rank := func(n uint32) pair { return pair{prices[n], s.tie(n)} }
+	limits := []int{0, 1, anyNumber}
+	if len(s.c.Running.Cost) > 0 { // several victims may be cheaper than one
+		limits = []int{0, anyNumber}
+	}
 	from := &Candidates{Set: make([]uint64, len(set)), At: s.c.Now, rank: rank}
-	for _, most := range []int{0, 1, anyNumber} {
+	for _, most := range limits {
 		for n := range members(without(set, from.Set)) {
 			if rows, enough := h.on(n, most); enough {
-				victims[n] = len(rows)
+				prices[n] = priceOf(s.c, rows)
 				include(from.Set, n)
 			}
 		}

@@ -31,6 +31,7 @@ func (x *splitter) victims(set []uint64) (division, []uint32) {
 	}
 	SortBy(candidates, func(row uint32) int64 { return int64(c.Running.Job[row]) }) // the youngest first
 	SortBy(candidates, func(row uint32) int64 { return -int64(c.Running.Priority[row]) })
+	SortBy(candidates, func(row uint32) int64 { return -int64(c.PreemptionCost(row)) })
 	taken := 0
 	for ; taken < len(candidates) && !e.suffices(); taken++ {
 		e.choose(candidates[taken], true)

@@ -1,13 +1,17 @@
 package backfill
 
 import (
+	"cmp"
+	"math"
 	"slices"
+	"sort"
 
 	"github.com/rowelhq/rowel/sdk/cycle"
 )
 
 // Victims chooses nodes for a pending job and the running jobs to preempt there: as few as possible, and
-// among equally small sets, those of lowest priority. Each victim is one of that job's running rows. It
+// among equally small sets, those of lowest priority. If a rule has ranked the jobs, it first makes the highest
+// cost among them as low as possible. Each victim is one of that job's running rows. It
 // returns no nodes if preempting every candidate would not free enough. It returns nodes without victims if
 // jobs that are already ending will free enough.
 //
@@ -19,10 +23,10 @@ func Victims(c *cycle.Cycle, job uint32) (nodes, victims []uint32) {
 func victimsIn(c *cycle.Cycle, job uint32, set []uint64) (nodes, victims []uint32) {
 	wanted := int(c.Jobs.Nodes[job])
 	h := hunt{c: c, job: job, alone: c.Whole(c.Jobs.Demand[job])}
-	var best []bag // the first wanted, fewest first
+	var best []bag // the first wanted, cheapest first
 	for n := range uint32(c.Nodes.Len()) {
 		most := anyNumber
-		if len(best) == wanted {
+		if len(best) == wanted && (len(c.Running.Cost) == 0 || len(best[wanted-1].rows) == 0) {
 			most = len(best[wanted-1].rows) - 1
 		}
 		if !has(set, n) || most < 0 {
@@ -32,7 +36,8 @@ func victimsIn(c *cycle.Cycle, job uint32, set []uint64) (nodes, victims []uint3
 		if !found {
 			continue
 		}
-		at, _ := slices.BinarySearchFunc(best, len(rows), func(b bag, count int) int { return len(b.rows) - count - 1 })
+		price := priceOf(c, rows)
+		at := sort.Search(len(best), func(i int) bool { return priceOf(c, best[i].rows) > price })
 		best = slices.Insert(best, at, bag{n, rows})
 		best = best[:min(len(best), wanted)]
 	}
@@ -40,6 +45,15 @@ func victimsIn(c *cycle.Cycle, job uint32, set []uint64) (nodes, victims []uint3
 		return nil, nil
 	}
 	return distinctVictims(c, best)
+}
+
+// priceOf orders sets of victims by their highest cost, and then by their number.
+func priceOf(c *cycle.Cycle, rows []uint32) uint64 {
+	highest := uint32(0)
+	for i := 0; i < len(rows) && len(c.Running.Cost) > 0; i++ {
+		highest = max(highest, c.Running.Cost[rows[i]])
+	}
+	return uint64(highest)<<32 | uint64(len(rows))
 }
 
 // distinctVictims returns the nodes, and one row of each job that is preempted on them.
@@ -83,8 +97,26 @@ type hunt struct {
 	given []uint64 // by row and amount
 }
 
-// on returns the fewest rows on a node that have to make way, at most so many, and false if they would not be enough.
+// on returns the cheapest rows to preempt on a node, at most so many, and false if they would not be enough.
 func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
+	victims, enough = h.upTo(n, most, math.MaxUint32)
+	if len(victims) == 0 || !enough || len(h.c.Running.Cost) == 0 {
+		return victims, enough
+	}
+	var costs []uint32
+	for _, row := range h.c.On(n) {
+		costs = append(costs, h.c.Running.Cost[row])
+	}
+	slices.Sort(costs)
+	lowest := sort.Search(len(costs)-1, func(i int) bool {
+		_, suffice := h.upTo(n, most, costs[i])
+		return suffice
+	})
+	return h.upTo(n, most, costs[lowest])
+}
+
+// upTo returns the fewest rows to preempt on a node, among those up to a cost.
+func (h *hunt) upTo(n uint32, most int, cost uint32) (victims []uint32, enough bool) {
 	h.lack, h.soon = h.c.Asked(h.job, n, h.lack[:0]), h.c.Soon(n, h.soon[:0])
 	gpus, demand := h.c.GPUs(n), h.c.Jobs.Demand[h.job]
 	lacking := h.alone || gpus.Concerns(demand)
@@ -97,6 +129,9 @@ func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
 	}
 	h.rows = h.rows[:0]
 	for _, row := range h.c.On(n) {
+		if h.c.PreemptionCost(row) > cost {
+			continue
+		}
 		if h.peers == nil && h.c.MayPreempt(h.job, row) || h.peers != nil && h.peers[row] && h.c.MayPreemptPeer(h.job, row) {
 			h.rows = append(h.rows, row)
 		}
@@ -106,6 +141,9 @@ func (h *hunt) on(n uint32, most int) (victims []uint32, enough bool) {
 	}
 	slices.SortFunc(h.rows, func(a, b uint32) int {
 		running := &h.c.Running
+		if byCost := cmp.Compare(h.c.PreemptionCost(a), h.c.PreemptionCost(b)); byCost != 0 {
+			return byCost
+		}
 		if running.Priority[a] != running.Priority[b] {
 			return int(int64(running.Priority[a]) - int64(running.Priority[b]))
 		}

@@ -158,6 +158,7 @@ typedef struct {
 	const uint32_t *running_user; /* input "running", a string */
 	const int64_t *running_start; /* input "running" */
 	const uint32_t *running_peers; /* input "peers" */
+	const uint32_t *running_cost; /* optional */
 	const uint32_t *promise_tasks; /* input "shares" */
 	const uint32_t *promise_gres; /* input "shares" */
 	const uint32_t *pair_end; /* optional */
@@ -325,6 +326,7 @@ static inline void rowel_open(rowel_picture *p, uint32_t size) {
 		case 56: p->running_user = at; break;
 		case 57: p->running_start = at; break;
 		case 58: p->running_peers = at; break;
+		case 59: p->running_cost = at; break;
 		case 104: p->promise_tasks = at; break;
 		case 105: p->promise_gres = at; break;
 		case 110: p->pair_end = at; break;

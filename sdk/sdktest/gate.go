@@ -59,6 +59,11 @@ func Rule(t testing.TB, rule sdk.Rule, config string, request abi.GateRequest) a
 		request.Counts = abi.SumCounts(call(counting).Counted)
 	}
 	answer := call(request)
+	if rule.PreemptCost != nil {
+		costing := request
+		costing.Costing, costing.Jobs, costing.Data = true, request.Running, request.Data.Clone()
+		answer.Costs = call(costing).Costs
+	}
 	if rule.Score != nil {
 		request.Scoring, request.Data = true, request.Data.Clone()
 		answer.Scores = call(request).Scores

@@ -22,6 +22,13 @@ func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signa
 	return c.sendPlugin(ctx, &wire.InstallPluginHeader{Sha256: sha256, Signature: signature}, module, progress)
 }
 
+// InstallPluginRevision is InstallPlugin, except that a module whose version another has is installed as
+// core.Plugin.AsRevision. A leader of 0.6.0 refuses such a module.
+func (c *Client) InstallPluginRevision(ctx context.Context, module []byte, signature string, progress func(int)) (*core.Plugin, error) {
+	plugin, _, err := c.sendPlugin(ctx, &wire.InstallPluginHeader{Signature: signature, Revise: true}, module, progress)
+	return plugin, err
+}
+
 // InspectPlugin has the leader check a module and its signature, without installing it. It requires feature level 6.
 func (c *Client) InspectPlugin(ctx context.Context, module []byte, signature string) (*core.Plugin, error) {
 	header := &wire.InstallPluginHeader{DryRun: true, Sha256: "dry-run", Signature: signature}

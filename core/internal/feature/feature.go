@@ -113,6 +113,7 @@ const (
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
 	LaunchNames          = 9 // a rename can leave the name in a job's paths and variables as it is
 	RebuildRecords       = 9 // a rebuild records the attempts that it ends, and a restore repeats no table's entry
+	EarlierNodes         = 9 // core.Pause.EarlierNodes
 	CompleteBackups      = 9 // core.RecordBackup.Lacks
 	SharedSettings       = 9 // core.SharedSettings
 	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names

@@ -100,6 +100,7 @@ crate::picture::columns! {
     57 running_start: i64 = 5,
     /// With the input "peers".
     58 running_peers: u32 = 3,
+    59 running_cost: u32 = 3,
     /// With the input "shares".
     104 promise_tasks: u32 = 3,
     /// With the input "shares".

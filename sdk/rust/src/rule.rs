@@ -47,6 +47,8 @@ pub trait Rule: Plugin {
     /// Returns the amounts that a running job adds to `cluster["counts"]`, by key. The counts include each job that
     /// starts before the one that is judged, also within a cycle.
     const COUNT: Option<fn(&Self, &Job, &Json) -> Vec<(String, f64)>> = None;
+    /// Ranks the running jobs that the specification lets another preempt. The lowest is preempted first.
+    const PREEMPT_COST: Option<fn(&Self, &Job, &Json) -> f64> = None;
 }
 
 /// Returns the declared inputs with those that the functions imply.
@@ -55,6 +57,7 @@ pub(crate) fn inputs<R: Rule>() -> Vec<&'static str> {
     let implied = [
         ("scoring", R::SCORE.is_some()),
         ("counts", R::COUNT.is_some()),
+        ("costs", R::PREEMPT_COST.is_some()),
         ("nodes", judges_nodes),
         ("only-scoring", !judges_nodes && R::DEFER.is_none()),
     ];
@@ -76,6 +79,9 @@ pub(crate) fn judge<R: Rule>(rule: &R, cluster: &Json) -> Json {
     let jobs = cluster["jobs"].items().iter().map(Job);
     if let (Some(true), Some(score)) = (cluster["scoring"].as_bool(), R::SCORE) {
         return Json::object([("scores", jobs.map(|job| finite(score(rule, &job, cluster))).collect())]);
+    }
+    if let (Some(true), Some(cost)) = (cluster["costing"].as_bool(), R::PREEMPT_COST) {
+        return Json::object([("costs", jobs.map(|job| finite(cost(rule, &job, cluster))).collect())]);
     }
     let mut deferred = BTreeMap::<(String, i64), Vec<Json>>::new();
     let mut by_verdict = BTreeMap::<NodeVerdict, Vec<Json>>::new();
@@ -221,6 +227,7 @@ mod tests {
         const DEFER: Option<fn(&Self, &Job, &Json) -> Option<String>> =
             Some(|_, job, cluster| (used(job, cluster) >= 2.0).then(|| "full".into()));
         const UNTIL: Option<fn(&Self, &Job, &Json) -> i64> = Some(|_, _, _| 7);
+        const PREEMPT_COST: Option<fn(&Self, &Job, &Json) -> f64> = Some(|_, job, _| job.number("id") + 1.0);
         const COUNT: Option<fn(&Self, &Job, &Json) -> Vec<(String, f64)>> =
             Some(|_, job, _| vec![(job.text("user").into(), 1.0)]);
     }
@@ -233,6 +240,7 @@ mod tests {
         };
         assert_eq!(ask(r#""counting":true"#)["counted"].items()[2]["index"].as_u64(), Some(2));
         assert_eq!(ask(r#""counts":{"a":2}"#)["deferred"].items()[0]["until"].as_i64(), Some(7));
+        assert_eq!(ask(r#""costing":true"#)["costs"].items()[2].as_f64(), Some(2.0));
         assert_eq!(ask(r#""starting":true"#)["review"].to_string(), r#"{"allowed":2,"lowered":[1],"reason":"full"}"#);
     }
 }

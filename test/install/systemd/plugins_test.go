@@ -93,7 +93,7 @@ func operatingPlugins(t *testing.T, m *machine) {
 
 	// The blocks for a new cluster, and a policy in a file.
 	m.sh(t, "cp strict.wasm /etc/rowel; systemctl stop rowel-controller rowel-agent; rm -r /var/lib/rowel /var/lib/rowel-agent")
-	m.configure(t, block(t, page, `plugin "limits"`), span(t, "plugins.md", "plugins { policy"))
+	m.configure(t, block(t, page, `plugin "limits"`), span(t, page, "plugins { policy"))
 	m.until(t, "rowel plugin history; rowel status", "seed", "fifo@")
 	m.deactivateLater(t, "limits")
 	m.sh(t, "! sbatch -N 65 --wrap true", "limits")

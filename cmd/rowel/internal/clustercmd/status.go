@@ -63,7 +63,7 @@ type policyOutput struct {
 	Name             string  `json:"name"`               // plugin name
 	Version          string  `json:"version"`            // plugin version
 	SHA256           string  `json:"sha256"`             // checksum of the module; empty for native code
-	Runtime          string  `json:"runtime"`            // wasm, or native for the native default policy; see docs/plugins.md
+	Runtime          string  `json:"runtime"`            // wasm, or native for the native default policy; see docs/plugins/operating.md
 	Cycles           uint64  `json:"cycles"`             // number of scheduling cycles
 	Fallbacks        uint64  `json:"fallbacks"`          // cycles that the fallback policy scheduled
 	Strikes          uint32  `json:"strikes"`            // failure count

@@ -125,7 +125,11 @@ func writeCommandHelp(b *strings.Builder, path []*cli.Command) {
 	name := (&Line{Path: path}).name()
 	fmt.Fprintf(b, "%s - %s\n\nUSAGE\n", name, c.Usage)
 	if len(c.Subcommands) > 0 {
-		fmt.Fprintf(b, "  %s COMMAND [options] [arguments]\n\nCOMMANDS\n", name)
+		fmt.Fprintf(b, "  %s COMMAND [options] [arguments]\n", name)
+		if c.Description != "" {
+			fmt.Fprintf(b, "\n%s\n", strings.TrimSpace(c.Description))
+		}
+		b.WriteString("\nCOMMANDS\n")
 		writeCommandList(b, c.Subcommands)
 		return
 	}

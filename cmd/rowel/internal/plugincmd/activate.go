@@ -12,7 +12,6 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/core"
@@ -30,20 +29,23 @@ type pluginActivateOutput struct {
 func pluginActivateCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "activate",
-		Usage:     "activate an installed plugin",
-		ArgsUsage: "NAME[@VERSION]|FILE.lua",
-		Description: command.Manual(`The leader loads and configures the plugin, and tests it on the current jobs and
+		Usage:     "activate a plugin, from its source or by its name",
+		ArgsUsage: "./DIR|FILE.lua|FILE.wasm|NAME[@VERSION]",
+		Description: command.Manual(`A path with a slash, a script or a module is built and installed first. After an edit, repeat the
+command: it needs no new version. Any other word is the name of an installed or shipped plugin.
+The leader loads and configures the plugin, and tests it on the current jobs and
 nodes. If the test fails, nothing changes. Otherwise a policy takes effect in the next cycle, and a health check
 runs on every node within seconds. The command waits up to 20 s for its first results, and warns of the nodes that fail it or
 lack a command. The activation survives failovers; rowel plugin rollback undoes it.
 If the plugin is active, in any version, it keeps each setting that no option replaces or clears.
 @VERSION can be omitted if only one is installed. For a shipped plugin it defaults to the active one; if none is
 installed, it is installed first. Names in the configuration that match nothing in the cluster cause a warning.`,
-			`rowel plugin activate strict@1.0.0
+			`rowel plugin activate ./patience
+			rowel plugin activate strict@1.0.0
 			rowel plugin activate disk --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
-			"65 the configuration file is missing, or the plugin rejects it", command.ExitUnavailable),
+			"65 the build fails, the configuration file is missing, or the plugin rejects it", command.ExitUnavailable),
 		Flags: remote.Flags(append(settingFlags(),
 			&cli.StringFlag{
 				Name: "partition", Aliases: []string{"p"},
@@ -94,8 +96,8 @@ func pluginActivate(c *cli.Context) error {
 
 // activate completes a command with a version and with the settings to keep, and sends it.
 func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*core.Activation, bool, error) {
-	if path := c.Args().First(); scripts.Is(path) {
-		if err := useScript(c, client, path, &cmd); err != nil {
+	if path := c.Args().First(); isSource(path) {
+		if err := useSource(c, client, path, &cmd); err != nil {
 			return nil, false, err
 		}
 	}

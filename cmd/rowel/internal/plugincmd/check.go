@@ -59,7 +59,7 @@ func pluginCheckCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "check",
 		Usage:     "test a plugin on synthetic input or your own",
-		ArgsUsage: "FILE.wasm|FILE.lua|NAME",
+		ArgsUsage: "./DIR|FILE.wasm|FILE.lua|NAME",
 		Description: command.Manual(`Loads the plugin with a controller's limits, prints its manifest and costs, and calls it on synthetic input or on your
 own. It reports invalid or nondeterministic answers, faults with their stack trace, and policies that leave runnable jobs
 beside idle nodes without a reason. It needs no cluster. An automation gets a stream of events; its actions

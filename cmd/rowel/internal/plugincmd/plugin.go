@@ -22,24 +22,41 @@ func Plugin() *cli.Command {
 		Name:     "plugin",
 		Category: command.CategoryCluster,
 		Usage:    "develop, install, activate and roll back plugins",
+		Description: `A plugin puts a site's own rule into Rowel. A first one needs five ideas:
+   kind           what it decides: rule, policy, admission, check or automation
+   activation     the plugin in use, with its settings; it is tested first, and can be rolled back
+   configuration  the JSON that --config gives it
+   inputs         the further data that it declares, and only then sees
+   grants         the files, commands and actions that --grant permits it
+Every day:
+   rowel plugin new --lang lua rule mine   write a plugin and its test
+   rowel plugin test ./mine                run the test
+   rowel plugin shadow ./mine              try it on the cluster, without effect
+   rowel plugin activate ./mine            use it; repeat after each edit
+   rowel plugin list                       see what is active
+   rowel plugin rollback mine              undo the last activation
+See docs/plugins.md.`,
 		Subcommands: []*cli.Command{
 			pluginNewCommand(),
-			pluginUpdateSDKCommand(), pluginBuildCommand(),
 			pluginTestCommand(),
+			pluginShadowCommand(),
+			pluginActivateCommand(),
+			pluginListCommand(),
+			pluginRollbackCommand(),
+			pluginDeactivateCommand(),
+
+			pluginBuildCommand(),
 			pluginCheckCommand(),
 			pluginBenchCommand(),
 			pluginRecordCommand(),
 			pluginReplayCommand(),
-			pluginShadowCommand(),
+			pluginUpdateSDKCommand(),
+
+			pluginSetupCommand(),
 			pluginPushCommand(),
 			pluginInstallCommand(),
-			pluginActivateCommand(),
-			pluginSetupCommand(),
 			pluginUpgradeCommand(),
-			pluginDeactivateCommand(),
-			pluginRollbackCommand(),
 			pluginResetCommand(),
-			pluginListCommand(),
 			pluginShowCommand(),
 			pluginHistoryCommand(),
 			pluginRunsCommand(),

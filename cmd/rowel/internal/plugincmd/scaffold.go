@@ -31,7 +31,7 @@ With --from, it starts as a copy of a shipped plugin and its tests.`,
 			`rowel plugin new --lang lua rule wfp
 			rowel plugin new policy patience
 			rowel plugin new --from limits site-limits
-			cd patience && go test . && rowel plugin build`,
+			cd patience && go test . && rowel plugin activate .`,
 			command.ExitDone, "1 the directory is not empty", command.ExitUsage,
 			"65 invalid kind, name, language or --sdk directory"),
 		Flags: []cli.Flag{
@@ -55,10 +55,10 @@ func pluginNew(c *cli.Context) error {
 		return err
 	}
 	m.Language = strings.ToLower(c.String("lang"))
-	next := "go test . there, then rowel plugin build"
+	next := "go test . there, then rowel plugin activate ."
 	switch m.Language {
 	case "rust":
-		next = "cargo test there, then rowel plugin build"
+		next = "cargo test there, then rowel plugin activate ."
 	case "lua":
 		next = "rowel plugin test there, then rowel plugin shadow " + m.Name + ".lua"
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
@@ -52,11 +53,12 @@ func pluginShadowCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "shadow",
 		Usage:     "try a plugin on live input, without effect",
-		ArgsUsage: "NAME@VERSION | FILE.lua | report [KIND|NAME] | stop [KIND|NAME]",
+		ArgsUsage: "./DIR | FILE.lua | FILE.wasm | NAME@VERSION | report [KIND|NAME] | stop [KIND|NAME]",
 		Description: command.Manual(`Calls a plugin of any kind with the live jobs and nodes, but never applies its answers.
 Each kind has one shadow at a time, which continues across failovers until "stop". "report" compares a policy with the
 active one, and lists what the other kinds would have done, since shadowing began or the leader changed.
-@VERSION can be omitted if only one is installed. A shipped plugin that is not installed is installed first.`,
+For a health check, the command waits up to 20 s for its first result on each node, and prints those.
+A source or a shipped plugin is built and installed first, as by "activate". @VERSION can be omitted if only one is installed.`,
 			`rowel plugin shadow strict@2.0.0 --config strict.json
 			rowel plugin shadow disk --interval 30s
 			rowel plugin shadow report
@@ -100,6 +102,9 @@ func pluginShadow(c *cli.Context) error {
 		subject := "Shadowing"
 		if list.Plugins[0].Kind == core.PluginPolicy {
 			subject += " the active policy"
+		}
+		if list.Plugins[0].Kind == core.PluginCheck {
+			pluginnames.PrintShadowResults(c, client)
 		}
 		return command.Printf(c, pluginActivateOutput{Activation: toActivationOutput(at), Unchanged: unchanged},
 			"%s with %s: see rowel plugin shadow report\n", subject, at.PluginRef)

@@ -29,10 +29,16 @@ func isShipped(name string) bool { return slices.Contains(plugin.ShippedNames(),
 
 func shippedList() string { return strings.Join(plugin.ShippedNames(), ", ") }
 
-// findModule returns the module of a plugin file or a script or, if there is no such file, the shipped plugin of that name.
+// findModule returns the module of a plugin file, a script or a source directory or, if there is no such file, the shipped plugin of that name.
 func findModule(c *cli.Context, name string) ([]byte, error) {
 	if scripts.Is(name) {
 		return scripts.Bundle(c, name)
+	}
+	if script := scriptAt(name); script != "" && isSource(name) {
+		return scripts.Bundle(c, script)
+	}
+	if isSource(name) && isDirectory(name) {
+		return buildDirectory(c, name)
 	}
 	if namesShipped(name) {
 		return shipped.Module(c, name)
@@ -59,9 +65,9 @@ func fallBackToNative(c *cli.Context, name string, err error) bool {
 	return true
 }
 
-// refOrName is pluginRef, but also accepts a script, or a name without a version. See resolveRef.
+// refOrName is pluginRef, but also accepts a source, or a name without a version. See resolveRef.
 func refOrName(c *cli.Context) (core.PluginRef, error) {
-	if name := c.Args().First(); name != "" && !strings.ContainsAny(name, "@/.") || scripts.Is(name) {
+	if name := c.Args().First(); isSource(name) || (name != "" && !strings.ContainsAny(name, "@.")) {
 		return core.PluginRef{Name: name}, nil
 	}
 	return pluginRef(c)
@@ -72,9 +78,11 @@ func refOrName(c *cli.Context) (core.PluginRef, error) {
 func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *core.ActivatePlugin) error {
 	ref := &cmd.Plugin
 	var versions []string
+	declared := map[string]bool{} // revisions share one
 	for _, installed := range list.Plugins {
 		if installed.Name == ref.Name {
 			versions = append(versions, installed.Version)
+			declared[installed.DeclaredVersion()] = true
 		}
 	}
 	switch active := predecessor(list, cmd); {
@@ -83,7 +91,7 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, versions[0]))
 			ref.Version = versions[0]
 		}
-	case active != nil && (isShipped(ref.Name) || len(versions) == 1 || strings.HasPrefix(active.Version, luascript.VersionPrefix)): // else a newer one may be meant
+	case active != nil && (isShipped(ref.Name) || len(declared) == 1 || strings.HasPrefix(active.Version, luascript.VersionPrefix)): // else a newer one may be meant
 		ref.Version = active.Version
 	case len(versions) > 1:
 		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",

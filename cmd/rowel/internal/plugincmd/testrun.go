@@ -5,8 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -44,16 +42,7 @@ func pluginTest(c *cli.Context) error {
 	if len(tests) > 0 {
 		return testScripts(c.App.Writer, tests)
 	}
-	scratch, err := os.MkdirTemp("", "rowel-plugin-test-")
-	if err != nil {
-		return core.Errorf(core.Unavailable, "create the build directory: %w", err)
-	}
-	defer os.RemoveAll(scratch)
-	built, err := scaffold.Build(c.Context, dir, filepath.Join(scratch, "plugin.wasm"), c.App.ErrWriter)
-	if err != nil {
-		return err
-	}
-	module, err := readModule(built.File)
+	module, err := buildDirectory(c, dir)
 	if err != nil {
 		return err
 	}

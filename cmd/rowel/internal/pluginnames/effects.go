@@ -47,6 +47,47 @@ func WarnOfEffects(c *cli.Context, client *api.Client, names ...string) {
 	}
 }
 
+// maxShownResults bounds the lines of PrintShadowResults.
+const maxShownResults = 20
+
+// PrintShadowResults tells an author what the shadow check finds on the real nodes, with one line for those that are alike.
+func PrintShadowResults(c *cli.Context, client *api.Client) {
+	results := awaitResults(c.Context, client, core.ShadowSlot, time.Now().Add(firstResultsWait))
+	var texts []string
+	nodes := map[string][]string{}
+	for _, node := range slices.SortedFunc(maps.Keys(results), core.CompareHosts) {
+		text := describeResult(results[node])
+		if nodes[text] == nil {
+			texts = append(texts, text)
+		}
+		nodes[text] = append(nodes[text], node)
+	}
+	for _, text := range texts[:min(len(texts), maxShownResults)] {
+		fmt.Fprintf(c.App.ErrWriter, "%.200s: %s\n", core.FoldHosts(nodes[text]), view.Printable(text))
+	}
+	if len(texts) > maxShownResults {
+		fmt.Fprintf(c.App.ErrWriter, "and %d other results\n", len(texts)-maxShownResults)
+	}
+}
+
+func describeResult(r core.CheckReport) string {
+	text := "healthy"
+	switch {
+	case isAwaited(r):
+		text = "no result yet"
+	case r.Verdict == core.VerdictUnfit:
+		text = "unhealthy: " + r.Reason
+	case r.Fault != "":
+		text = "the check has failed: " + r.Fault
+	}
+	if r.Values != nil {
+		for _, name := range slices.Sorted(maps.Keys(r.Values.Node)) {
+			text += fmt.Sprintf(", %s=%g", name, r.Values.Node[name])
+		}
+	}
+	return text
+}
+
 func isAwaited(r core.CheckReport) bool { return r.Check == "" }
 
 func awaitResults(ctx context.Context, client *api.Client, check string, deadline time.Time) map[string]core.CheckReport {

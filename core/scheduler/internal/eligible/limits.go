@@ -81,6 +81,12 @@ func (l *Limits) victimLevel(job *core.Job) (level cluster.Level, until time.Tim
 	return level, until
 }
 
+// MayBePreempted reports whether any job could preempt a running one now.
+func (l *Limits) MayBePreempted(job *core.Job) bool {
+	level, _ := l.victimLevel(job)
+	return level.Preempt != ""
+}
+
 // VictimGroup returns the peer group whose jobs may preempt a running job, or 0.
 func (l *Limits) VictimGroup(job *core.Job) uint32 {
 	if l.Rules.PeerGroup(job.Spec.Partition) == 0 {

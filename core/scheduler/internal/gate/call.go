@@ -32,6 +32,7 @@ const (
 	forScores purpose = iota
 	forCounts
 	forVerdicts
+	forCosts
 )
 
 // call is one question to a rule.

@@ -104,7 +104,7 @@ func (t *tally) update(ctx context.Context, c Cycle, g *Gate, sizer *eligible.Si
 	for job := range c.View.Allocated() {
 		running = append(running, job.ID)
 		if known, found := t.jobs[job.ID]; all || !found || known.attempt != job.Attempt {
-			uncounted = append(uncounted, &eligible.Candidate{Request: &eligible.Request{Spec: job.Spec}, Job: job, ID: job.ID})
+			uncounted = append(uncounted, runningCandidate(job))
 		}
 	}
 	if len(uncounted) == 0 && len(running) == len(t.jobs) {

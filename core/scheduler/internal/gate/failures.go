@@ -259,7 +259,7 @@ func (f *Failures) Prune(c Cycle, now time.Time) {
 				return true
 			}
 			isAskedAbout := job.State == core.JobPending
-			if key.purpose == forCounts {
+			if key.purpose == forCounts || key.purpose == forCosts {
 				isAskedAbout = job.State.Allocated()
 			}
 			isOld := known.state != isolated && now.Sub(known.since) > reportLife

@@ -57,12 +57,13 @@ func (g *Gate) key() ruleKey { return ruleKey{name: g.Name, shadow: g.Shadow != 
 
 // Cycle is the input of the calls of rules in one cycle.
 type Cycle struct {
-	Gates    []Gate
-	View     *state.View
-	Values   func(node string) map[string]float64 // nil: there are none
-	TimeZone string                               // as a POSIX TZ rule
-	Counts   *Counts                              // nil: no rule counts
-	Failures *Failures                            // nil: each call has its own
+	Gates     []Gate
+	View      *state.View
+	Values    func(node string) map[string]float64 // nil: there are none
+	JobValues func(*core.Job) map[string]float64   // likewise
+	TimeZone  string                               // as a POSIX TZ rule
+	Counts    *Counts                              // nil: no rule counts
+	Failures  *Failures                            // nil: each call has its own
 
 	// Forecast says that the time or the jobs may not be real. Failures is then only read.
 	Forecast bool

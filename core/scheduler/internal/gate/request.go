@@ -2,10 +2,12 @@ package gate
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
@@ -48,6 +50,7 @@ type requestSource struct {
 	outlook  *outlook                  // nil: the requests show the cluster as it is
 	counts   map[string]float64        // of the outlook; see countOutlook
 	smallest map[uint32]core.Resources // by set of nodes
+	parents  map[string][]string       // by account
 }
 
 func newRequestSource(c Cycle, g *Gate, q *eligible.Queue, data *plugindata.Reader) *requestSource {
@@ -65,8 +68,20 @@ func (s *requestSource) pending(jobs []*eligible.Candidate) *abi.GateRequest {
 
 // counting returns the request for the amounts of some running jobs.
 func (s *requestSource) counting(jobs []*eligible.Candidate) *abi.GateRequest {
-	r := s.withoutJobs(len(jobs))
+	r := s.running(jobs)
 	r.Counting, r.Counts = true, nil
+	return r
+}
+
+// costing returns the request for the costs of preempting some running jobs.
+func (s *requestSource) costing(jobs []*eligible.Candidate) *abi.GateRequest {
+	r := s.running(jobs)
+	r.Costing = true
+	return r
+}
+
+func (s *requestSource) running(jobs []*eligible.Candidate) *abi.GateRequest {
+	r := s.withoutJobs(len(jobs))
 	for _, c := range jobs {
 		r.Jobs = append(r.Jobs, s.runningJob(c.Job))
 	}
@@ -116,11 +131,22 @@ func (s *requestSource) describe(job *core.Job) abi.GateJob {
 	j := abi.GateJob{
 		ID: uint64(job.ID), Name: spec.Name, User: spec.User, Account: spec.Account, QOS: spec.QOS, Partition: spec.Partition,
 		Comment: spec.Comment, Hints: spec.On().Hints, Submitted: job.SubmittedAt.UnixMilli(), TimeSeconds: secondsOf(spec.TimeLimit),
+		Attempt: job.StartNumber(), ParentAccounts: s.parentsOf(spec.Account),
+	}
+	if job.Pause != nil && job.Pause.EarlierNodes != "" {
+		j.EarlierNodes, _ = core.ExpandHosts(job.Pause.EarlierNodes) // FoldHosts has made the list
 	}
 	if s.gate.Has(abi.InputRequests) {
 		j.Request = new(plugin.Submission(&core.Submission{Spec: *spec}))
 	}
 	return j
+}
+
+func (s *requestSource) parentsOf(account string) []string {
+	if account == "" {
+		return nil
+	}
+	return lazymap.Get(&s.parents, account, func() []string { return slices.Collect(s.assessor.Source.Rules().AccountPath(account))[1:] })
 }
 
 func secondsOf(limit time.Duration) uint64 {
@@ -184,6 +210,9 @@ func factorsOf(f cluster.Factors) abi.PriorityFactors {
 func (s *requestSource) runningJob(job *core.Job) abi.GateJob {
 	j := s.describe(job)
 	setPlacements(&j, job.StartedAt, job.Placements)
+	if s.JobValues != nil {
+		j.Values = s.JobValues(job)
+	}
 	return j
 }
 

@@ -58,16 +58,27 @@ func trialCalls(s *requestSource) (calls []call) {
 	add := func(purpose purpose, request func([]*eligible.Candidate) *abi.GateRequest) {
 		calls = append(calls, call{Cycle: s.Cycle, gate: s.gate, purpose: purpose, now: s.assessor.Now, request: request})
 	}
+	asRunning := func(jobs []*eligible.Candidate) *abi.GateRequest {
+		r := s.pending(jobs)
+		for i := range r.Jobs {
+			r.Jobs[i].Start = r.Now
+			for _, node := range s.assessor.Nodes.List[:min(len(s.assessor.Nodes.List), int(r.Jobs[i].NodeCount))] {
+				r.Jobs[i].Nodes = append(r.Jobs[i].Nodes, node.Name)
+			}
+		}
+		return r
+	}
 	if s.gate.Has(abi.InputCounts) {
 		add(forCounts, func(jobs []*eligible.Candidate) *abi.GateRequest {
-			r := s.pending(jobs)
+			r := asRunning(jobs)
 			r.Counting, r.Counts = true, nil
-			for i := range r.Jobs {
-				r.Jobs[i].Start = r.Now
-				for _, node := range s.assessor.Nodes.List[:min(len(s.assessor.Nodes.List), int(r.Jobs[i].NodeCount))] {
-					r.Jobs[i].Nodes = append(r.Jobs[i].Nodes, node.Name)
-				}
-			}
+			return r
+		})
+	}
+	if s.gate.Has(abi.InputCosts) {
+		add(forCosts, func(jobs []*eligible.Candidate) *abi.GateRequest {
+			r := asRunning(jobs)
+			r.Costing = true
 			return r
 		})
 	}

@@ -17,6 +17,7 @@ import (
 type verdict struct {
 	spec       *core.JobSpec // the verdict is for this request,
 	elements   uint32        // with so many starts
+	attempt    uint32        // after this attempt
 	generation uint64
 	answered   bool // it is the rule's own, and not that of on_failure
 
@@ -35,7 +36,7 @@ func (v *verdict) covers(c *eligible.Candidate, now time.Time) bool {
 	if v == nil {
 		return false
 	}
-	sameRequest := v.spec == c.Job.Spec && v.elements == c.Count
+	sameRequest := v.spec == c.Job.Spec && v.elements == c.Count && v.attempt == c.Job.Attempt
 	expired := !v.until.IsZero() && !now.Before(v.until)
 	return sameRequest && !expired
 }
@@ -95,7 +96,7 @@ func (m *verdictCache) stale(g *Gate, jobs []*eligible.Candidate, now time.Time)
 func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Queue, r *reply) map[core.JobID]*verdict {
 	verdicts, store := make(map[core.JobID]*verdict, len(jobs)), make([]verdict, len(jobs))
 	for i, c := range jobs {
-		store[i] = verdict{spec: c.Job.Spec, elements: c.Count, answered: true}
+		store[i] = verdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt, answered: true}
 		if r.fault != nil || r.omits(c) {
 			store[i] = m.withoutAnswer(g, c, r, q.Now)
 		}
@@ -127,7 +128,7 @@ func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligib
 // the cause, its last verdict stands.
 func (m *verdictCache) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) verdict {
 	left, last := r.omitted[c], m.verdicts[placeOf(c)]
-	v := verdict{spec: c.Job.Spec, elements: c.Count}
+	v := verdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt}
 	switch {
 	case left.state == isolated:
 		if v.failure = failureText("", left.reason); g.Deny {

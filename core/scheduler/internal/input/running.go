@@ -17,6 +17,7 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 	c.Job, c.Node, c.CPUs = c.Job[:0], c.Node[:0], c.CPUs[:0]
 	c.Memory, c.End, c.Priority = c.Memory[:0], c.End[:0], c.Priority[:0]
 	c.Demand, c.Level, c.Ending = c.Demand[:0], c.Level[:0], c.Ending[:0]
+	c.Cost = nil
 	b.timeLimits, b.until = 0, time.Time{}
 	b.running.begin(q)
 	for job := range q.Source.Allocated() {
@@ -43,6 +44,15 @@ func (b *Builder) addRunning(q *eligible.Queue) {
 				b.devices.add(&b.Picture, s.row, s.devices, &b.gres)
 			}
 		}
+	}
+}
+
+// AddCosts follows a Build. It gives the running jobs their ranks as victims.
+func (b *Builder) AddCosts(ranks map[core.JobID]uint32) {
+	c := &b.Picture.Running
+	c.Cost = make([]uint32, c.Len())
+	for row, id := range c.Job {
+		c.Cost[row] = ranks[core.JobID(id)]
 	}
 }
 

@@ -284,9 +284,13 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 	}
 }
 
-// preferredVictims returns a positive number for each job of a row's victim order, the highest for the first.
+// preferredVictims returns a positive number for each job of a row's victim order, the highest for the first. The other
+// jobs have their costs as negative numbers.
 func (v *Validator) preferredVictims(row uint32) map[core.JobID]int {
 	preference, running := map[core.JobID]int{}, v.input.Running.Job
+	for holder, cost := range v.input.Running.Cost {
+		preference[core.JobID(running[holder])] = -int(cost)
+	}
 	if at := slices.IndexFunc(v.plan.VictimOrders, func(o abi.VictimOrder) bool { return o.Job == row }); at >= 0 {
 		holders := v.plan.VictimOrders[at].Holders
 		for i, holder := range slices.Backward(holders) {

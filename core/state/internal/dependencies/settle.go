@@ -235,6 +235,6 @@ func (r *Resolver) SetPendingReason(job *core.Job) {
 func (r *Resolver) NoteRelease(job *core.Job) {
 	if r.Has(feature.ReleaseTimes) {
 		old := job.Paused()
-		job.SetPause(core.Pause{Released: r.At, Recovery: old.Recovery, Backoff: old.Backoff, Freed: old.Freed})
+		job.SetPause(core.Pause{Released: r.At, Recovery: old.Recovery, Backoff: old.Backoff, Freed: old.Freed, EarlierNodes: old.EarlierNodes})
 	}
 }

@@ -25,6 +25,7 @@ func (j *Jobs) requeue(job *core.Job, end Ending) {
 	j.Transition(job, core.JobPending)
 	job.SetPause(core.Pause{
 		Released: job.Paused().Released, Recovery: j.recoveryOf(job, end.State), Backoff: backoff, Rerun: j.rerunAfter(job, end),
+		EarlierNodes: j.earlierNodesAfter(job),
 	})
 	job.Placements, job.Placed, job.StartedAt = nil, nil, time.Time{}
 	db.ClearReason(job)
@@ -46,6 +47,14 @@ func (j *Jobs) requeue(job *core.Job, end Ending) {
 	if end.Unstarted && job.Held != core.NotHeld {
 		j.Explain(job, job.Reason, core.NewMessage("held_after_failed_starts", j.startsOf(job), end.why))
 	}
+}
+
+// earlierNodesAfter returns core.Pause.EarlierNodes for the attempt after a job's present one.
+func (j *Jobs) earlierNodesAfter(job *core.Job) string {
+	if len(job.Placements) == 0 || !j.Has(feature.EarlierNodes) {
+		return job.Paused().EarlierNodes
+	}
+	return core.FoldHosts(job.NodeNames())
 }
 
 // rerunAfter returns core.Pause.Rerun for the attempt after one that is being requeued.
@@ -85,7 +94,7 @@ func (j *Jobs) Revive(job *core.Job, held core.Hold, by string) {
 		payload = j.AddPayload(job, new(HoldPayload()))
 	}
 	payload.Unfinished, payload.Retired = payload.Unfinished+1, 0
-	backoff := j.backoffAfter(job, job.EndedAt)
+	pause := core.Pause{Backoff: j.backoffAfter(job, job.EndedAt), EarlierNodes: j.earlierNodesAfter(job)}
 	*job = core.Job{
 		ID: job.ID, Spec: job.Spec, State: core.JobPending, Priority: job.Priority, Attempt: job.Attempt,
 		ArrayID: job.ArrayID, ArrayIndex: job.ArrayIndex, SubmittedAt: job.SubmittedAt, ModifyIndex: job.ModifyIndex,
@@ -93,7 +102,7 @@ func (j *Jobs) Revive(job *core.Job, held core.Hold, by string) {
 	}
 	j.NoteComponent(job)
 	reservations.LeaveMagneticReservation(job, job.Spec.On().Reservation)
-	job.SetPause(core.Pause{Backoff: backoff})
+	job.SetPause(pause)
 	if origin := job.Spec.From(); origin.Attached { // its client has exited
 		spec := *job.Spec
 		origin.Attached = false

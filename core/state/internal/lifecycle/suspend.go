@@ -33,7 +33,9 @@ func (j *Jobs) Resume(job *core.Job) {
 	j.Usage.Charge(job, usage.ChargeStarts)
 	db.ClearReason(job)
 	pause := job.Paused()
-	job.SetPause(core.Pause{Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next})
+	job.SetPause(core.Pause{
+		Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next, EarlierNodes: pause.EarlierNodes,
+	})
 	j.Reservations.EndWithReservation(job)
 }
 

@@ -128,6 +128,9 @@ func (e *entry) recover(record core.Job) bool {
 	}
 	if record.QueuedAgain() {
 		if e.Has(feature.RebuildRecords) && !job.ArrayMaster() { // its next start is a restart
+			pause := job.Paused()
+			pause.EarlierNodes = core.FoldHosts(record.NodeNames())
+			job.SetPause(pause)
 			job.Attempt = record.Attempt
 		}
 		e.recordRun(&record)

@@ -1,0 +1,138 @@
+package plugincmd
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/pluginsource"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/scripts"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/core/scaffold"
+)
+
+// isSource reports whether an argument names a script, a directory or a module, and not an installed plugin. That never
+// depends on the files that exist.
+func isSource(argument string) bool {
+	isPath := strings.Contains(argument, "/") || argument == "." || argument == ".."
+	isModule := strings.HasSuffix(argument, ".wasm") && !strings.Contains(argument, "@")
+	return isPath || isModule || scripts.Is(argument)
+}
+
+// useSource completes a command for the plugin at path, and installs its module if the cluster lacks it. The leader's test
+// of the activation is its only check, so that it is compiled to machine code once.
+func useSource(c *cli.Context, client *api.Client, path string, cmd *core.ActivatePlugin) error {
+	if pluginsource.IsRemote(path) {
+		return command.UsageErrorf(`%s: %s is not a local path: download it with "rowel plugin install" first`, command.Name(c), path)
+	}
+	if script := scriptAt(path); script != "" {
+		return useScript(c, client, script, cmd)
+	}
+	artifact, err := readSource(c, path)
+	if err != nil {
+		return err
+	}
+	list, err := client.Plugins(c.Context)
+	if err != nil {
+		return err
+	}
+	sum := fmt.Sprintf("%x", sha256.Sum256(artifact.Module))
+	isSame := func(p *core.Plugin) bool {
+		return p.SHA256 == sum && (artifact.Signature == "" || artifact.Signature == p.Signature)
+	}
+	if at := slices.IndexFunc(list.Plugins, isSame); at >= 0 {
+		cmd.Plugin = list.Plugins[at].Ref()
+		return nil
+	}
+	fmt.Fprintf(c.App.ErrWriter, "Installing %s; the leader compiles it\n", fileSize(int64(len(artifact.Module))))
+	bar := view.NewProgress(c.App.ErrWriter, len(artifact.Module))
+	installed, err := client.InstallPluginRevision(c.Context, artifact.Module, artifact.Signature, bar.Update)
+	bar.Finish()
+	if err != nil {
+		return err
+	}
+	cmd.Plugin = installed.Ref()
+	fmt.Fprintf(c.App.ErrWriter, "Checking %s %s\n", installed.Kind.Title(), cmd.Plugin)
+	removeUnusedRevisions(c, client, list, installed.Name)
+	return nil
+}
+
+// scriptAt returns a path if it is that of a script, the only script of a directory that has nothing to build, or "".
+func scriptAt(path string) string {
+	entries, err := os.ReadDir(path)
+	if err != nil && scripts.Is(path) {
+		return path
+	}
+	var found []string
+	for _, entry := range entries {
+		switch name := entry.Name(); {
+		case strings.HasSuffix(name, ".go") || name == "Cargo.toml":
+			return ""
+		case scripts.Is(name) && !strings.HasSuffix(name, scriptTestSuffix) && !strings.HasPrefix(name, "."):
+			found = append(found, filepath.Join(path, name))
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
+}
+
+// readSource returns a module with the signature beside it, or builds a directory.
+func readSource(c *cli.Context, path string) (artifact pluginsource.Artifact, err error) {
+	if isDirectory(path) {
+		artifact.Module, err = buildDirectory(c, path)
+		return artifact, err
+	}
+	if artifact.Module, err = readModule(path); err == nil {
+		artifact.Signature, err = pluginsource.ReadSignature("", path)
+	}
+	return artifact, err
+}
+
+func isDirectory(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// buildDirectory returns the module of a Go or Rust plugin, and leaves no file in its directory.
+func buildDirectory(c *cli.Context, dir string) ([]byte, error) {
+	fmt.Fprintf(c.App.ErrWriter, "Building %s\n", view.Printable(dir))
+	scratch, err := os.MkdirTemp("", "rowel-plugin-")
+	if err != nil {
+		return nil, core.Errorf(core.Unavailable, "create the build directory: %w", err)
+	}
+	defer os.RemoveAll(scratch)
+	built, err := scaffold.Build(c.Context, dir, filepath.Join(scratch, "plugin.wasm"), c.App.ErrWriter)
+	if err != nil {
+		return nil, err
+	}
+	return readModule(built.File)
+}
+
+// removeUnusedRevisions removes those of a plugin that no slot has, now or for a rollback, since a cluster holds only
+// core.MaxPlugins modules. After an error, the next edit tries again.
+func removeUnusedRevisions(c *cli.Context, client *api.Client, list *api.PluginList, name string) {
+	isUsed := map[core.PluginRef]bool{}
+	for _, slot := range list.Slots {
+		if slot.Active != nil {
+			isUsed[slot.Active.PluginRef] = true
+		}
+		for _, earlier := range slot.Before {
+			isUsed[earlier.PluginRef] = true
+		}
+	}
+	for _, p := range list.Plugins {
+		if p.Name == name && p.IsRevision() && !isUsed[p.Ref()] {
+			_ = client.RemovePlugin(c.Context, p.Ref())
+		}
+	}
+}
