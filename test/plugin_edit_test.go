@@ -95,7 +95,7 @@ func TestShadowPrintsWhatACheckFindsOnEachNode(t *testing.T) {
 }
 
 // BenchmarkEditToEffect compares the CPU time of the commands and the controller, from an edit of a Go rule until it is
-// active. It gives 0.6.0 the commands of its manual, and apart from those the fewest that it needs.
+// active. 0.6.0 gets its four commands with the tests, those of its manual with a check instead, and the fewest that it needs.
 func BenchmarkEditToEffect(b *testing.B) {
 	measure := func(binary, script string) func() time.Duration {
 		c := &cluster{t: b, dir: b.TempDir(), binary: binary}
@@ -123,15 +123,18 @@ func BenchmarkEditToEffect(b *testing.B) {
 	const build, install = `sed -i "s/Version: \"[^\"]*/Version: \"$version/" main.go; $rowel plugin build; `,
 		`$rowel plugin install mine.wasm; $rowel plugin activate mine@$version`
 	release := testenv.Releases()[5].Binary(b)
+	tested := measure(release, "go test .; "+build+"$rowel plugin test; "+install)
 	manual := measure(release, build+"$rowel plugin check mine.wasm; "+install)
 	least, present := measure(release, build+install), measure(rowel, "$rowel plugin activate .")
-	var ofManual, ofLeast, now time.Duration
+	var ofTested, ofManual, ofLeast, now time.Duration
 	for b.Loop() {
+		ofTested += tested()
 		ofManual += manual()
 		ofLeast += least()
 		now += present()
 	}
 	b.ReportMetric(now.Seconds()/float64(b.N), "cpu-s")
-	b.ReportMetric(now.Seconds()/ofManual.Seconds(), "x-0.6.0")
+	b.ReportMetric(now.Seconds()/ofTested.Seconds(), "x-0.6.0-tested")
+	b.ReportMetric(now.Seconds()/ofManual.Seconds(), "x-0.6.0-checked")
 	b.ReportMetric(now.Seconds()/ofLeast.Seconds(), "x-0.6.0-unchecked")
 }

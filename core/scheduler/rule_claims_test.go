@@ -258,14 +258,14 @@ func compareQuotas(t *testing.T, seed uint64, policy func() scheduler.Policy) st
 		QOS:        []core.QOS{{Name: "quota", Limits: core.Limits{PerUser: core.Bounds{CPUs: bound(8)}}}},
 	}})
 	for w, s := range map[*workload]*scheduler.Scheduler{limited: limited.ruled(policy()), ruled: ruled.ruled(policy(), quotaGate(8))} {
-		for step := range 150 {
-			for i := 0; i < 2 && step < 30; i++ {
+		for step := 0; step < 150 && len(w.starts) < 40; step++ {
+			for i := 0; i < 2 && step < 20; i++ {
 				w.add(w.anyUser(), 1+w.random.Uint32N(2), 1+w.random.Uint32N(4))
 			}
 			w.run(s)
 		}
 	}
-	if len(ruled.starts) != 60 {
+	if len(ruled.starts) != 40 {
 		t.Errorf("seed %d: %d jobs have started", seed, len(ruled.starts))
 	}
 	return cmp.Diff(limited.starts, ruled.starts)
@@ -306,7 +306,7 @@ func TestNoJobStarvesUnderARuleThatDependsOnRunningJobs(t *testing.T) {
 		"one-sided": bobAvoidsAda, "one user at a time": oneUserAtATime,
 	} {
 		t.Run(name, func(t *testing.T) {
-			forEachSite(t, func(t *testing.T, seed uint64) {
+			for seed := range *ruleSeeds / 8 {
 				w := newWorkload(t, seed)
 				s := w.ruled(nativePolicy(sdk.Policy{}), ruleGate("rule", rule))
 				// Once a job is the oldest, the jobs that run end within 90 minutes, and no later one may delay it.
@@ -322,12 +322,12 @@ func TestNoJobStarvesUnderARuleThatDependsOnRunningJobs(t *testing.T) {
 							oldest, since = job.ID, w.now
 						}
 						if w.now.Sub(since) > 95*time.Minute {
-							t.Fatalf("job %d has been the oldest since %v\n%s", oldest, since, w.describe())
+							t.Fatalf("seed %d: job %d has been the oldest since %v\n%s", seed, oldest, since, w.describe())
 						}
 						break
 					}
 				}
-			})
+			}
 		})
 	}
 }

@@ -56,17 +56,23 @@ func TestMembersOfABI18KeepTheirNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	type messages struct {
-		Answer  CheckAnswer
-		Facts   Facts
-		Request AutomationRequest
+		Answer   CheckAnswer
+		Facts    Facts
+		Request  AutomationRequest
+		Rule     GateRequest
+		Verdicts GateAnswer
 	}
 	var got messages
 	if err := json.Unmarshal(stored, &got); err != nil {
 		t.Fatal(err)
 	}
 	want := messages{
-		Answer: CheckAnswer{Closed: true},
-		Facts:  Facts{OtherFilesystems: []Filesystem{{Path: "/dev/shm"}}},
+		Rule: GateRequest{Costing: true, Jobs: []GateJob{
+			{Attempt: 2, EarlierNodes: []string{"n1"}, ParentAccounts: []string{"science"}, Values: map[string]float64{"checkpoint": 7}},
+		}},
+		Verdicts: GateAnswer{Costs: []float64{3}},
+		Answer:   CheckAnswer{Closed: true},
+		Facts:    Facts{OtherFilesystems: []Filesystem{{Path: "/dev/shm"}}},
 		Request: AutomationRequest{
 			Grants: []string{GrantActionPrefix + ActionBlame},
 			Events: []Event{{Kind: EventTaskFailed, Job: &JobInfo{EndHeld: true}, Faults: []NodeFault{{Closed: true}}}},

@@ -54,7 +54,9 @@ func (q *Queue) Alternatives(e *Entry) int {
 func (q *Queue) ExpandAlternative(e *Entry, number int, c *Candidate) {
 	r := q.current(e)
 	*c = Candidate{Request: &r.cohort.request, Job: r.job, ID: r.id, Submitted: r.submitted, Record: e.Record}
-	c.Priority, c.Alternative, c.Override = e.Priority, uint32(number)+1, r.override
+	c.Priority = e.Priority
+	c.Alternative = uint32(number) + 1
+	c.Override = r.override
 	if number > 0 {
 		c.Request = &r.cohort.others[number-1]
 		c.Priority = q.Priorities.At(q.Priorities.WeighIn(r.job, c.Spec.Partition), q.associations.all[c.Association].priority)

@@ -32,7 +32,9 @@ type Assessor struct {
 func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
 		!scope.Now.Before(a.Now) && a.RoundUp == scope.RoundUp && a.Splits == scope.Splits
-	a.Scope, a.Timed, a.available = scope, false, map[availableKey]int64{}
+	a.Scope = scope
+	a.Timed = false
+	a.available = map[availableKey]int64{}
 	a.Limits.update(scope.Source, scope.Now)
 	a.Match.NextCycle()
 	a.holdings = nil
@@ -83,11 +85,13 @@ func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {
 		return 0, reason
 	}
 	ground, reason := a.Limits.Rules.Ground(spec, a.Now)
-	if reserves := a.Limits.Rules.Reserves(); reserves && spec.On().Reservation != "" {
+	switch {
+	case !a.Limits.Rules.Reserves():
+	case spec.On().Reservation != "":
 		a.volatile = true
-	} else if reserves && ground.Partial() { // that ground also depends on the request
+	case ground.Partial(): // that ground also depends on the request
 		a.grounds[spec.TimeLimit], _ = a.Limits.Rules.Ground(&core.JobSpec{TimeLimit: spec.TimeLimit}, a.Now)
-	} else if reserves {
+	default:
 		a.grounds[spec.TimeLimit] = ground
 	}
 	a.Timed = a.Timed || ground != (cluster.Ground{}) || reason.Reason == core.ReasonReservation
@@ -101,18 +105,22 @@ func (a *Assessor) shape(spec *core.JobSpec, region uint32) match.Shape {
 	if !spec.On().Spread || !shape.Possible() {
 		return shape
 	}
-	nodes := uint32(0)
-	for row := range a.Match.Sets.Nodes(shape.Set).All() {
-		if a.Nodes.AvailableAt(row, shape.Need, match.NeedsIdleNodes(spec)) == 0 {
-			nodes++
-		}
-	}
-	for nodes = min(nodes, a.Match.MaxNodes(spec)); nodes > shape.Nodes; nodes-- {
+	for nodes := min(a.nodesWithRoom(spec, shape), a.Match.MaxNodes(spec)); nodes > shape.Nodes; nodes-- {
 		if !refused(a.Limits.class(spec).Standing(spec, nodes)) {
 			return a.Match.OnCount(spec, region, nodes)
 		}
 	}
 	return shape
+}
+
+// nodesWithRoom counts the nodes of a shape that could take their share of a job now.
+func (a *Assessor) nodesWithRoom(spec *core.JobSpec, s match.Shape) (nodes uint32) {
+	for row := range a.Match.Sets.Nodes(s.Set).All() {
+		if a.Nodes.AvailableAt(row, s.Need, match.NeedsIdleNodes(spec)) == 0 {
+			nodes++
+		}
+	}
+	return nodes
 }
 
 // applyLimits checks the limits that depend on where a job runs: on its node count, its nodes and its partition.
@@ -128,7 +136,8 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 		return r, cluster.Why(core.ReasonResources, "reserved_parts_full")
 	}
 	if !refused(reason) && a.OwnsBlocks(variant) {
-		if shape, claim = a.withinIdleBlocks(variant, shape); claim != nil {
+		shape, claim = a.withinIdleBlocks(variant, shape)
+		if claim != nil {
 			r = Request{Shape: shape, Spec: variant, Tier: a.Match.Tier(shape.Region), awaits: claim}
 			return r, cluster.Why(core.ReasonResources, "blocks_busy")
 		}
@@ -140,7 +149,8 @@ func (a *Assessor) applyLimits(submitted, variant *core.JobSpec, shape match.Sha
 	if refused(reason) {
 		return Request{}, reason
 	}
-	if r = a.newRequest(variant, shape); variant.Partition != submitted.Partition {
+	r = a.newRequest(variant, shape)
+	if variant.Partition != submitted.Partition {
 		r.Allowed, reason = class.RoomFrom(a.Limits.class(submitted), r.Allowed, a.currentUsage)
 	}
 	if reason := cmp.Or(reason, a.besideReservedLicenses(&r)); refused(reason) {
@@ -159,13 +169,7 @@ func (a *Assessor) nodesWithinLimits(class *cluster.Class, spec *core.JobSpec, s
 	}
 	kept, by, reason := class.Narrow(spec, s.Nodes, nodes, a.currentUsage)
 	if !refused(reason) && len(kept) < len(nodes) {
-		withRoom := uint32(0)
-		for row := range a.Match.Sets.Nodes(s.Set).All() {
-			if a.Nodes.AvailableAt(row, s.Need, match.NeedsIdleNodes(spec)) == 0 {
-				withRoom++
-			}
-		}
-		if withRoom >= s.Nodes {
+		if a.nodesWithRoom(spec, s) >= s.Nodes {
 			narrowed = &by
 		}
 		a.volatile = true

@@ -35,13 +35,16 @@ type place struct {
 
 // Load sets the reservations for the next cycle.
 func (b *Backfill) Load(starts []core.ExpectedStart) {
-	b.Starts, b.Firm, b.byJob = starts, false, make(map[core.JobID]*core.ExpectedStart, len(starts))
+	b.Starts = starts
+	b.Firm = false
+	b.byJob = make(map[core.JobID]*core.ExpectedStart, len(starts))
 	b.lowBits = 0
 	b.byPlace = make(map[place]*core.ExpectedStart, len(starts))
 	for i := range starts {
 		first := &starts[i] // of an array only the first
 		if at := (place{first.Job, first.Partition}); b.byPlace[at] == nil && !first.At.IsZero() {
-			b.byPlace[at], b.byJob[first.Job] = first, cmp.Or(b.byJob[first.Job], first)
+			b.byPlace[at] = first
+			b.byJob[first.Job] = cmp.Or(b.byJob[first.Job], first)
 			b.lowBits |= 1 << (first.Job % 64)
 		}
 	}
@@ -73,7 +76,7 @@ func (b *Backfill) Revert(id core.JobID, now time.Time) {
 // honour returns the request with which a candidate moves to its reserved nodes, or notes that it forgoes them.
 func (b *Backfill) honour(a *Assessor, c *Candidate, variants []*core.JobSpec) (_ Request, moves bool) {
 	reserved := b.For(c)
-	if len(variants) == 1 && !a.Match.DependsOnLoad(c.Spec, c.Region) || a.covers(c, reserved) {
+	if hasNoChoice := len(variants) == 1 && !a.Match.DependsOnLoad(c.Spec, c.Region); hasNoChoice || a.covers(c, reserved) {
 		return Request{}, false
 	}
 	request, possible := a.onReservedNodes(c.Job.Spec, variants, reserved)
@@ -94,8 +97,8 @@ func (a *Assessor) covers(c *Candidate, reserved *core.ExpectedStart) bool {
 		row, known := a.Nodes.Rows[name]
 		return !known || !a.Match.Sets.Nodes(c.Set).Has(int(row))
 	}
-	accepts := reserved.Shares == nil && int(c.Nodes) == len(reserved.Nodes) ||
-		c.Split != nil && c.Split.Allows(reserved.Shares)
+	isEven := reserved.Shares == nil && int(c.Nodes) == len(reserved.Nodes)
+	accepts := isEven || (c.Split != nil && c.Split.Allows(reserved.Shares))
 	return c.OtherPartition() == reserved.Partition && accepts && !slices.ContainsFunc(reserved.Nodes, outside)
 }
 
@@ -103,7 +106,8 @@ func (a *Assessor) covers(c *Candidate, reserved *core.ExpectedStart) bool {
 func (a *Assessor) onReservedNodes(
 	submitted *core.JobSpec, variants []*core.JobSpec, reserved *core.ExpectedStart,
 ) (r Request, possible bool) {
-	partition, count := cmp.Or(reserved.Partition, submitted.Partition), uint32(len(reserved.Nodes))
+	partition := cmp.Or(reserved.Partition, submitted.Partition)
+	count := uint32(len(reserved.Nodes))
 	at := slices.IndexFunc(variants, func(s *core.JobSpec) bool {
 		return s.Partition == partition && s.On().Prefer == submitted.On().Prefer
 	})

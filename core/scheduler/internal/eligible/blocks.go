@@ -30,7 +30,8 @@ type blockOffer struct {
 // withinIdleBlocks removes from a shape the nodes of the blocks in which a job runs. If too few remain, it returns a claim.
 func (a *Assessor) withinIdleBlocks(spec *core.JobSpec, s match.Shape) (match.Shape, *partClaim) {
 	a.volatile = true
-	blocks, request := a.Topology.BlocksOf(spec.Partition), topology.RequestOf(spec, s.Nodes)
+	blocks := a.Topology.BlocksOf(spec.Partition)
+	request := topology.RequestOf(spec, s.Nodes)
 	offers := a.blockOffers(a.Topology.Partition(spec.Partition), s)
 	var rows []int
 	for i, offer := range offers {
@@ -46,7 +47,8 @@ func (a *Assessor) withinIdleBlocks(spec *core.JobSpec, s match.Shape) (match.Sh
 			continue
 		}
 		narrowed := s
-		narrowed.Set, narrowed.Size = a.Match.Sets.AddRows(slices.Sorted(slices.Values(rows))), uint32(len(rows))
+		narrowed.Set = a.Match.Sets.AddRows(slices.Sorted(slices.Values(rows)))
+		narrowed.Size = uint32(len(rows))
 		if s.Split != nil && !a.Match.SplitFitsAt(narrowed, inventory.Never) {
 			continue
 		}
@@ -84,11 +86,7 @@ func (a *Assessor) blockOffers(network *core.Network, s match.Shape) []blockOffe
 func (a *Assessor) nodesOfBlocks(partition string, blocks []int) inventory.Set {
 	set := a.Nodes.NewSet()
 	for _, block := range blocks {
-		for _, name := range a.Topology.Partition(partition).Units[block].Nodes {
-			if row, known := a.Nodes.Rows[name]; known {
-				set.Insert(int(row))
-			}
-		}
+		a.Nodes.InsertNames(set, a.Topology.Partition(partition).Units[block].Nodes)
 	}
 	return set
 }

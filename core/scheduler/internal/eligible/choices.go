@@ -44,7 +44,8 @@ func (q *Queue) watchChoice(requests []Request) uint32 {
 		if isNew {
 			cs.requests = append(cs.requests, requests[i])
 		}
-		options, cs.key = append(options, option), binary.AppendUvarint(cs.key, uint64(option))
+		options = append(options, option)
+		cs.key = binary.AppendUvarint(cs.key, uint64(option))
 		if q.Priorities.Weights().FairShare == 0 { // the other factors change only with the rules
 			continue
 		}
@@ -63,7 +64,8 @@ func (q *Queue) watchChoice(requests []Request) uint32 {
 
 // order returns for each option 0 if it has room now, and otherwise one more than the number of earlier options.
 func (cs *choices) order(a *Assessor, options []uint32) []int {
-	times, order := make([]int64, len(options)), make([]int, len(options))
+	times := make([]int64, len(options))
+	order := make([]int, len(options))
 	for i, option := range options {
 		times[i] = a.availableAt(&cs.requests[option])
 	}

@@ -30,7 +30,7 @@ type Rank struct {
 }
 
 // Rank returns the candidate's position in the queue.
-func (c *Candidate) Rank() Rank { return Rank{c.Tier, c.Priority, c.ID} }
+func (c *Candidate) Rank() Rank { return Rank{Tier: c.Tier, Priority: c.Priority, ID: c.ID} }
 
 // InQueueOrder compares candidates by their rank.
 func InQueueOrder(a, b *Candidate) int {
@@ -68,7 +68,7 @@ func newClaims(lists ...[]Claim) claims {
 		return claims{}
 	}
 	slices.SortStableFunc(list, func(a, b Claim) int { return a.Rank.compare(b.Rank) })
-	return claims{list[:min(len(list), maxClaims)], map[[2]uint64]uint32{}}
+	return claims{list: list[:min(len(list), maxClaims)], sets: map[[2]uint64]uint32{}}
 }
 
 // avoid removes from a candidate's set the nodes on which it could delay a claim.
@@ -150,7 +150,7 @@ func (q *Queue) ClaimsOn(c *Candidate, nodes []string) (ahead []core.ExpectedSta
 func (q *Queue) keepNodes(job *core.Job, rank Rank) {
 	recovery := job.Paused().Recovery
 	if nodes, err := core.ExpandHosts(recovery.Nodes); err == nil && recovery.Until.After(q.Now) {
-		q.Kept = append(q.Kept, Claim{core.ExpectedStart{Job: job.ID, At: q.Now, Nodes: nodes}, rank})
+		q.Kept = append(q.Kept, Claim{ExpectedStart: core.ExpectedStart{Job: job.ID, At: q.Now, Nodes: nodes}, Rank: rank})
 		q.WakeAt(recovery.Until)
 	}
 }

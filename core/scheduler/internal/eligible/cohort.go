@@ -94,12 +94,12 @@ func (cs *cohorts) hash(s *core.JobSpec) uint64 {
 	}
 	on := s.On()
 	return maphash.Comparable(cs.seed, fields{
-		[...]uint64{uint64(s.Nodes), uint64(s.Tasks), uint64(s.CPUsPerTask), s.MemoryMiB, s.MemPerCPU, uint64(s.TimeLimit)},
-		[...]string{
+		numbers: [...]uint64{uint64(s.Nodes), uint64(s.Tasks), uint64(s.CPUsPerTask), s.MemoryMiB, s.MemPerCPU, uint64(s.TimeLimit)},
+		texts: [...]string{
 			s.Partition, s.Account, s.QOS, s.User, string(s.Gres), string(on.Licenses), on.Constraint, on.NodeList,
 			on.Exclude, on.Prefer, on.Partitions, on.Reservation,
 		},
-		s.From().Omitted,
+		omitted: s.From().Omitted,
 	})
 }
 
@@ -168,7 +168,9 @@ func (q *Queue) reassess(c *cohort) {
 	timed := q.Timed
 	q.Timed = false
 	requests, refusal := q.assess(c.submitted, q.variantsOfCohort(c))
-	c.others, c.choice, c.sortable = c.others[:0], 0, len(requests) == len(q.variants.possible)
+	c.others = c.others[:0]
+	c.choice = 0
+	c.sortable = len(requests) == len(q.variants.possible)
 	if c.submitted.On().Partitions != "" && requests[0].Spec != nil {
 		for i := range requests {
 			requests[i].Association = q.associations.of(requests[i].Spec, q.Priorities)
@@ -186,7 +188,8 @@ func (q *Queue) reassess(c *cohort) {
 	if fresh && next.Spec != nil && c.submitted.On().Partitions != "" {
 		c.entry = Entry{}
 	} else if fresh {
-		c.association, c.entry = q.associations.of(c.submitted, q.Priorities), Entry{}
+		c.association = q.associations.of(c.submitted, q.Priorities)
+		c.entry = Entry{}
 	}
 	if fresh || refusal != c.refusal {
 		c.version++
@@ -194,9 +197,11 @@ func (q *Queue) reassess(c *cohort) {
 	q.setRequest(c, next, fresh)
 	takes := next.Takes
 	if q.variants.several && !q.volatile {
-		c.choice, takes = q.watchChoice(q.variants.possible), q.variants.takes
+		c.choice = q.watchChoice(q.variants.possible)
+		takes = q.variants.takes
 	}
-	c.limited, c.awaits = len(takes) > 0 || c.choice != 0 && q.allowances != nil, next.awaits != nil
+	c.limited = len(takes) > 0 || (c.choice != 0 && q.allowances != nil)
+	c.awaits = next.awaits != nil
 	c.licensed = slices.ContainsFunc(next.Takes, func(t cluster.Take) bool { return t.Scope == cluster.OfLicense })
 	if !q.volatile {
 		q.watches.add(&q.associations, c.association, takes, q.Limits.Usage)
@@ -230,7 +235,10 @@ func (q *Queue) setRequest(c *cohort, next *Request, fresh bool) {
 			next.TimeLimit != old.TimeLimit || next.position != old.position {
 			k.Footprint, k.Bucket = q.Groups.of(next, q.Limits.Level(next.Spec))
 		}
-		k.Tier, k.Set, k.Memory, k.TimeLimit = next.Tier, next.Set, MiB(next.least().MemoryMiB), next.TimeLimit
+		k.Tier = next.Tier
+		k.Set = next.Set
+		k.Memory = MiB(next.least().MemoryMiB)
+		k.TimeLimit = next.TimeLimit
 		c.entry.Association = next.Association
 		if c.entry.Kind == 0 || k != q.Groups.Kinds[c.entry.Kind] {
 			c.entry.Kind = q.Groups.number(k)

@@ -16,7 +16,8 @@ func (q *Queue) CheckComponents(job *core.Job, candidates map[core.JobID]*Candid
 			return cluster.Why(core.ReasonResources, "component_waits", fmt.Sprintf("%d+%d", job.HetLeader(), id-job.HetLeader()))
 		}
 	}
-	usage, drawn := slices.Clone(q.Limits.Usage), map[core.Allowance]int64{}
+	usage := slices.Clone(q.Limits.Usage)
+	drawn := map[core.Allowance]int64{}
 	for id := range job.Components() {
 		r := candidates[id].Request
 		if _, limit := usage.Room(r.Takes); limit != nil {
@@ -38,7 +39,8 @@ func (q *Queue) draw(r *Request, drawn map[core.Allowance]int64) cluster.Verdict
 	size := q.charged(r)
 	var copies []*core.Allowance
 	for _, a := range q.Source.(allowances).AllowancesFor(r.Spec) {
-		key, rest := core.Allowance{Account: a.Account, Holder: a.Holder, Resource: a.Resource}, *a
+		key := core.Allowance{Account: a.Account, Holder: a.Holder, Resource: a.Resource}
+		rest := *a
 		rest.Left -= drawn[key]
 		drawn[key] += q.Limits.Rules.Draws(r.Spec, &size, a)
 		copies = append(copies, &rest)

@@ -95,7 +95,10 @@ func (r *records) visitDirty(now time.Time, visit func(record uint32) marks) (ne
 
 func (r *records) visitBlock(b *block, first int, visit func(record uint32) marks) {
 	dirty := b.dirty & (1<<min(len(r.list)-first, blockSize) - 1)
-	b.dirty, b.timed, b.reserved, b.backlog = 0, b.timed&^dirty, b.reserved&^dirty, b.backlog&^dirty
+	b.dirty = 0
+	b.timed = b.timed &^ dirty
+	b.reserved = b.reserved &^ dirty
+	b.backlog = b.backlog &^ dirty
 	for ; dirty != 0; dirty &= dirty - 1 {
 		at := bits.TrailingZeros64(dirty)
 		m := visit(uint32(first + at))

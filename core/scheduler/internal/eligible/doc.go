@@ -10,5 +10,9 @@
 //
 //   - Assessor decides where and how often one request may start.
 //   - Table holds the records and the entries of eligible jobs, in order. Its records track which must be visited.
-//   - claims, freed and licenseClaims keep nodes and licenses for jobs that the policy cannot reserve for.
+//   - claims, freed, partClaims and licenseClaims keep resources for jobs that the policy cannot reserve for.
+//
+// Queue.Update has three phases. It first marks the records that the changes since the last one may concern. It then
+// assesses those, and gives each job an entry or a pending reason. Last it finds the claims, and removes the entries that
+// would delay a claimant. Queue.Expand later turns an entry into a Candidate, without the nodes that are claimed.
 package eligible

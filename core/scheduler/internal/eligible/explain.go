@@ -24,7 +24,8 @@ func Explain(scope Scope, job *core.Job, restriction Restriction, forecast bool)
 	e := core.Explanation{Job: job, Total: uint32(len(a.Nodes.List)), Reason: job.Reason, Message: job.Message, Coded: job.Coded}
 	assessed := cohort{assessment: &assessment{}}
 	ready := checkReady(job, scope.Now, &arrayCounts{source: scope.Source})
-	if assessed.refusal = ready.reason; ready.starts > 0 {
+	assessed.refusal = ready.reason
+	if ready.starts > 0 {
 		var requests []Request
 		requests, assessed.refusal = a.assess(job.Spec, a.variantsOf(job.Spec))
 		assessed.request = a.earliest(requests)

@@ -16,7 +16,9 @@ func (a *Assessor) ExtendTime(r *Request, start *core.Start, wanted time.Duratio
 		node := a.Nodes.List[a.Nodes.Rows[name]]
 		needs[i] = r.Spec.Takes(r.Spec.Charged(needs[i], node.ThreadsPerCore()), node.Capacity)
 	}
-	class, size, taken := a.Limits.class(r.Spec), cluster.Total(r.Spec, needs), map[uint32]uint64{}
+	class := a.Limits.class(r.Spec)
+	size := cluster.Total(r.Spec, needs)
+	taken := map[uint32]uint64{}
 	for _, take := range r.Takes {
 		taken[take.Number] = take.Amount
 	}

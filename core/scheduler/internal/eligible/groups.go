@@ -44,13 +44,16 @@ func (g *Groups) Buckets() int { return len(g.buckets) }
 
 func (g *Groups) reset() {
 	*g = Groups{footprints: map[Footprint]uint32{}, buckets: map[[3]uint32]uint32{}}
-	g.Kinds, g.Jobs, g.kinds = []Kind{{}}, []uint32{0}, map[Kind]uint32{}
+	g.Kinds = []Kind{{}}
+	g.Jobs = []uint32{0}
+	g.kinds = map[Kind]uint32{}
 }
 
 func (g *Groups) number(kind Kind) uint32 {
 	number, isNew := buffer.Number(g.kinds, kind)
 	if isNew {
-		g.Kinds, g.Jobs = append(g.Kinds, kind), append(g.Jobs, 0)
+		g.Kinds = append(g.Kinds, kind)
+		g.Jobs = append(g.Jobs, 0)
 	}
 	return number + 1
 }
@@ -93,7 +96,9 @@ func (as *associations) of(spec *core.JobSpec, priorities *cluster.Priorities) u
 	if isNew {
 		class := priorities.WeighClass(spec)
 		as.all = append(as.all, association{class: class, priority: priorities.ClassAt(&class)})
-		as.jobs, as.changed, as.shifted = append(as.jobs, 0), append(as.changed, false), append(as.shifted, false)
+		as.jobs = append(as.jobs, 0)
+		as.changed = append(as.changed, false)
+		as.shifted = append(as.shifted, false)
 	}
 	return number
 }

@@ -132,7 +132,8 @@ func (l *licenseClaims) delays(scope *Scope, t *Table, e Entry) bool {
 			continue
 		}
 		claim := &l.list[at]
-		if claim.includes(r.id) || claim.Rank.compare(Rank{kind.Tier, e.Priority, r.id}) >= 0 || !scope.outlasts(kind.TimeLimit, claim.at) {
+		isBehind := claim.Rank.Precedes(Rank{Tier: kind.Tier, Priority: e.Priority, ID: r.id})
+		if claim.includes(r.id) || !isBehind || !scope.outlasts(kind.TimeLimit, claim.at) {
 			continue
 		}
 		amount := take.Amount * uint64(min(r.starts, r.cohort.request.Allowed))

@@ -25,9 +25,12 @@ func (ws *limitWatches) add(as *associations, association uint32, takes []cluste
 			*ws = append(*ws, limitWatch{})
 		}
 		w := &(*ws)[take.Number]
-		w.limit, w.left, w.largest = take.Limit, usage.Left(take.Limit), max(w.largest, take.Amount)
+		w.limit = take.Limit
+		w.left = usage.Left(take.Limit)
+		w.largest = max(w.largest, take.Amount)
 		if !slices.Contains(*watched, take.Number) {
-			*watched, w.associations = append(*watched, take.Number), append(w.associations, association)
+			*watched = append(*watched, take.Number)
+			w.associations = append(w.associations, association)
 		}
 	}
 }

@@ -75,7 +75,8 @@ func (l *Limits) RunningLevel(job *core.Job) (level cluster.Level, until time.Ti
 }
 
 func (l *Limits) victimLevel(job *core.Job) (level cluster.Level, until time.Time) {
-	if level, until = l.classes.AsVictim(l.Rules, job, l.source.Job); l.now.Before(until) {
+	level, until = l.classes.AsVictim(l.Rules, job, l.source.Job)
+	if l.now.Before(until) {
 		level.Preempt = ""
 	}
 	return level, until
@@ -106,7 +107,8 @@ func (l *Limits) room(takes []cluster.Take) (uint32, *cluster.Limit) {
 
 func (l *Limits) load(limit *cluster.Limit) {
 	for int(limit.Number) >= len(l.loaded) {
-		l.loaded, l.Usage = append(l.loaded, false), append(l.Usage, 0)
+		l.loaded = append(l.loaded, false)
+		l.Usage = append(l.Usage, 0)
 	}
 	if !l.loaded[limit.Number] {
 		l.loaded[limit.Number] = true

@@ -79,7 +79,8 @@ func (t *Table) applyMoves() {
 		return old.Priority == t.Entries[old.Record].Priority
 	})
 	most := t.listed/32 + 8
-	l.moves, l.prioritySorted = moves[:0], l.prioritySorted && len(moves) <= most
+	l.moves = moves[:0]
+	l.prioritySorted = l.prioritySorted && len(moves) <= most
 	l.ageSorted = l.ageSorted && regrouped <= most
 	l.same = l.same && l.prioritySorted && l.ageSorted
 	for _, old := range moves {
@@ -89,7 +90,7 @@ func (t *Table) applyMoves() {
 			next = move(&l.byPriority, old, e, t.ByPriority)
 		}
 		e.Priority = 0
-		if l.same || l.ageSorted && regroups(old, e) {
+		if l.same || (l.ageSorted && regroups(old, e)) {
 			nextByAge = move(&l.byAge, old, e, t.ByAge)
 		}
 		l.same = l.same && next.Record == nextByAge.Record && next.Kind == nextByAge.Kind
@@ -189,7 +190,7 @@ func (t *Table) reprice() {
 		}
 		for at, owner := range t.records.owners[i*blockSize : min((i+1)*blockSize, len(t.records.owners))] {
 			record := uint32(i*blockSize + at)
-			if !aged && !as.shifted[owner] || t.Entries[record].Kind == 0 {
+			if (!aged && !as.shifted[owner]) || t.Entries[record].Kind == 0 {
 				continue
 			}
 			e, weight := t.Entries[record], t.records.list[record].weight

@@ -74,7 +74,9 @@ func (f *freed) avoid(a *Assessor, c *Candidate) {
 }
 
 func (f *freed) closedNodes(a *Assessor, key freedKey) inventory.Set {
-	taken, own, closed := a.Nodes.NewSet(), a.Nodes.NewSet(), a.Nodes.NewSet()
+	taken := a.Nodes.NewSet()
+	own := a.Nodes.NewSet()
+	closed := a.Nodes.NewSet()
 	for i, p := range f.list {
 		servedFirst := i < key.behind && a.hasPartition(p.Spec.Partition) && (key.qos == "" || key.qos == p.Spec.QOS)
 		for _, row := range p.rows {

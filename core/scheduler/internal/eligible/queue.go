@@ -18,7 +18,7 @@ type Queue struct {
 	Next     time.Time    // when the next cycle is due at the latest; zero: never
 	Due      time.Time    // Next without PollAt
 	Polls    bool         // PollAt was called
-	Carried  []Claim      // the backfill reservations of jobs that now lack licenses
+	Carried  []Claim      // the backfill reservations of jobs that the policy does not see: they lack licenses, or a rule excludes them
 	Kept     []Claim      // the nodes of jobs that were requeued after a fault
 	Updates  uint64       // counts calls of Update
 
@@ -36,31 +36,53 @@ type Queue struct {
 	prefetched uint32    // keeps the compiler from dropping the reads of Prefetch
 
 	// The resources that this cycle keeps for particular jobs.
-	claims   claims
-	freed    freed
-	parts    partClaims
-	licenses licenseClaims
+	claims   claims        // nodes, from Carried, Kept and other policies
+	freed    freed         // nodes and licenses, for jobs whose victims are exiting
+	parts    partClaims    // partly reserved nodes, and blocks of the topology
+	licenses licenseClaims // for the first job that lacks each
 
 	reruns rerunGroups
 }
 
 // Update assesses the pending jobs of a scope.
 func (q *Queue) Update(scope Scope) {
+	// Find the records that may have changed.
 	rescored := scope.Site != q.Site
 	sameRules, rebuilt := q.begin(scope)
-	q.Unchanged = !q.Nodes.Changed && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
+	q.Unchanged = !q.Nodes.Changed && !q.keepsNodes()
 	q.parts = partClaims{takers: q.parts.takers[:0]}
-	q.Priorities, q.now = scope.Source.Priorities(scope.Now).With(scope.Site), scope.Now
+	q.Priorities = scope.Source.Priorities(scope.Now).With(scope.Site)
+	q.now = scope.Now
 	q.Updates++
 	q.reruns = nil
 	all := q.markChanges(sameRules, rebuilt)
 	if rescored {
 		q.reweigh()
 	}
+
+	// Assess them.
 	q.assessDirty()
 	if all {
 		q.cohorts.prune(q.Updates)
 	}
+
+	// Keep resources for the jobs that the policy cannot reserve for.
+	q.applyClaims()
+	q.Unchanged = q.Unchanged && !q.keepsNodes()
+
+	if len(q.Limits.running) > 0 && len(q.Entries) > q.records.gaps {
+		q.PollAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
+	}
+	if q.baseSize == 0 {
+		q.baseSize = q.cacheSize()
+	}
+}
+
+// keepsNodes reports whether the last cycle had claims on nodes. The caches do not cover those.
+func (q *Queue) keepsNodes() bool { return len(q.claims.list)+len(q.freed.list)+len(q.parts.first) > 0 }
+
+// applyClaims completes the claims that the visits have noted, and removes the entries that would delay a claimant.
+func (q *Queue) applyClaims() {
 	q.freed = newFreed(&q.Assessor)
 	q.freed.keepLicenses(&q.Limits, &q.Table, q.licenses.takers)
 	q.noteWaitingComponents()
@@ -69,14 +91,7 @@ func (q *Queue) Update(scope Scope) {
 	if len(q.parts.first) > 0 {
 		q.parts.removeDelaying(q)
 	}
-	q.claims = newClaims(q.Carried, q.Kept, scope.Claims)
-	q.Unchanged = q.Unchanged && len(q.claims.list)+len(q.freed.list)+len(q.parts.first) == 0
-	if len(q.Limits.running) > 0 && len(q.Entries) > q.records.gaps {
-		q.PollAt(q.Now.Truncate(runMinutesInterval).Add(runMinutesInterval))
-	}
-	if q.baseSize == 0 {
-		q.baseSize = q.cacheSize()
-	}
+	q.claims = newClaims(q.Carried, q.Kept, q.Scope.Claims)
 }
 
 // markChanges reads the pending jobs, and marks the records whose assessment may be outdated. It reports whether all are.
@@ -117,9 +132,13 @@ func (q *Queue) markChanges(sameRules, rebuilt bool) (all bool) {
 
 // assessDirty brings the entries of the marked records up to date.
 func (q *Queue) assessDirty() {
-	q.Waits, q.Expired, q.Kept, q.Next = q.Waits[:0], q.Expired[:0], q.Kept[:0], time.Time{}
+	q.Waits = q.Waits[:0]
+	q.Expired = q.Expired[:0]
+	q.Kept = q.Kept[:0]
+	q.Next = time.Time{}
 	q.Due, q.Polls = time.Time{}, false
-	q.licenses, q.cohorts.live = licenseClaims{takers: q.licenses.takers[:0]}, 0
+	q.licenses = licenseClaims{takers: q.licenses.takers[:0]}
+	q.cohorts.live = 0
 	arrays := arrayCounts{source: q.Source}
 	next, reserved := q.records.visitDirty(q.Now, func(record uint32) marks {
 		e, m := q.visit(record, &arrays)
@@ -142,7 +161,8 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 	if r.job == nil {
 		return Entry{}, marks{}
 	}
-	stale := !r.valid || r.until != nil && !q.Now.Before(*r.until)
+	hasExpired := r.until != nil && !q.Now.Before(*r.until)
+	stale := !r.valid || hasExpired
 	if stale {
 		if r.submitted != r.job.SubmittedAt.UnixMilli() {
 			q.resubmitted(record)
@@ -157,11 +177,15 @@ func (q *Queue) visit(record uint32, arrays *arrayCounts) (Entry, marks) {
 		q.refresh(c)
 	}
 	r.withheld, q.records.owners[record], q.records.choices[record] = false, c.association, c.choice
-	q.Unchanged = q.Unchanged && !(c.eligible && (stale || c.volatile))
-	return q.entryOf(record), marks{
-		dirty: !r.valid || c.volatile || c.licensed || r.recovering, reserved: c.reserved,
-		backlog: c.eligible && !r.queued || !c.eligible && r.reported != c.version,
+	if c.eligible && (stale || c.volatile) {
+		q.Unchanged = false
 	}
+	lacksReason := r.reported != c.version
+	if c.eligible {
+		lacksReason = !r.queued
+	}
+	staysDirty := !r.valid || c.volatile || c.licensed || r.recovering
+	return q.entryOf(record), marks{dirty: staysDirty, reserved: c.reserved, backlog: lacksReason}
 }
 
 // entryOf returns the entry of a ready job whose cohort is current, and notes its claims on licenses and nodes.
@@ -175,17 +199,19 @@ func (q *Queue) entryOf(record uint32) Entry {
 		r.weight = q.weightOf(r)
 	}
 	e := c.entry
-	e.Record, e.Priority = record, q.Priorities.At(r.weight, q.associations.all[c.association].priority)
+	e.Record = record
+	e.Priority = q.Priorities.At(r.weight, q.associations.all[c.association].priority)
+	rank := func(id core.JobID) Rank { return Rank{Tier: c.request.Tier, Priority: e.Priority, ID: id} }
 	component := c.licensed && r.job.HetLeader() != 0
 	if component {
-		q.licenses.noteComponent(Rank{c.request.Tier, e.Priority, r.job.HetLeader()})
+		q.licenses.noteComponent(rank(r.job.HetLeader()))
 	}
 	if !c.eligible {
 		if c.awaits {
-			q.claimParts(&c.request, Rank{c.request.Tier, e.Priority, r.id})
+			q.claimParts(&c.request, rank(r.id))
 		}
 		if reached := c.request.reached; reached != nil && reached.Scope == cluster.OfLicense && !component {
-			q.licenses.noteWaiting(LicenseWait{Rank{c.request.Tier, e.Priority, r.id}, c.request.Spec}, c.request.Takes, false)
+			q.licenses.noteWaiting(LicenseWait{Rank: rank(r.id), Spec: c.request.Spec}, c.request.Takes, false)
 		}
 		return Entry{}
 	}
@@ -197,7 +223,7 @@ func (q *Queue) entryOf(record uint32) Entry {
 		q.parts.takers = append(q.parts.takers, record)
 	}
 	if r.recovering {
-		q.keepNodes(r.job, Rank{c.request.Tier, keepPriority, r.id})
+		q.keepNodes(r.job, Rank{Tier: c.request.Tier, Priority: keepPriority, ID: r.id})
 	}
 	return e
 }
@@ -207,23 +233,28 @@ func (q *Queue) renew(r *record, arrays *arrayCounts) {
 	job := r.job
 	ready := checkReady(job, q.Now, arrays)
 	*r = record{job: job, id: job.ID, cohort: r.cohort, starts: ready.starts, submitted: job.SubmittedAt.UnixMilli()}
-	if r.valid = !isThrottledElement(job) && !ready.expired; ready.expired {
+	r.valid = !isThrottledElement(job) && !ready.expired
+	if ready.expired {
 		q.Expired = append(q.Expired, job.ID)
 	}
 	if !ready.until.IsZero() {
 		r.until = new(ready.until)
 	}
 	if ready.starts == 0 {
-		r.valid = !q.SetReason(job, ready.reason) && r.valid // renewed until the job has the reason
+		if isNew := q.SetReason(job, ready.reason); isNew { // it is renewed until the job has the reason
+			r.valid = false
+		}
 		return
 	}
 	if r.cohort == nil {
 		r.cohort = q.cohorts.of(job.Spec)
 	}
 	q.HasComponents = q.HasComponents || job.HetLeader() != 0
-	r.weight, r.override = q.Priorities.Weigh(job), int8(cluster.Override(job))
+	r.weight = q.Priorities.Weigh(job)
+	r.override = int8(cluster.Override(job))
 	r.recovering = job.Paused().Recovery.Nodes != ""
-	r.queued, r.unexplained = HasQueueReason(job), job.Reason == core.ReasonNone
+	r.queued = HasQueueReason(job)
+	r.unexplained = job.Reason == core.ReasonNone
 }
 
 // WakeAt asks for the next cycle no later than at.
@@ -255,7 +286,10 @@ func (q *Queue) current(e *Entry) *record {
 // Expand fills c with the job of an entry. A backfill reservation may move it to a partition of another tier.
 func (q *Queue) Expand(e *Entry, c *Candidate) {
 	r := q.current(e)
-	c.Request, c.Job, c.ID, c.Submitted = &r.cohort.request, r.job, r.id, r.submitted
+	c.Request = &r.cohort.request
+	c.Job = r.job
+	c.ID = r.id
+	c.Submitted = r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
 	c.Override, c.Ranks = r.override, nil
 	if r.recovering {

@@ -14,7 +14,7 @@ const maxBacklogReasons = 16_384
 
 // SetReason adds a job's pending reason to Waits, unless the job has it already or belongs to another policy.
 func (q *Queue) SetReason(job *core.Job, reason cluster.Verdict) (added bool) {
-	if job.Reason == reason.Reason && job.Message == reason.Message || !q.hasPartition(job.Spec.Partition) {
+	if hasIt := job.Reason == reason.Reason && job.Message == reason.Message; hasIt || !q.hasPartition(job.Spec.Partition) {
 		return false
 	}
 	q.Waits = append(q.Waits, core.Wait{Job: job.ID, Reason: reason.Reason, Message: reason.Message, Coded: reason.Coded})
@@ -23,8 +23,10 @@ func (q *Queue) SetReason(job *core.Job, reason cluster.Verdict) (added bool) {
 
 // HasQueueReason reports whether a job's reason is one that an eligible job can have.
 func HasQueueReason(job *core.Job) bool {
-	return job.Reason == core.ReasonPriority ||
-		job.Reason == core.ReasonResources && !slices.Contains(match.NoNodes, job.CodedMessage().Specific().Code())
+	if job.Reason == core.ReasonResources {
+		return !slices.Contains(match.NoNodes, job.CodedMessage().Specific().Code())
+	}
+	return job.Reason == core.ReasonPriority
 }
 
 // SetBacklogReasons sets the reasons of ready jobs outside the window, newest first, and reports whether it stopped

@@ -45,7 +45,8 @@ func (a *Assessor) reclaiming(r Request) Request {
 	shown.Takes = nil
 	for _, take := range r.Takes {
 		if left := a.Limits.Usage.Left(take.Limit); take.Scope == cluster.OfLicense && left < take.Amount {
-			shown.Missing, take.Amount = append(shown.Missing, cluster.Take{Limit: take.Limit, Amount: take.Amount - left}), left
+			shown.Missing = append(shown.Missing, cluster.Take{Limit: take.Limit, Amount: take.Amount - left})
+			take.Amount = left
 		}
 		if take.Amount > 0 {
 			shown.Takes = append(shown.Takes, take)
@@ -114,6 +115,7 @@ func (c *Reclaimed) Victims(l *Limits, r *Request, victims []core.JobID, prefere
 			victims = append(victims, h.ID)
 		}
 	}
-	c.victims, c.taken = append(c.victims, victims...), taken
+	c.victims = append(c.victims, victims...)
+	c.taken = taken
 	return victims, true
 }

@@ -63,7 +63,8 @@ func (r *records) add(job *core.Job) {
 	if len(r.list)%blockSize == 0 {
 		r.blocks = append(r.blocks, block{aging: math.MaxInt64})
 	}
-	r.list, r.owners = append(r.list, record{job: job, id: job.ID}), append(r.owners, 0)
+	r.list = append(r.list, record{job: job, id: job.ID})
+	r.owners = append(r.owners, 0)
 	r.choices = append(r.choices, 0)
 	r.markDirty(uint32(len(r.list) - 1))
 }

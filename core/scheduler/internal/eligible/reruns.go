@@ -62,7 +62,8 @@ func (q *Queue) StartsApart(starts []core.Start) int {
 	if len(q.Kept) < 2 {
 		return len(starts)
 	}
-	planned, counts := map[*rerunGroup][]string{}, map[*rerunGroup]int{}
+	planned := map[*rerunGroup][]string{}
+	counts := map[*rerunGroup]int{}
 	for i, start := range starts {
 		job := q.Source.Job(start.Job)
 		group := q.rerunsOf(job)

@@ -71,7 +71,7 @@ func (a *Assessor) splitBesideParts(even, s match.Shape) match.Shape {
 	}
 	a.volatile = true
 	s.Set, s.Size = a.without(s.Set, divided), s.Size-divided.Len()
-	if a.Match.SplitFitsAt(s, 0) || !even.Possible() && a.Match.SplitFitsAt(s, inventory.Never) {
+	if a.Match.SplitFitsAt(s, 0) || (!even.Possible() && a.Match.SplitFitsAt(s, inventory.Never)) {
 		s.Uneven = true
 		if s.Size < s.Nodes {
 			s.Nodes, s.Need = s.Size, s.Split.Spec.Charged(s.Split.Spec.PerNode(s.Size), s.Split.Threads)
@@ -116,7 +116,7 @@ func (a *Assessor) withinParts(s match.Shape) (match.Shape, *partClaim) {
 	if missing := int(s.Nodes - s.Size); missing <= len(later) {
 		claim.at = later[missing-1].at
 		for _, r := range later[missing:] {
-			divided[r.row/64] &^= 1 << (r.row % 64)
+			divided.Remove(r.row)
 		}
 	}
 	return s, claim
@@ -187,9 +187,10 @@ func (q *Queue) claimParts(r *Request, rank Rank) {
 	name := r.Spec.On().Reservation
 	if first, known := q.parts.first[name]; !known || rank.compare(first.rank) < 0 {
 		if q.parts.first == nil {
-			q.parts.first, q.parts.sets = map[string]partClaim{}, map[claimedSet]uint32{}
+			q.parts.first = map[string]partClaim{}
+			q.parts.sets = map[claimedSet]uint32{}
 		}
-		q.parts.first[name] = partClaim{rank, r.awaits.nodes, r.awaits.at}
+		q.parts.first[name] = partClaim{rank: rank, nodes: r.awaits.nodes, at: r.awaits.at}
 	}
 }
 
@@ -210,7 +211,7 @@ func (cs *partClaims) removeDelaying(q *Queue) {
 
 // avoid removes from a candidate's set the nodes on which it could delay the claim on its own part.
 func (cs *partClaims) avoid(a *Assessor, c *Candidate) {
-	key := claimedSet{c.Spec.On().Reservation, c.Set}
+	key := claimedSet{reservation: c.Spec.On().Reservation, set: c.Set}
 	if claim, known := cs.first[key.reservation]; !known || claim.rank.compare(c.Rank()) >= 0 || !a.outlasts(c.TimeLimit, claim.at) {
 		return
 	}
@@ -251,7 +252,8 @@ func AfterReservations(scope Scope) (starts []core.ExpectedStart) {
 		if !start.At.IsZero() {
 			starts = append(starts, start)
 		}
-		if jobs++; jobs == maxForecastJobs {
+		jobs++
+		if jobs == maxForecastJobs {
 			break
 		}
 	}
@@ -259,8 +261,10 @@ func AfterReservations(scope Scope) (starts []core.ExpectedStart) {
 }
 
 func waitsForReservation(reason core.Reason, message core.Message) bool {
-	return reason == core.ReasonNodesNotAvailable || reason == core.ReasonReservation ||
-		reason == core.ReasonLicenses && message.Code() == "licenses_reserved"
+	if reason == core.ReasonLicenses {
+		return message.Code() == "licenses_reserved"
+	}
+	return reason == core.ReasonNodesNotAvailable || reason == core.ReasonReservation
 }
 
 // afterReservations tries a job at the starts and ends of reservations, and when other jobs return its licenses.

@@ -79,7 +79,8 @@ func (q *Queue) setAside(c *Candidate, taken inventory.Set, later []*Candidate) 
 	if len(rows) < int(c.Nodes) {
 		return nil
 	}
-	rivals, available := make([]int, len(q.Nodes.List)), make([]int64, len(q.Nodes.List))
+	rivals := make([]int, len(q.Nodes.List))
+	available := make([]int64, len(q.Nodes.List))
 	for _, row := range rows {
 		available[row] = q.Nodes.AvailableAt(row, c.Need, c.Whole)
 		for _, other := range later {

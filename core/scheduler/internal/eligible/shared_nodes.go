@@ -28,7 +28,8 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 	narrowed := r.Narrowed
 	for _, take := range r.Takes {
 		if inUse := a.Limits.nodesInUse()[take.Count]; take.Measure == cluster.Nodes {
-			left, others := take.Most-min(take.Most, uint64(len(inUse))+spent[take.Count]), uint64(0)
+			left := take.Most - min(take.Most, uint64(len(inUse))+spent[take.Count])
+			others := uint64(0)
 			if left < take.Amount || spent != nil {
 				left = min(left, take.Amount)
 				rows = slices.DeleteFunc(rows, func(row int) bool {
@@ -52,7 +53,8 @@ func (a *Assessor) onSharedNodes(r Request, spent map[cluster.Count]uint64) Requ
 		return r
 	}
 	shape := r.Shape
-	shape.Set, shape.Size = a.Match.Sets.AddRows(rows), uint32(len(rows))
+	shape.Set = a.Match.Sets.AddRows(rows)
+	shape.Size = uint32(len(rows))
 	if r.Split != nil && !a.Match.SplitFitsAt(shape, inventory.Never) { // they hold some shares, but not all
 		return r
 	}

@@ -41,13 +41,16 @@ func (a *Assessor) limitedByNodes(spec *core.JobSpec, region uint32) bool {
 	if depends := class.DependsOnNodes(spec); !depends || class.DependsOnNodes(cluster.OnSingleThreads(spec)) {
 		return depends
 	}
-	threads, nodes := a.Match.ChargedThreads(spec.On().Layout, region), a.Match.MaxNodes(spec)
+	threads := a.Match.ChargedThreads(spec.On().Layout, region)
+	nodes := a.Match.MaxNodes(spec)
 	if threads == 1 {
 		return false
 	}
-	used, most := uint64(spec.On().Layout.UsedThreads(threads)), class.Asked(spec, nodes)
+	used := uint64(spec.On().Layout.UsedThreads(threads))
+	most := class.Asked(spec, nodes)
 	unused := uint64(nodes) * (used - 1)
-	most.CPUs, most.MemoryMiB = (most.CPUs+unused)/used*uint64(threads), most.MemoryMiB+unused*spec.MemPerCPU
+	most.CPUs = (most.CPUs + unused) / used * uint64(threads)
+	most.MemoryMiB = most.MemoryMiB + unused*spec.MemPerCPU
 	if spec.On().Layout.IdleThreadMemory {
 		most.MemoryMiB = max(most.MemoryMiB, most.CPUs*spec.MemPerCPU)
 	}
@@ -75,7 +78,8 @@ func (a *Assessor) limitSplit(r *Request) {
 		starts, reached := a.Limits.room(takes)
 		return starts == 0 && reached.Scope != cluster.OfLicense // those come last, and are the same on any nodes
 	}
-	if split.MaxNodes = max(r.Nodes, min(split.MaxNodes, r.Size)); exceeds(split.MaxNodes) {
+	split.MaxNodes = max(r.Nodes, min(split.MaxNodes, r.Size))
+	if exceeds(split.MaxNodes) {
 		more := sort.Search(int(split.MaxNodes-r.Nodes), func(i int) bool { return exceeds(r.Nodes + 1 + uint32(i)) })
 		split.MaxNodes = r.Nodes + uint32(more)
 	}
@@ -87,7 +91,7 @@ func (l *Limits) TakesFor(r *Request, needs []core.Resources) ([]cluster.Take, c
 	class, demand := l.class(r.Spec), cluster.Total(r.Spec, needs)
 	takes := class.Takes(nil, &demand)
 	fixed := func(t cluster.Take) bool {
-		return t.Scope == cluster.OfLicense || r.atNodeLimit && t.Measure == cluster.Nodes
+		return t.Scope == cluster.OfLicense || (r.atNodeLimit && t.Measure == cluster.Nodes)
 	}
 	takes = slices.DeleteFunc(takes, fixed)
 	for _, take := range r.Takes {

@@ -31,7 +31,8 @@ func (s *storedUsage) follow(source Source) {
 		s.forget()
 		return
 	}
-	before, after := s.records, slices.AppendSeq(s.spare[:0], view.Usage())
+	before := s.records
+	after := slices.AppendSeq(s.spare[:0], view.Usage())
 	s.records, s.spare = after, before
 	if !s.followed { // the values are of a view whose records were not read
 		s.followed = true

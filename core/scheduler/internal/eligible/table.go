@@ -78,7 +78,9 @@ func (t *Table) readAll(scope *Scope) {
 	}
 	t.records.endPass()
 	if list := t.records.list; cap(list) > 4*len(list)+4096 { // a long queue has drained
-		t.records, t.Entries, t.lines = records{list: slices.Clone(list)}, nil, lines{}
+		t.records = records{list: slices.Clone(list)}
+		t.Entries = nil
+		t.lines = lines{}
 	}
 }
 
@@ -121,7 +123,8 @@ func (t *Table) setEntry(record uint32, e Entry) {
 	}
 	if b, bit := t.records.blockOf(record); t.lines.prioritySorted && b.moved&bit == 0 {
 		old.Record = record
-		b.moved, t.lines.moves = b.moved|bit, append(t.lines.moves, old)
+		b.moved = b.moved | bit
+		t.lines.moves = append(t.lines.moves, old)
 	}
 }
 

@@ -105,9 +105,11 @@ func (a *Assessor) variantsOf(spec *core.JobSpec) (specs []*core.JobSpec) {
 			continue
 		}
 		add := func(preferred bool) {
-			specs = append(specs, a.variant(variantKey{spec, partition, preferred, 0}))
+			key := variantKey{of: spec, partition: partition, preferred: preferred}
+			specs = append(specs, a.variant(key))
 			for _, threads := range a.Match.ThreadVariants(specs[len(specs)-1].On().Layout) {
-				specs = append(specs, a.variant(variantKey{spec, partition, preferred, threads}))
+				key.threads = threads
+				specs = append(specs, a.variant(key))
 			}
 		}
 		if on.Prefer != "" {
@@ -124,7 +126,9 @@ func (a *Assessor) assess(submitted *core.JobSpec, specs []*core.JobSpec) (reque
 	v := &a.variants
 	requests = v.assessed[:0]
 	defer func() { v.assessed = requests }()
-	v.several, v.possible, v.takes = len(specs) != 1, v.possible[:0], v.takes[:0]
+	v.several = len(specs) != 1
+	v.possible = v.possible[:0]
+	v.takes = v.takes[:0]
 	if !v.several {
 		only, reason := a.assessVariant(submitted, specs[0])
 		return append(requests, only), reason
@@ -132,7 +136,9 @@ func (a *Assessor) assess(submitted *core.JobSpec, specs []*core.JobSpec) (reque
 	var waiting Request
 	for i, spec := range specs {
 		r, why := a.assessVariant(submitted, spec)
-		r.position, r.option, v.takes = uint32(i), uint32(len(v.possible)), append(v.takes, r.Takes...)
+		r.position = uint32(i)
+		r.option = uint32(len(v.possible))
+		v.takes = append(v.takes, r.Takes...)
 		if r.Allowed > 0 {
 			v.possible = append(v.possible, r)
 			a.volatile = a.volatile || a.Match.Ground(r.Region).Partial()
@@ -167,7 +173,7 @@ type availableKey struct {
 }
 
 func (r *Request) availableKey() availableKey {
-	return availableKey{r.Need, r.Region, r.Set, r.Nodes, r.Whole, r.Split}
+	return availableKey{need: r.Need, region: r.Region, set: r.Set, nodes: r.Nodes, whole: r.Whole, split: r.Split}
 }
 
 // availableAt returns when enough nodes have room for a request, as inventory.Table.AvailableAt does for one. It
@@ -183,13 +189,15 @@ func (a *Assessor) availableAt(r *Request) int64 {
 		if r.Split != nil && !r.Need.FitsIn(a.Nodes.List[row].Capacity) {
 			continue
 		}
-		if at = a.Nodes.AvailableAt(row, r.Need, r.Whole); len(times) < int(r.Nodes) || at < times[r.Nodes-1] {
+		at = a.Nodes.AvailableAt(row, r.Need, r.Whole)
+		if len(times) < int(r.Nodes) || at < times[r.Nodes-1] {
 			behind := sort.Search(len(times), func(i int) bool { return times[i] > at })
 			times = slices.Insert(times, behind, at)
 			times = times[:min(len(times), int(r.Nodes))]
 		}
 	}
-	if at = inventory.Never; len(times) == int(r.Nodes) {
+	at = inventory.Never
+	if len(times) == int(r.Nodes) {
 		at = times[r.Nodes-1]
 	}
 	if at > 0 && r.Split != nil && a.Match.SplitFitsAt(r.Shape, 0) {

@@ -71,15 +71,18 @@ func (b *batches) split(c Cycle, scope eligible.Scope, jobs iter.Seq[*core.Job])
 func (b *batches) call(
 	ctx context.Context, c Cycle, gates []Gate, jobs []*eligible.Candidate, failed func(gate string),
 ) (scores []score, fault error) {
-	own, rows := make([]float64, len(jobs)), make(map[*eligible.Candidate]int, len(jobs))
+	own := make([]float64, len(jobs))
+	rows := make(map[*eligible.Candidate]int, len(jobs))
 	for i, job := range jobs {
-		own[i], rows[job] = float64(b.priorities.DefaultFactors(job.Job, job.Spec.Partition).Priority())-core.BasePriority, i
+		own[i] = float64(b.priorities.DefaultFactors(job.Job, job.Spec.Partition).Priority()) - core.BasePriority
+		rows[job] = i
 	}
 	values, unanswered := slices.Clone(own), make([]bool, len(jobs))
 	for _, g := range gates {
 		r := b.scoringCall(c, &g, func(job *eligible.Candidate) float64 { return values[rows[job]] }).ask(ctx, jobs)
 		if r.fault == nil && len(r.answer.Scores) != len(r.asked) {
-			r.fault, r.asked = errors.New("the rule has not scored each job"), nil
+			r.fault = errors.New("the rule has not scored each job")
+			r.asked = nil
 		}
 		for _, e := range r.answer.Errors {
 			r.answer.Scores[e.Index] = values[rows[r.asked[e.Index]]]

@@ -79,13 +79,15 @@ func (c *call) ask(ctx context.Context, jobs []*eligible.Candidate) (r reply) {
 	if c.Forecast {
 		log = log.snapshot(jobs)
 	}
-	if r.fault = log.resting(c.now); r.fault != nil {
+	r.fault = log.resting(c.now)
+	if r.fault != nil {
 		return r
 	}
 	for ctx.Err() == nil {
 		c.search(ctx, log, jobs)
 		var asked []*eligible.Candidate
-		if asked, r.omitted = log.divide(jobs); len(asked) == 0 {
+		asked, r.omitted = log.divide(jobs)
+		if len(asked) == 0 {
 			break
 		}
 		began, request := time.Now(), c.request(asked)

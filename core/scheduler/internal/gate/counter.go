@@ -110,7 +110,8 @@ func (t *tally) update(ctx context.Context, c Cycle, g *Gate, sizer *eligible.Si
 	if len(uncounted) == 0 && len(running) == len(t.jobs) {
 		return
 	}
-	jobs, began := make(map[core.JobID]countedJob, len(running)), time.Now()
+	jobs := make(map[core.JobID]countedJob, len(running))
+	began := time.Now()
 	for _, id := range running {
 		if known, found := t.jobs[id]; found { // it stands if the rule fails
 			jobs[id] = known
@@ -130,7 +131,8 @@ func (t *tally) update(ctx context.Context, c Cycle, g *Gate, sizer *eligible.Si
 		}
 	}
 	if all {
-		t.began, t.interval = scope.Now, max(verdictLife, 10*time.Since(began))
+		t.began = scope.Now
+		t.interval = max(verdictLife, 10*time.Since(began))
 	}
 	var amounts []abi.JobAmount
 	for _, id := range running { // in the same order each time, since a sum of fractions depends on it

@@ -250,7 +250,7 @@ func (f *Failures) Prune(c Cycle, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for key, log := range f.logs {
-		if !slices.ContainsFunc(c.Gates, func(g Gate) bool { return g.key() == key.ruleKey && g.Edition[0] == log.edition[0] }) {
+		if !slices.ContainsFunc(c.Gates, func(g Gate) bool { return g.key() == key.ruleKey && g.activation() == log.edition[0] }) {
 			delete(f.logs, key)
 		}
 		maps.DeleteFunc(log.jobs, func(at place, known failure) bool {
@@ -294,7 +294,8 @@ func (f *Failures) Troubles(view *state.View) []Trouble {
 			continue
 		}
 		if len(all) == 0 || all[len(all)-1].Rule != key.name {
-			all, failing = append(all, Trouble{Rule: key.name}), map[core.JobID]bool{}
+			all = append(all, Trouble{Rule: key.name})
+			failing = map[core.JobID]bool{}
 		}
 		all[len(all)-1].add(f.logs[key], view, failing)
 	}
@@ -310,10 +311,11 @@ func (t *Trouble) add(log *failureLog, view *state.View, failing map[core.JobID]
 		switch job := view.Job(at.job); {
 		case job == nil || job.State.Terminal():
 		case known.state == suspected:
-			t.Suspects, t.Reason = t.Suspects+1, cmp.Or(t.Reason, known.reason)
+			t.Suspects = t.Suspects + 1
+			t.Reason = cmp.Or(t.Reason, known.reason)
 		case t.Job == 0 || at.job < t.Job:
 			t.Job, t.Function, t.Reason = at.job, known.function, known.reason
-			fallthrough
+			failing[at.job] = true
 		default:
 			failing[at.job] = true
 		}

@@ -39,6 +39,12 @@ type Gate struct {
 // Has reports whether the rule declares an input.
 func (g *Gate) Has(input string) bool { return slices.Contains(g.Inputs, input) }
 
+// activation identifies the rule's activation. The rest of its Edition changes with a reset, which keeps the last verdicts.
+func (g *Gate) activation() uint64 { return g.Edition[0] }
+
+// editionHash changes with all of its Edition.
+func (g *Gate) editionHash() uint64 { return mix(mix(0, g.Edition[0]), g.Edition[1]) }
+
 // seesAllJobs reports whether the rule's verdict on one job may depend on the other jobs of the request.
 func (g *Gate) seesAllJobs() bool { return g.Has(abi.InputRunning) || g.Has(abi.InputState) }
 

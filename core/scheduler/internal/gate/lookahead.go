@@ -108,7 +108,9 @@ type opening struct {
 // findOpenings returns the first opening of each job that has one without some nodes. It assumes that a job which passes
 // goes on passing as further jobs end.
 func (x *selection) findOpenings(ctx context.Context, jobs []*eligible.Candidate, taken inventory.Set) map[*eligible.Candidate]opening {
-	q, openings, calls := x.queue, map[*eligible.Candidate]opening{}, 0
+	q := x.queue
+	openings := map[*eligible.Candidate]opening{}
+	calls := 0
 	ends := slices.DeleteFunc(q.Nodes.ReleaseTimes(), func(at int64) bool { return at == 0 || (x.Forecast && at <= q.Now.UnixMilli()) })
 	try := func(jobs []*eligible.Candidate, at int64) (open, closed []*eligible.Candidate) {
 		calls++

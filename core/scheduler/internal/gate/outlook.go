@@ -118,7 +118,8 @@ func (x *selection) suppose(o *outlook) *selection {
 	supposed := *x
 	supposed.outlook, supposed.isHypothetical, supposed.Forecast = o, true, true
 	supposed.Gates = slices.DeleteFunc(slices.Clone(x.Gates), func(g Gate) bool { return g.Shadow != nil })
-	supposed.deferred, supposed.hindered = deferrals{}, map[*eligible.Candidate]*hindrance{}
+	supposed.deferred = deferrals{}
+	supposed.hindered = map[*eligible.Candidate]*hindrance{}
 	return &supposed
 }
 

@@ -30,7 +30,8 @@ func hasChoice(c *eligible.Candidate) bool {
 func newPartitionChoices(q *eligible.Queue, jobs []*eligible.Candidate) *partitionChoices {
 	p := &partitionChoices{queue: q}
 	if slices.ContainsFunc(jobs, hasChoice) {
-		p.originals, p.choices = make(map[*eligible.Candidate]eligible.Candidate, len(jobs)), map[*eligible.Candidate]*partitionChoice{}
+		p.originals = make(map[*eligible.Candidate]eligible.Candidate, len(jobs))
+		p.choices = map[*eligible.Candidate]*partitionChoice{}
 		for _, c := range jobs {
 			p.originals[c] = *c
 		}

@@ -2,7 +2,6 @@ package gate
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -19,7 +18,7 @@ import (
 // write would cause the next call.
 func (s *requestSource) hashInputs() uint64 {
 	g := s.gate
-	hash := mix(mix(g.Edition[0], g.Edition[1]), s.assessor.Nodes.Version)
+	hash := mix(g.editionHash(), s.assessor.Nodes.Version)
 	for _, feed := range s.data.Read(s.View, g.Name, g.Inputs).Feeds() {
 		hash = mix(mix(hash, feed.Version), uint64(feed.Updated))
 	}
@@ -112,7 +111,8 @@ func (s *requestSource) withoutJobs(room int) *abi.GateRequest {
 }
 
 func (s *requestSource) node(row int, free core.Resources) abi.GateNode {
-	node, rules := s.assessor.Nodes.List[row], s.assessor.Source.Rules()
+	node := s.assessor.Nodes.List[row]
+	rules := s.assessor.Source.Rules()
 	n := abi.GateNode{
 		Name: node.Name, CPUs: node.Capacity.CPUs, MemoryMiB: node.Capacity.MemoryMiB, GPUs: node.Capacity.Gres.Count("gpu"),
 		Labels: node.Labels, Features: rules.Features(node), Partitions: rules.PartitionsOf(node),
@@ -143,10 +143,14 @@ func (s *requestSource) describe(job *core.Job) abi.GateJob {
 }
 
 func (s *requestSource) parentsOf(account string) []string {
-	if account == "" {
-		return nil
-	}
-	return lazymap.Get(&s.parents, account, func() []string { return slices.Collect(s.assessor.Source.Rules().AccountPath(account))[1:] })
+	return lazymap.Get(&s.parents, account, func() (parents []string) {
+		for name := range s.assessor.Source.Rules().AccountPath(account) {
+			if name != account {
+				parents = append(parents, name)
+			}
+		}
+		return parents
+	})
 }
 
 func secondsOf(limit time.Duration) uint64 {
@@ -163,9 +167,12 @@ func (s *requestSource) pendingJob(c *eligible.Candidate) abi.GateJob {
 		j.Partitions = c.Job.Spec.Partitions()
 	}
 	asked := cluster.Asked(c.Spec, c.Nodes)
-	j.CPUs, j.MemoryMiB, j.GPUs = asked.CPUs, asked.MemoryMiB, uint64(asked.Gres.Count("gpu"))
+	j.CPUs = asked.CPUs
+	j.MemoryMiB = asked.MemoryMiB
+	j.GPUs = uint64(asked.Gres.Count("gpu"))
 	if c.Spec.Exclusive || c.Spec.On().NodeMemory {
-		each, nodes := c.Spec.Takes(c.Allocation(), s.smallestIn(c)), uint64(c.Nodes)
+		each := c.Spec.Takes(c.Allocation(), s.smallestIn(c))
+		nodes := uint64(c.Nodes)
 		j.MemoryMiB = max(j.MemoryMiB, nodes*each.MemoryMiB)
 		if c.Spec.Exclusive {
 			j.CPUs = max(j.CPUs, nodes*uint64(max(c.Need.CPUs, each.CPUs)))
@@ -176,7 +183,8 @@ func (s *requestSource) pendingJob(c *eligible.Candidate) abi.GateJob {
 	j.TimeSeconds = secondsOf(a.InPartition(c.Job.Spec, j.Partition).LimitAt(a.Now))
 	f := s.priorities.DefaultFactors(c.Job, j.Partition)
 	j.WaitedSeconds = uint64(s.priorities.Waited(c.Job) / time.Second)
-	j.Priority, j.Factors = float64(f.Priority())-core.BasePriority, factorsOf(f)
+	j.Priority = float64(f.Priority()) - core.BasePriority
+	j.Factors = factorsOf(f)
 	return j
 }
 
@@ -191,15 +199,13 @@ func (s *requestSource) smallestIn(c *eligible.Candidate) core.Resources {
 		if !known {
 			least, known = has, true
 		}
-		least.CPUs, least.MemoryMiB = min(least.CPUs, has.CPUs), min(least.MemoryMiB, has.MemoryMiB)
+		least.CPUs = min(least.CPUs, has.CPUs)
+		least.MemoryMiB = min(least.MemoryMiB, has.MemoryMiB)
 		if has.Gres.Count("gpu") < least.Gres.Count("gpu") {
 			least.Gres, least.Shards = has.Gres, has.Shards
 		}
 	}
-	if s.smallest == nil {
-		s.smallest = map[uint32]core.Resources{}
-	}
-	s.smallest[c.Set] = least
+	lazymap.Set(&s.smallest, c.Set, least)
 	return least
 }
 
@@ -219,7 +225,8 @@ func (s *requestSource) runningJob(job *core.Job) abi.GateJob {
 // plannedJob describes a start of a plan, with what it would be given on its nodes.
 func (s *requestSource) plannedJob(start core.Start) abi.GateJob {
 	a, job := s.assessor, s.assessor.Source.Job(start.Job)
-	spec, count := a.InPartition(job.Spec, cmp.Or(start.Partition, job.Spec.Partition)), uint32(len(start.Nodes))
+	spec := a.InPartition(job.Spec, cmp.Or(start.Partition, job.Spec.Partition))
+	count := uint32(len(start.Nodes))
 	j := s.pendingJob(&eligible.Candidate{Request: &eligible.Request{Shape: match.Shape{Nodes: count}, Spec: spec}, Job: job, Count: 1})
 	placements := make([]core.Placement, count)
 	for i, need := range spec.Needs(count, start.Shares) {

@@ -34,9 +34,10 @@ func newRestrictions(q *eligible.Queue) *restrictions {
 }
 
 // apply restricts a candidate by a verdict, and returns the reason if that leaves it no start.
-func (r *restrictions) apply(c *eligible.Candidate, v *verdict) (reason string) {
+func (r *restrictions) apply(c *eligible.Candidate, v *ruleVerdict) (reason string) {
 	if v.deferred != "" {
-		if c.Count = min(c.Count, v.allow); c.Count == 0 {
+		c.Count = min(c.Count, v.allow)
+		if c.Count == 0 {
 			return v.deferred
 		}
 	}

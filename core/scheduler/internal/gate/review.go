@@ -146,7 +146,8 @@ func reviewBy(ctx context.Context, source *requestSource, q *eligible.Queue, sta
 	if err != nil || answer.Review == nil {
 		return review{allowed: len(starts)}
 	}
-	refused, reason := int(answer.Review.Allowed), answer.Review.Reason
+	refused := int(answer.Review.Allowed)
+	reason := answer.Review.Reason
 	for _, e := range answer.Errors {
 		if g.Deny && int(e.Index) < refused {
 			refused, reason = int(e.Index), failureText(e.Function, e.Reason)

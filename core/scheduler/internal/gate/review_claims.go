@@ -34,7 +34,8 @@ func (s *Stage) CheckClaims(ctx context.Context, c Cycle, w *window.Window, plan
 	for _, next := range reserved[:min(len(reserved), maxClaims)] {
 		if !hasStart(q.Backfill.Starts, next) {
 			rank := candidateOf(core.Start{Job: next.Job, Partition: next.Partition}).Rank()
-			claimants, changed = append(claimants, rank), append(changed, rank)
+			claimants = append(claimants, rank)
+			changed = append(changed, rank)
 		}
 	}
 	if s.repeated { // the policy does not settle on its reservations
@@ -44,7 +45,8 @@ func (s *Stage) CheckClaims(ctx context.Context, c Cycle, w *window.Window, plan
 	// A start ahead of a claimant can change its claim. So a pass commits only the starts between two claimants.
 	allowed := len(starts)
 	for i, start := range starts {
-		rank, isWithinJob := candidateOf(start).Rank(), i > 0 && isSameJob(q, starts[i-1], start)
+		rank := candidateOf(start).Rank()
+		isWithinJob := i > 0 && isSameJob(q, starts[i-1], start)
 		isElsewhere := countAhead(claimants, rank) != countAhead(claimants, candidateOf(starts[0]).Rank())
 		if !isWithinJob && (isElsewhere || countAhead(changed, rank) > 0) {
 			allowed = i

@@ -40,7 +40,8 @@ func newScale(scores []float64) *scale {
 	least := uint32(1)
 	for _, score := range s.scores {
 		priority := min(max(logarithm(score), least), cluster.TopPriority-1)
-		s.priorities, least = append(s.priorities, priority), priority+spacing
+		s.priorities = append(s.priorities, priority)
+		least = priority + spacing
 	}
 	return s
 }
@@ -79,6 +80,7 @@ func (s *scale) insert(score float64) bool {
 		return false
 	}
 	priority := min(max(logarithm(score), low+margin), high-margin)
-	s.scores, s.priorities = slices.Insert(s.scores, at, score), slices.Insert(s.priorities, at, priority)
+	s.scores = slices.Insert(s.scores, at, score)
+	s.priorities = slices.Insert(s.priorities, at, priority)
 	return true
 }

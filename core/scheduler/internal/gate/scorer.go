@@ -73,25 +73,34 @@ func (s *Scorer) Update(ctx context.Context, take func() (Cycle, func()), scope 
 		s.began, s.interval = scope.Now, verdictLife
 	}
 	if s.Scores != nil {
-		s.adopt()
-		s.batches.last = s.Scores.table
-		counts := c.Counts.versionFor(active...)
-		follows := counts != s.counted && (!s.Background || isShort(c.View))
-		switch {
-		case follows || (due && !s.Background):
-			s.scoreAll(ctx, c, active, scope)
-			s.counted = counts
-		case !s.scoreNew(ctx, c, active, scope) && !due:
-		case len(s.Scores.jobs) <= abi.ScoringBatch:
-			s.scoreAll(ctx, c, active, scope)
-		case s.running == nil && s.Background:
-			s.start(ctx, take, scope)
-		}
+		s.updateScores(ctx, c, take, scope, due)
 	}
 	if due && len(shadows) > 0 {
 		s.shadowed.update(ctx, c, &s.batches, active, &shadows[0], scope)
 	}
 	return ctx.Err()
+}
+
+// updateScores scores the new jobs, or all of them if that is due or the counts have changed.
+func (s *Scorer) updateScores(ctx context.Context, c Cycle, take func() (Cycle, func()), scope eligible.Scope, isDue bool) {
+	active, _, _ := scoring(c.Gates)
+	s.adopt()
+	s.batches.last = s.Scores.table
+	counts := c.Counts.versionFor(active...)
+	followsCounts := counts != s.counted && (!s.Background || isShort(c.View))
+	if followsCounts || (isDue && !s.Background) {
+		s.scoreAll(ctx, c, active, scope)
+		s.counted = counts
+		return
+	}
+	hasLeftSome := s.scoreNew(ctx, c, active, scope)
+	switch {
+	case !hasLeftSome && !isDue:
+	case len(s.Scores.jobs) <= abi.ScoringBatch:
+		s.scoreAll(ctx, c, active, scope)
+	case s.running == nil && s.Background:
+		s.start(ctx, take, scope)
+	}
 }
 
 // Stop ends a refresh and forgets all scores.
@@ -111,7 +120,8 @@ func scoring(gates []Gate) (active, shadows []Gate, edition uint64) {
 		case g.Shadow != nil:
 			shadows = append(shadows, g)
 		default:
-			active, edition = append(active, g), mix(mix(edition, g.Edition[0]), g.Edition[1])|1
+			active = append(active, g)
+			edition = mix(edition, g.editionHash()) | 1
 		}
 	}
 	return active, shadows, edition
@@ -125,7 +135,7 @@ func (s *Scorer) scoreNew(ctx context.Context, c Cycle, gates []Gate, scope elig
 	}
 	var jobs []*core.Job
 	for job := range candidates {
-		if known, _ := s.Scores.get(place{job.ID, job.Spec.Partition}); job.State != core.JobPending || known.spec == job.Spec {
+		if known, _ := s.Scores.get(place{job: job.ID, partition: job.Spec.Partition}); job.State != core.JobPending || known.spec == job.Spec {
 			continue
 		}
 		more = s.Background && len(jobs) == maxNewJobs
@@ -147,7 +157,8 @@ func (s *Scorer) scoreNew(ctx context.Context, c Cycle, gates []Gate, scope elig
 func isShort(view *state.View) bool {
 	jobs := 0
 	for range view.Pending() {
-		if jobs++; jobs > maxFollowedJobs {
+		jobs++
+		if jobs > maxFollowedJobs {
 			return false
 		}
 	}
@@ -163,7 +174,8 @@ func (s *Scorer) scoreAll(ctx context.Context, c Cycle, gates []Gate, scope elig
 
 func (s *Scorer) start(ctx context.Context, take func() (Cycle, func()), scope eligible.Scope) {
 	ctx, cancel := context.WithCancel(ctx)
-	r, edition := &refresh{cancel: cancel, done: make(chan struct{})}, s.edition
+	r := &refresh{cancel: cancel, done: make(chan struct{})}
+	edition := s.edition
 	s.running, s.began = r, scope.Now
 	b := &batches{size: abi.ScoringBatch / 10, last: s.Scores.table} // a cycle may wait for one batch
 	scaled := s.Scores.scale != nil
@@ -186,14 +198,16 @@ func (s *Scorer) adopt() {
 		return
 	}
 	r.cancel()
-	s.running, s.interval = nil, max(verdictLife, 2*r.took, min(10*r.took, longInterval))
+	s.running = nil
+	s.interval = max(verdictLife, 2*r.took, min(10*r.took, longInterval))
 	if r.scores == nil || r.superseded {
 		return
 	}
 	for _, job := range r.since {
 		for _, partition := range job.Spec.Partitions() {
-			known, _ := s.Scores.get(place{job.ID, partition})
-			r.scores.set(place{job.ID, partition}, known)
+			at := place{job: job.ID, partition: partition}
+			known, _ := s.Scores.get(at)
+			r.scores.set(at, known)
 		}
 	}
 	s.Scores = r.scores.with(r.since)

@@ -207,11 +207,11 @@ func TestGateSeesWhatItDeclares(t *testing.T) {
 		q.submit(1, spec)
 
 		running := abi.GateJob{
-			ID: 1, Name: "job", User: "ann", Account: "physics", Partition: core.DefaultPartition, Comment: "note", Hints: []string{"k=v"},
+			ID: 1, Attempt: 1, Name: "job", User: "ann", Account: "physics", Partition: core.DefaultPartition, Comment: "note", Hints: []string{"k=v"},
 			NodeCount: 1, CPUs: 2, MemoryMiB: 100, GPUs: 3, TimeSeconds: 60, Submitted: 1000_000, Start: 1001_000, Nodes: []string{"n1"},
 		}
 		pending := abi.GateJob{
-			ID: 2, Elements: 1, Name: "job", User: "ann", Account: "physics", Partition: core.DefaultPartition, Comment: "note", Hints: []string{"k=v"},
+			ID: 2, Elements: 1, Attempt: 1, Name: "job", User: "ann", Account: "physics", Partition: core.DefaultPartition, Comment: "note", Hints: []string{"k=v"},
 			NodeCount: 1, CPUs: 8, MemoryMiB: 800, GPUs: 4, Submitted: 1001_000, WaitedSeconds: 9,
 		}
 		node := abi.GateNode{Name: "n1", CPUs: 8, GPUs: 4, Labels: map[string]string{"rack": "r"}, Values: map[string]float64{"n1": 1}}

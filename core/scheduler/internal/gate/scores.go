@@ -112,7 +112,10 @@ func (t *table) set(at place, s score) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	fits := s.value == math.Trunc(s.value) && s.value > -core.BasePriority && s.value < cluster.TopPriority-core.BasePriority
-	t.jobs[at], t.uneven = s, t.uneven || !fits && !s.isDefault
+	t.jobs[at] = s
+	if !fits && !s.isDefault {
+		t.uneven = true
+	}
 }
 
 func (t *table) fail(gate string) {

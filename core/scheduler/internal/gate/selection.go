@@ -65,11 +65,12 @@ func newSelection(c Cycle, q *eligible.Queue, caches map[cacheKey]*verdictCache,
 
 // judgeAll begins an attempt, and passes the jobs through the refusals and all rules.
 func (x *selection) judgeAll(ctx context.Context, jobs []*eligible.Candidate) {
-	x.deferred, x.hindered = deferrals{}, map[*eligible.Candidate]*hindrance{}
+	x.deferred = deferrals{}
+	x.hindered = map[*eligible.Candidate]*hindrance{}
 	clear(x.restrictions.excluded)
 	for i := 0; i < len(jobs) && len(x.refusals) > 0; i++ {
 		if r, isRefused := x.refusals[placeOf(jobs[i])]; isRefused && !r.onlyPreemption {
-			x.restrict(jobs[i], &verdict{deferred: r.reason}, r.at)
+			x.restrict(jobs[i], &ruleVerdict{deferred: r.reason}, r.at)
 		}
 	}
 	x.applyRules(ctx, jobs)
@@ -181,7 +182,7 @@ func (x *selection) applyVerdicts(g *Gate, cache *verdictCache, jobs []*eligible
 
 // restrict applies a verdict from a time to a job, and adds the job to x.deferred if it does not pass. It returns nil if
 // the verdict does not hinder the job.
-func (x *selection) restrict(c *eligible.Candidate, v *verdict, since time.Time) *hindrance {
+func (x *selection) restrict(c *eligible.Candidate, v *ruleVerdict, since time.Time) *hindrance {
 	c.Ranks = cmp.Or(v.ranks, c.Ranks)
 	if v.deferred == "" && len(v.exclusions) == 0 {
 		return nil

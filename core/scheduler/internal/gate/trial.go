@@ -55,8 +55,8 @@ func Try(
 
 // trialCalls returns a call for each kind of request that a rule gets.
 func trialCalls(s *requestSource) (calls []call) {
-	add := func(purpose purpose, request func([]*eligible.Candidate) *abi.GateRequest) {
-		calls = append(calls, call{Cycle: s.Cycle, gate: s.gate, purpose: purpose, now: s.assessor.Now, request: request})
+	add := func(asksFor purpose, request func([]*eligible.Candidate) *abi.GateRequest) {
+		calls = append(calls, call{Cycle: s.Cycle, gate: s.gate, purpose: asksFor, now: s.assessor.Now, request: request})
 	}
 	asRunning := func(jobs []*eligible.Candidate) *abi.GateRequest {
 		r := s.pending(jobs)
@@ -115,7 +115,8 @@ func trialFailures(r *reply, jobs []*eligible.Candidate) (failures []trialFailur
 		e.Index = 0
 		at := slices.IndexFunc(failures, func(f trialFailure) bool { return f.JobError == e })
 		if at < 0 {
-			at, failures = len(failures), append(failures, trialFailure{JobError: e, first: job})
+			at = len(failures)
+			failures = append(failures, trialFailure{JobError: e, first: job})
 		}
 		failures[at].jobs++
 		byFunction[e.Function]++

@@ -13,8 +13,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// verdict is one rule's answer about a job in one partition.
-type verdict struct {
+// ruleVerdict is one rule's answer about a job in one partition.
+type ruleVerdict struct {
 	spec       *core.JobSpec // the verdict is for this request,
 	elements   uint32        // with so many starts
 	attempt    uint32        // after this attempt
@@ -32,7 +32,7 @@ type verdict struct {
 func placeOf(c *eligible.Candidate) place { return place{job: c.ID, partition: c.Spec.Partition} }
 
 // covers reports whether a verdict, which may be nil, is about a candidate as it is now.
-func (v *verdict) covers(c *eligible.Candidate, now time.Time) bool {
+func (v *ruleVerdict) covers(c *eligible.Candidate, now time.Time) bool {
 	if v == nil {
 		return false
 	}
@@ -65,17 +65,19 @@ type verdictCache struct {
 	inputs     uint64 // their hash
 	since      time.Time
 	generation uint64 // counts the times that all verdicts became stale
-	verdicts   map[place]*verdict
+	verdicts   map[place]*ruleVerdict
 	pruned     int // their number after the last removal of old ones
 }
 
 // refresh starts a new generation if the rule could answer differently now.
 func (m *verdictCache) refresh(g *Gate, inputs uint64, now time.Time) {
-	if m.verdicts == nil || m.activation != g.Edition[0] {
-		m.verdicts, m.activation = map[place]*verdict{}, g.Edition[0]
+	if m.verdicts == nil || m.activation != g.activation() {
+		m.verdicts = map[place]*ruleVerdict{}
+		m.activation = g.activation()
 	}
 	if m.generation == 0 || inputs != m.inputs || now.Sub(m.since).Abs() >= verdictLife {
-		m.inputs, m.since, m.generation = inputs, now, m.generation+1
+		m.inputs, m.since = inputs, now
+		m.generation++
 	}
 }
 
@@ -93,32 +95,25 @@ func (m *verdictCache) stale(g *Gate, jobs []*eligible.Candidate, now time.Time)
 }
 
 // verdictsOf turns the result of a call into a verdict for each of its jobs.
-func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Queue, r *reply) map[core.JobID]*verdict {
-	verdicts, store := make(map[core.JobID]*verdict, len(jobs)), make([]verdict, len(jobs))
+func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligible.Queue, r *reply) map[core.JobID]*ruleVerdict {
+	verdicts := make(map[core.JobID]*ruleVerdict, len(jobs))
+	store := make([]ruleVerdict, len(jobs))
 	for i, c := range jobs {
-		store[i] = verdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt, answered: true}
+		store[i] = ruleVerdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt, answered: true}
 		if r.fault != nil || r.omits(c) {
 			store[i] = m.withoutAnswer(g, c, r, q.Now)
 		}
 		store[i].generation, verdicts[c.ID] = m.generation, &store[i]
 	}
-	for _, d := range r.answer.Deferred {
-		reason, until := g.Name+": "+d.Reason, time.Time{}
-		if d.Until > q.Now.UnixMilli() {
-			until = time.UnixMilli(d.Until).UTC()
-		}
-		for _, id := range d.Jobs {
-			if v := verdicts[core.JobID(id)]; v != nil && (v.deferred == "" || d.Allow < v.allow) {
-				v.deferred, v.allow, v.until = reason, d.Allow, until
-			}
-		}
-	}
+	addDeferrals(verdicts, g, r.answer.Deferred, q.Now)
 	addNodeVerdicts(verdicts, g, &r.answer, len(q.Nodes.List))
 	for _, e := range r.answer.Errors {
 		v := verdicts[r.asked[e.Index].ID]
 		v.failure = failureText(e.Function, e.Reason)
 		if g.Deny && e.Function != abi.FunctionPrefer {
-			v.deferred, v.allow, v.until = g.Name+": "+v.failure, 0, time.Time{}
+			v.deferred = g.Name + ": " + v.failure
+			v.allow = 0
+			v.until = time.Time{}
 		}
 	}
 	return verdicts
@@ -126,12 +121,13 @@ func (m *verdictCache) verdictsOf(g *Gate, jobs []*eligible.Candidate, q *eligib
 
 // withoutAnswer returns the verdict on a job for which the rule has not answered this time. Unless the job itself is
 // the cause, its last verdict stands.
-func (m *verdictCache) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) verdict {
+func (m *verdictCache) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, now time.Time) ruleVerdict {
 	left, last := r.omitted[c], m.verdicts[placeOf(c)]
-	v := verdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt}
+	v := ruleVerdict{spec: c.Job.Spec, elements: c.Count, attempt: c.Job.Attempt}
 	switch {
 	case left.state == isolated:
-		if v.failure = failureText("", left.reason); g.Deny {
+		v.failure = failureText("", left.reason)
+		if g.Deny {
 			v.deferred = g.Name + ": " + v.failure
 		}
 	case last.covers(c, now) && last.answered:
@@ -145,7 +141,24 @@ func (m *verdictCache) withoutAnswer(g *Gate, c *eligible.Candidate, r *reply, n
 	return v
 }
 
-func addNodeVerdicts(verdicts map[core.JobID]*verdict, g *Gate, answer *abi.GateAnswer, nodes int) {
+// addDeferrals gives each job the strictest of its deferrals.
+func addDeferrals(verdicts map[core.JobID]*ruleVerdict, g *Gate, deferrals []abi.Deferral, now time.Time) {
+	for _, d := range deferrals {
+		var until time.Time
+		if d.Until > now.UnixMilli() {
+			until = time.UnixMilli(d.Until).UTC()
+		}
+		reason := g.Name + ": " + d.Reason
+		for _, id := range d.Jobs {
+			if v := verdicts[core.JobID(id)]; v != nil && (v.deferred == "" || d.Allow < v.allow) {
+				v.deferred, v.allow, v.until = reason, d.Allow, until
+			}
+		}
+	}
+}
+
+// addNodeVerdicts gives the jobs their exclusions and preferences, among so many nodes.
+func addNodeVerdicts(verdicts map[core.JobID]*ruleVerdict, g *Gate, answer *abi.GateAnswer, nodes int) {
 	last := map[string]*exclusion{} // a rule may repeat one exclusion for each job
 	for _, e := range answer.Excluded {
 		if known := last[e.Reason]; known == nil || !slices.Equal(known.names, e.Nodes) {
@@ -169,7 +182,8 @@ func addNodeVerdicts(verdicts map[core.JobID]*verdict, g *Gate, answer *abi.Gate
 
 // ranksOf returns for each score the number of higher ones.
 func ranksOf(scores []float64) []uint32 {
-	sorted, ranks := slices.Sorted(slices.Values(scores)), make([]uint32, len(scores))
+	sorted := slices.Sorted(slices.Values(scores))
+	ranks := make([]uint32, len(scores))
 	for i, score := range scores {
 		ranks[i] = uint32(len(sorted) - sort.Search(len(sorted), func(at int) bool { return sorted[at] > score }))
 	}
@@ -177,7 +191,7 @@ func ranksOf(scores []float64) []uint32 {
 }
 
 // keep adds the verdicts on some jobs. Whenever their number has doubled, it forgets those of jobs that no longer wait.
-func (m *verdictCache) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict, source eligible.Source) {
+func (m *verdictCache) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*ruleVerdict, source eligible.Source) {
 	if g.seesAllJobs() {
 		clear(m.verdicts)
 	}
@@ -185,7 +199,7 @@ func (m *verdictCache) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[co
 		m.verdicts[placeOf(c)] = verdicts[c.ID]
 	}
 	if len(m.verdicts) > 2*max(m.pruned, len(jobs))+64 {
-		maps.DeleteFunc(m.verdicts, func(at place, _ *verdict) bool {
+		maps.DeleteFunc(m.verdicts, func(at place, _ *ruleVerdict) bool {
 			job := source.Job(at.job)
 			return job == nil || job.State != core.JobPending
 		})
@@ -194,7 +208,7 @@ func (m *verdictCache) keep(g *Gate, jobs []*eligible.Candidate, verdicts map[co
 }
 
 // report tells a shadow rule's verdicts that differ from its last ones.
-func (m *verdictCache) report(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*verdict) {
+func (m *verdictCache) report(g *Gate, jobs []*eligible.Candidate, verdicts map[core.JobID]*ruleVerdict) {
 	for _, c := range jobs {
 		finding := verdicts[c.ID].finding()
 		if old := m.verdicts[placeOf(c)]; old != nil && old.finding() == finding {
@@ -207,7 +221,7 @@ func (m *verdictCache) report(g *Gate, jobs []*eligible.Candidate, verdicts map[
 	}
 }
 
-func (v *verdict) finding() core.ShadowFinding {
+func (v *ruleVerdict) finding() core.ShadowFinding {
 	switch {
 	case v.failure != "":
 		return core.ShadowFinding{Outcome: "fault", Reason: v.failure}

@@ -52,7 +52,8 @@ func (x *selection) offerVictimsAt(ctx context.Context, level cluster.Level, job
 	if len(without.ended) == 0 {
 		return nil
 	}
-	free, kept := q.Nodes.FreeWithout(without.ended), x.nodesInUse(without.running)
+	free := q.Nodes.FreeWithout(without.ended)
+	kept := x.nodesInUse(without.running)
 	passed := x.passing(ctx, without, jobs)
 	for _, c := range jobs {
 		then := passed[c]

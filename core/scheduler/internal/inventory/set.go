@@ -26,6 +26,9 @@ func (s Set) Has(row int) bool { return s[uint(row)/64]&(1<<(uint(row)%64)) != 0
 // Insert adds one row.
 func (s Set) Insert(row int) { s[uint(row)/64] |= 1 << (uint(row) % 64) }
 
+// Remove deletes one row.
+func (s Set) Remove(row int) { s[uint(row)/64] &^= 1 << (uint(row) % 64) }
+
 // All returns the rows in ascending order.
 func (s Set) All() iter.Seq[int] {
 	return func(yield func(int) bool) {
