@@ -38,7 +38,7 @@ func TestPluginGoesFromItsSourceToTheClusterInOneCommand(t *testing.T) {
 		}
 	}
 	c.rowel("plugin", "new", "rule", "mine")
-	fails("not installed", "activate", "mine")
+	fails("write ./mine", "activate", "mine")
 	c.rowel("plugin", "activate", "./mine")
 	c.wrap("true")
 	c.awaitOutput("squeue -h -o %R", "mine: set a time limit")
@@ -58,12 +58,11 @@ func TestPluginGoesFromItsSourceToTheClusterInOneCommand(t *testing.T) {
 	fails("mine@0.1.0", "install", "mine.wasm")
 	editRule(t, filepath.Join(c.dir, "mine"), 3)
 	c.rowel("plugin", "activate", "./mine")
-	if listed := c.rowel("plugin", "list"); strings.Count(listed, "mine@") != 3 {
-		t.Errorf("want the first version, the one before and the active one:\n%s", listed)
-	}
 	c.rowel("plugin", "activate", "mine.wasm")
 	c.awaitOutput("squeue -h -o %R", "mine: edit 2")
 
+	writeFile(t, c.dir, "mine.lua", `rowel.admission { on_failure = "allow", run = function() end }`, 0o644)
+	fails("name conflict", "activate", "mine.lua")
 	writeFile(t, filepath.Join(c.dir, "mine"), "broken.go", "package main\nfunc", 0o644)
 	fails("broken.go:2", "activate", "./mine")
 	fails("no such file", "activate", "./absent")

@@ -102,11 +102,13 @@ func hasPendingComponents(view *state.View) bool {
 
 // keepWholeJobs gives a plan's heterogeneous jobs the form that Apply needs. It drops those that have lost a component to
 // a later stage, and those that only wait for ending jobs. view is the state that the plan was made for.
+//
+// A job that starts stays at the place of its first component, because the rules review the starts in their order.
 func keepWholeJobs(view *state.View, plan *core.Plan) {
 	if !hasPendingComponents(view) {
 		return
 	}
-	parts := map[core.JobID][]core.Preempt{}
+	parts, started := map[core.JobID][]core.Preempt{}, map[core.JobID]int{}
 	var leaders []core.JobID
 	collect := func(part core.Preempt) bool {
 		leader := leaderOf(view, part.Job)
@@ -119,22 +121,35 @@ func keepWholeJobs(view *state.View, plan *core.Plan) {
 		parts[leader] = append(parts[leader], part)
 		return true
 	}
-	plan.Starts = slices.DeleteFunc(slices.Clone(plan.Starts), func(start core.Start) bool { return collect(core.Preempt{Start: start}) })
-	started := map[core.JobID]int{}
-	for _, leader := range leaders {
-		started[leader] = len(parts[leader])
+	for _, start := range plan.Starts {
+		if collect(core.Preempt{Start: start}) {
+			started[leaderOf(view, start.Job)]++
+		}
 	}
 	plan.Preempts = slices.DeleteFunc(slices.Clone(plan.Preempts), collect)
+
+	starting := map[core.JobID][]core.Preempt{}
 	for _, leader := range leaders {
 		whole := slices.SortedFunc(slices.Values(parts[leader]), func(a, b core.Preempt) int { return cmp.Compare(a.Job, b.Job) })
 		switch {
 		case len(whole) != int(view.Job(leader).Spec.On().HetSize):
 		case started[leader] == len(whole):
-			for _, part := range whole {
-				plan.Starts = append(plan.Starts, part.Start)
-			}
+			starting[leader] = whole
 		case slices.ContainsFunc(whole, func(p core.Preempt) bool { return len(p.Victims) > 0 }):
 			plan.Preempts = append(plan.Preempts, whole...)
 		}
 	}
+
+	var starts []core.Start
+	for _, start := range plan.Starts {
+		leader := leaderOf(view, start.Job)
+		if leader == 0 {
+			starts = append(starts, start)
+		}
+		for _, part := range starting[leader] {
+			starts = append(starts, part.Start)
+		}
+		delete(starting, leader)
+	}
+	plan.Starts = starts
 }

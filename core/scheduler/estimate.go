@@ -59,15 +59,31 @@ func (s *Scheduler) Estimates() []core.ExpectedStart {
 	})
 }
 
-// estimate plans the first jobs of the queue, and then those that wait for each end of an advance reservation or of a
-// deferral.
+// estimate returns the forecast. A plan knows nothing of the rules between its own starts, so the jobs that one would refuse
+// beside the others are planned again, on nodes of their own. If that does not help, they have no expected start.
 func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.ExpectedStart) []core.ExpectedStart {
 	now = s.clusterTime(view, now)
 	view, first := s.ranking.First(maxEstimates, now)
+	starts := s.planQueue(view, now, first, reserved, nil)
+	refused := s.conflictsOfForecast(view, now, starts)
+	if len(refused) == 0 {
+		return starts
+	}
+	isRefused := func(start core.ExpectedStart) bool { return refused[start.Job] }
+	starts = s.planQueue(view, now, first, slices.DeleteFunc(slices.Clone(reserved), isRefused), refused)
+	refused = s.conflictsOfForecast(view, now, starts)
+	return slices.DeleteFunc(starts, isRefused)
+}
+
+// planQueue plans the first jobs of the queue, and then those that wait for each end of an advance reservation or of a
+// deferral. Some jobs get whole nodes.
+func (s *Scheduler) planQueue(
+	view *state.View, now time.Time, first []*core.Job, reserved []core.ExpectedStart, alone map[core.JobID]bool,
+) []core.ExpectedStart {
 	scope := s.scopeOf(assignment{splits: true, components: true, alternatives: true}, view, now)
 	scope.Hidden, scope.Site = s.absent.hiddenNodes(), s.Site()
-	first = slices.DeleteFunc(first, func(job *core.Job) bool { return s.UnknownOrder(job.Spec.Partitions()...) != "" })
-	starts, postponed := s.forecast(view, scope, first, reserved, false)
+	first = slices.DeleteFunc(slices.Clone(first), func(job *core.Job) bool { return s.UnknownOrder(job.Spec.Partitions()...) != "" })
+	starts, postponed := s.forecast(view, scope, first, reserved, alone, false)
 	later := slices.Concat(eligible.AfterReservations(scope), s.afterDeferrals(view, scope), postponed)
 	priorities := view.Priorities(now).With(scope.Site)
 	starts = slices.DeleteFunc(starts, func(start core.ExpectedStart) bool {
@@ -86,7 +102,7 @@ func (s *Scheduler) estimate(view *state.View, now time.Time, reserved []core.Ex
 			jobs = append(jobs, view.Job(later[0].Job))
 		}
 		jobs = jobs[:min(len(jobs), maxEstimates)]
-		plan, _ := s.forecast(view, scope, jobs, starts, true)
+		plan, _ := s.forecast(view, scope, jobs, starts, alone, true)
 		starts = extend(view, starts, plan, scope.Now)
 	}
 	return starts
@@ -161,7 +177,7 @@ func obstacle(view *state.View, start core.ExpectedStart) (until time.Time, obst
 // forecast runs conservative backfill natively, behind the gates, on some jobs and those of fixed starts. If the scope's
 // time is in the future, the result also has the jobs that start at once. postponed is that of deferralEnds.
 func (s *Scheduler) forecast(
-	view *state.View, scope eligible.Scope, jobs []*core.Job, fixed []core.ExpectedStart, future bool,
+	view *state.View, scope eligible.Scope, jobs []*core.Job, fixed []core.ExpectedStart, alone map[core.JobID]bool, future bool,
 ) (starts, postponed []core.ExpectedStart) {
 	var p pipeline
 	jobs, fixed = forecastJobs(view, scope.Now, jobs, fixed, future)
@@ -171,6 +187,11 @@ func (s *Scheduler) forecast(
 	p.queue.Backfill.Firm = true
 	p.queue.Update(scope)
 	s.applyRulesToForecast(&p, view, len(jobs))
+	for _, c := range p.window.Jobs {
+		if alone[c.ID] {
+			p.queue.MakeExclusive(c)
+		}
+	}
 	p.window.DropPartialJobs()
 	cut := p.limitElements(!future)
 	p.input.Build(&p.window, view.Index())

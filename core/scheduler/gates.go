@@ -3,9 +3,11 @@ package scheduler
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -117,9 +119,10 @@ func (s *Scheduler) score(ctx context.Context, view *state.View) (cluster.Site, 
 
 // review truncates a plan at the first start that a rule which counts running jobs no longer allows.
 func (s *Scheduler) review(ctx context.Context, p *pipeline, view *state.View, plan *core.Plan) {
-	if s.counts.Load() == nil {
+	if s.counts.Load() == nil && !p.gates.HasLookedAhead() {
 		return
 	}
+	p.input.SortVictims(plan.Preempts)
 	cycle, done := s.acquireRules(view)
 	defer done()
 	p.gates.Review(ctx, cycle, &p.queue, plan)
@@ -153,6 +156,21 @@ func (s *Scheduler) applyRulesToForecast(p *pipeline, view *state.View, jobs int
 	defer done()
 	cycle.Gates, cycle.Forecast = decidingRules(cycle.Gates, s.order.Load().scores, false), true
 	_, _ = p.gates.Select(context.Background(), cycle, &p.queue, &p.window, p.windowOptions(jobs+1)) // only a context ends it
+}
+
+// conflictsOfForecast returns gate.Conflicts.
+func (s *Scheduler) conflictsOfForecast(view *state.View, now time.Time, starts []core.ExpectedStart) map[core.JobID]bool {
+	cycle, done := s.acquireRules(view)
+	defer done()
+	cycle.Gates = decidingRules(cycle.Gates, nil, false)
+	if len(starts) < 2 || len(cycle.Gates) == 0 {
+		return nil
+	}
+	var q eligible.Queue
+	scope := s.scopeOf(assignment{}, view, now)
+	scope.Source = shortQueue{View: view}
+	q.Update(scope)
+	return gate.Conflicts(context.Background(), cycle, &q, starts)
 }
 
 // decidingRules returns the rules that give verdicts, the shadow rule only if wanted. A rule that has failed as a whole

@@ -112,12 +112,105 @@ func TestHeterogeneousJobKeepsNodesForAllComponents(t *testing.T) {
 	c, s := newRuledCluster(t, oneUserPerNode, 2)
 	first := c.submit(1, by("ada", 2))
 	c.cycles(s, 1)
-	het, long := c.submitHet(by("bob", 30), by("bob", 30)), c.submit(1, by("cy", 600))
+	small := func(s *core.JobSpec) { s.User, s.CPUsPerTask = "bob", 1 }
+	het, long := c.submitHet(small, small), c.submit(1, by("cy", 600))
 	c.cycles(s, 2)
 	c.wants(long, core.JobPending)
 	c.end(first)
 	c.cycles(s, 1)
 	c.wantsAll(het, core.JobRunning)
+}
+
+func TestHeterogeneousJobBeyondItsQuotaBlocksNoOther(t *testing.T) {
+	c := newCluster(t, size(4, 0), size(4, 0), size(4, 0))
+	s, whole := c.withQuota(8), by("ada", 30)
+	c.submit(1, by("bob", 60))
+	c.cycles(s, 1)
+	het, other := c.submitHet(whole, whole, whole), c.submit(1, by("bob", 600))
+	c.cycles(s, 2)
+	c.wants(other, core.JobRunning)
+	c.waitsFor(het, core.ReasonPolicy, "over quota")
+	if at := expectedStart(s, het); !at.IsZero() {
+		t.Errorf("it is expected at %v", at)
+	}
+}
+
+func TestJobsThatExcludeEachOtherAreExpectedInTurn(t *testing.T) {
+	for name, rule := range map[string]sdk.Rule{"counts": oneUserPerNode, "running": oneUserByRunning} {
+		c, s := newRuledCluster(t, rule, 2)
+		c.submit(1, by("ada", 2))
+		c.cycles(s, 1)
+		var got []time.Duration
+		first := c.submit(1, by("bob", 30), onNodes(2))
+		c.submit(1, by("cy", 20), onNodes(2))
+		c.submit(1, by("dan", 10), onNodes(2))
+		c.cycles(s, 2)
+		for id := range core.JobID(3) {
+			got = append(got, expectedStart(s, first+id).Sub(start))
+		}
+		if want := []time.Duration{2 * time.Minute, 32 * time.Minute, 52 * time.Minute}; !slices.Equal(got, want) {
+			t.Errorf("%s: expected after %v", name, got)
+		}
+	}
+}
+
+func TestOnlyTheVictimsThatCauseAnExclusionArePreempted(t *testing.T) {
+	threeJobs := sdk.Rule{Count: countOnNodes, Exclude: func(_ *sdk.Job, node *sdk.Node, c *sdk.Cluster) string {
+		return reasonIf(c.Counts[node.Name] >= 3)
+	}}
+	headroom := sdk.Rule{Inputs: []string{abi.InputFree}, Exclude: func(job *sdk.Job, node *sdk.Node, _ *sdk.Cluster) string {
+		return reasonIf(uint64(node.Free.CPUs) <= job.CPUs)
+	}}
+	for name, test := range map[string]struct {
+		rule      sdk.Rule
+		cpus      uint32
+		exclusive bool
+		want      string
+	}{
+		"three jobs":  {rule: threeJobs, cpus: 1, want: "[1]"},
+		"and room":    {rule: threeJobs, cpus: 3, want: "[1 2]"},
+		"all of it":   {rule: threeJobs, cpus: 1, exclusive: true, want: "[1 2 3]"},
+		"one CPU off": {rule: headroom, cpus: 1, want: "[1]"},
+	} {
+		test.rule.PreemptCost = costByName.PreemptCost
+		c, s := newRuledCluster(t, test.rule, 1)
+		urgent := withUrgentPartition(c, core.PreemptCancel)
+		for _, cost := range []string{"2", "1", "3"} {
+			c.occupy("n1", 1, named(cost))
+		}
+		job := c.submit(test.cpus, urgent, func(s *core.JobSpec) { s.Exclusive = test.exclusive })
+		c.cycles(s, 3)
+		if got := fmt.Sprint(c.preempted()); got != test.want {
+			t.Errorf("%s: preempted %s", name, got)
+		}
+		for _, victim := range slices.Collect(c.store.View().Allocated()) {
+			if victim.Exiting() {
+				c.end(victim.ID)
+			}
+		}
+		c.cycles(s, 1)
+		c.wants(job, core.JobRunning)
+	}
+}
+
+func TestJobUnderASharedCapIsNotOvertakenForEver(t *testing.T) {
+	c, s := newRuledCluster(t, sdk.Rule{
+		Count: func(job *sdk.Job, _ *sdk.Cluster, add func(string, float64)) { add("all", float64(job.CPUs)) },
+		Defer: func(job *sdk.Job, c *sdk.Cluster) string { return reasonIf(c.Counts["all"]+float64(job.CPUs) > 9) },
+	}, 3)
+	first := c.submit(2, by("ada", 10))
+	c.cycles(s, 1)
+	wide := c.submit(4, by("bob", 30), onNodes(2))
+	fits, long, short := c.submit(1, by("cy", 600)), c.submit(2, by("cy", 600)), c.submit(2, by("cy", 5))
+	c.cycles(s, 2)
+	c.wants(short, core.JobRunning)
+	c.wants(fits, core.JobPending) // beside the running job, the cap leaves it no room with the wide one
+	c.waitsFor(long, core.ReasonPriority, "")
+	c.end(first)
+	c.end(short)
+	c.cycles(s, 1)
+	c.wants(wide, core.JobRunning)
+	c.wants(fits, core.JobRunning)
 }
 
 func TestPermanentExclusionKeepsNoNodes(t *testing.T) {
@@ -238,6 +331,12 @@ func (w *workload) add(user string, nodes, cpus uint32) core.JobID {
 	return id
 }
 
+func (w *workload) addHeterogeneous(user string) {
+	component := func(s *core.JobSpec) { s.User, s.Nodes, s.Tasks, s.CPUsPerTask = user, 2, 2, 1 }
+	leader := w.submitHet(component, component)
+	w.runTimes[leader], w.runTimes[leader+1] = 20*time.Minute, 20*time.Minute
+}
+
 func (w *workload) anyUser() string { return []string{"ada", "bob", "cy"}[w.random.IntN(3)] }
 
 func (w *workload) run(s *scheduler.Scheduler) {
@@ -315,6 +414,9 @@ func TestNoJobStarvesUnderARuleThatDependsOnRunningJobs(t *testing.T) {
 					if w.store.View().Counts().Of(core.JobPending) < 8 {
 						w.add("ada", 1, 1)
 						w.add(w.anyUser(), 1+w.random.Uint32N(4), 1+w.random.Uint32N(2))
+						if w.random.IntN(4) == 0 {
+							w.addHeterogeneous(w.anyUser())
+						}
 					}
 					w.run(s)
 					for job := range w.store.View().Pending() {

@@ -112,6 +112,9 @@ func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*cor
 	if err := resolveRef(c, client, list, &cmd); err != nil {
 		return nil, false, err
 	}
+	if err := checkNameIsFree(list, &cmd); err != nil {
+		return nil, false, err
+	}
 	kept, err := keepSettings(c, list, &cmd)
 	if err != nil {
 		return nil, false, err
@@ -130,6 +133,26 @@ func activate(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) (*cor
 		warnOfNames(c, client, cmd)
 	}
 	return at, unchanged, err
+}
+
+// checkNameIsFree refuses to activate a plugin beside one of its name and another kind. Commands and the specification could
+// not tell them apart.
+func checkNameIsFree(list *api.PluginList, cmd *core.ActivatePlugin) error {
+	at := slices.IndexFunc(list.Plugins, func(p *core.Plugin) bool { return p.Ref() == cmd.Plugin })
+	if at < 0 || cmd.Partition == core.ShadowSlot {
+		return nil
+	}
+	name, kind := cmd.Plugin.Name, list.Plugins[at].Kind
+	if slices.ContainsFunc(list.Slots, func(s *core.PluginSlot) bool { return s.Kind == kind && s.Active != nil && s.Active.Name == name }) {
+		return nil // it is there already
+	}
+	for _, slot := range list.Slots {
+		if slot.Active != nil && slot.Active.Name == name && slot.Name != core.ShadowSlot {
+			return core.Errorf(core.Conflict, "name conflict: the active %s is also called %s: rename this %s, or deactivate that one first",
+				slot.Kind.Title(), name, kind.Title())
+		}
+	}
+	return nil
 }
 
 // warnOfNames reports the unknown names in the settings of a plugin that was just activated.

@@ -98,6 +98,8 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 			command.Name(c), ref.Name, strings.Join(versions, ", "))
 	case len(versions) == 1:
 		ref.Version = versions[0]
+	case !isShipped(ref.Name) && isDirectory(ref.Name):
+		return fmt.Errorf("%w; for the directory, write ./%s", core.Refuse(core.NotFound, "plugin_not_installed", ref.Name), ref.Name)
 	case !isShipped(ref.Name):
 		return core.Refuse(core.NotFound, "plugin_not_installed", ref.Name)
 	default:

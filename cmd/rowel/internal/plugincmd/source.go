@@ -61,7 +61,11 @@ func useSource(c *cli.Context, client *api.Client, path string, cmd *core.Activa
 	}
 	cmd.Plugin = installed.Ref()
 	fmt.Fprintf(c.App.ErrWriter, "Checking %s %s\n", installed.Kind.Title(), cmd.Plugin)
-	removeUnusedRevisions(c, client, list, installed.Name)
+	for _, old := range outdatedRevisions(list, installed.Name) {
+		if client.RemovePlugin(c.Context, old) == nil { // otherwise the next edit tries again
+			fmt.Fprintf(c.App.ErrWriter, "Removed the old revision %s\n", old)
+		}
+	}
 	return nil
 }
 
@@ -118,9 +122,12 @@ func buildDirectory(c *cli.Context, dir string) ([]byte, error) {
 	return readModule(built.File)
 }
 
-// removeUnusedRevisions removes those of a plugin that no slot has, now or for a rollback, since a cluster holds only
-// core.MaxPlugins modules. After an error, the next edit tries again.
-func removeUnusedRevisions(c *cli.Context, client *api.Client, list *api.PluginList, name string) {
+// keptRevisions is how many of a plugin stay installed for a specification that names one. A cluster holds only
+// core.MaxPlugins modules.
+const keptRevisions = 32
+
+// outdatedRevisions returns the older ones of a plugin that no slot has, now or for a rollback.
+func outdatedRevisions(list *api.PluginList, name string) (outdated []core.PluginRef) {
 	isUsed := map[core.PluginRef]bool{}
 	for _, slot := range list.Slots {
 		if slot.Active != nil {
@@ -130,9 +137,12 @@ func removeUnusedRevisions(c *cli.Context, client *api.Client, list *api.PluginL
 			isUsed[earlier.PluginRef] = true
 		}
 	}
-	for _, p := range list.Plugins {
-		if p.Name == name && p.IsRevision() && !isUsed[p.Ref()] {
-			_ = client.RemovePlugin(c.Context, p.Ref())
+	revisions := slices.DeleteFunc(slices.Clone(list.Plugins), func(p *core.Plugin) bool { return p.Name != name || !p.IsRevision() })
+	slices.SortStableFunc(revisions, func(a, b *core.Plugin) int { return a.InstalledAt.Compare(b.InstalledAt) })
+	for _, p := range revisions[:max(len(revisions)-keptRevisions, 0)] {
+		if !isUsed[p.Ref()] {
+			outdated = append(outdated, p.Ref())
 		}
 	}
+	return outdated
 }

@@ -64,25 +64,6 @@ func (q *Queue) EarliestNodes(c *Candidate) []string {
 	return nodes
 }
 
-// FitTogether reports whether some candidates have room now, if each in turn takes the first nodes with room.
-func (q *Queue) FitTogether(jobs []*Candidate) bool {
-	taken := map[int]core.Resources{}
-	for _, c := range jobs {
-		missing := c.Nodes
-		for row := range q.Match.Sets.Nodes(c.Set).All() {
-			both := taken[row].Plus(c.Need)
-			if missing > 0 && both.FitsIn(q.Nodes.Free[row]) && q.Nodes.AvailableAt(row, c.Need, c.Whole) == 0 {
-				taken[row] = both
-				missing--
-			}
-		}
-		if missing > 0 {
-			return false
-		}
-	}
-	return true
-}
-
 // Honours reports whether a policy can keep a backfill reservation with a candidate as it is.
 func (q *Queue) Honours(c *Candidate, reserved *core.ExpectedStart) bool {
 	return q.covers(c, reserved)

@@ -17,8 +17,8 @@ import (
 //   - A job with a backfill reservation.
 //   - The first job for its nodes, if a temporary exclusion keeps the policy from reserving the best ones. The stage makes
 //     the reservation instead, and keeps later jobs off its nodes, since a rule need not be symmetric.
-//   - The first job that a rule defers for some reason, unless it would also be deferred beside jobs like itself. That is a
-//     quota, under which later jobs may overtake, as they do under a limit of the specification. It keeps no nodes.
+//   - The first job that a rule defers for some reason, unless its owner's jobs alone cause that. Then it is a quota, under
+//     which later jobs may overtake, as they do under a limit of the specification. It keeps no nodes.
 
 // maxClaims bounds the claims of a pass, and the searches for their times.
 const maxClaims = 8
@@ -37,15 +37,11 @@ type claim struct {
 	keepsNodes bool // it stays so until the job starts, or a later job could bring the exclusion back
 }
 
-func (c claim) start() core.Start {
-	return core.Start{Job: c.Job, Nodes: c.Nodes, Shares: c.Shares, Partition: c.Partition}
-}
-
 // claimer finds the claims of one pass, in queue order.
 type claimer struct {
 	*selection
 	jobs       []*eligible.Candidate
-	components map[core.JobID][]*eligible.Candidate // of the heterogeneous ones, by leader
+	components map[*eligible.Candidate][]*eligible.Candidate // of the heterogeneous ones
 	temporary  temporaries
 	last       []claim // of the pass before
 
@@ -65,9 +61,9 @@ func (x *selection) claim(ctx context.Context, jobs []*eligible.Candidate, tempo
 		selection: x, jobs: jobs, temporary: temporary, last: last, reserved: map[place]*core.ExpectedStart{},
 		led: q.Nodes.NewSet(), isLed: map[uint32]bool{}, taken: q.Nodes.NewSet(), reasons: map[string]bool{},
 	}
-	for i := 0; i < len(jobs) && q.HasComponents; i++ {
-		if leader := jobs[i].Job.HetLeader(); leader != 0 {
-			lazymap.Set(&k.components, leader, append(k.components[leader], jobs[i]))
+	for _, components := range x.heterogeneousJobs(jobs) {
+		for _, c := range components {
+			lazymap.Set(&k.components, c, x.mostRestrictedFirst(components))
 		}
 	}
 	for i, start := range slices.Backward(q.Backfill.Starts) { // of an array only the first
@@ -119,7 +115,7 @@ func (k *claimer) leads(c *eligible.Candidate) bool {
 	if k.temporary[c] != nil {
 		unhindered = k.temporary[c]
 	}
-	if len(k.temporary) == 0 || k.isLed[unhindered.Set] || k.startOf(k.componentsOf(c)) == 0 {
+	if len(k.temporary) == 0 || k.isLed[unhindered.Set] || k.queue.IsPreempting(c.ID) || k.startOf(k.componentsOf(c)) == 0 {
 		return false
 	}
 	isFirst := !k.led.Contains(k.nodesOf(unhindered))
@@ -142,9 +138,6 @@ func (k *claimer) claimForExclusion(ctx context.Context, c *eligible.Candidate) 
 	taken := slices.Clone(k.taken)
 	for _, component := range components {
 		first := k.findOpening(ctx, component, taken)
-		if first.job == nil { // it must share nodes with another component
-			first = k.findOpening(ctx, component, k.taken)
-		}
 		if first.job == nil {
 			return nil
 		}
@@ -162,15 +155,18 @@ func (k *claimer) claimForExclusion(ctx context.Context, c *eligible.Candidate) 
 	return found
 }
 
-// claimForDeferral lets a deferred job count as running, unless the rule is a quota.
+// claimForDeferral lets a deferred job count as running, unless it has exceeded its owner's quota.
 func (k *claimer) claimForDeferral(ctx context.Context, c *eligible.Candidate) []claim {
 	reason := k.deferred[c].Reason
 	if k.reasons[reason] || len(k.reasons) >= maxClaims {
 		return nil
 	}
 	k.reasons[reason] = true
-	crowded := k.outlookAt(inventory.Never).withCrowd(k.newClaim(k.temporary[c], forDeferral).start())
-	if isQuota := len(k.passing(ctx, crowded, []*eligible.Candidate{c})) == 0; isQuota {
+	byOwner := newOutlook(k.queue, func(job *core.Job) bool {
+		sharesAccount := c.Spec.Account != "" && job.Spec.Account == c.Spec.Account
+		return job.Spec.User != c.Spec.User && !sharesAccount
+	})
+	if isQuota := len(k.passing(ctx, byOwner, []*eligible.Candidate{c})) == 0; isQuota {
 		return nil
 	}
 	first := k.findOpening(ctx, c, k.queue.Nodes.NewSet())
@@ -187,40 +183,11 @@ func (k *claimer) findOpening(ctx context.Context, c *eligible.Candidate, taken 
 }
 
 // componentsOf returns the candidates that start together with one, or nil if some of them are not eligible.
-func (k *claimer) componentsOf(c *eligible.Candidate) (all []*eligible.Candidate) {
-	leader := c.Job.HetLeader()
-	if leader == 0 {
+func (k *claimer) componentsOf(c *eligible.Candidate) []*eligible.Candidate {
+	if c.Job.HetLeader() == 0 {
 		return []*eligible.Candidate{c}
 	}
-	all = k.components[leader]
-	if len(all) != int(c.Job.Spec.On().HetSize) {
-		return nil
-	}
-	return all
-}
-
-// startOf estimates when some components have room on the nodes that the rules have left them; 0 means now. Those that do
-// not fit now are taken to need nodes of their own.
-func (k *claimer) startOf(components []*eligible.Candidate) (at int64) {
-	if slices.ContainsFunc(components, k.deferred.has) {
-		return inventory.Never
-	}
-	if len(components) == 1 {
-		return k.queue.AvailableAt(components[0])
-	}
-	if k.queue.FitTogether(components) {
-		return 0
-	}
-	taken := k.queue.Nodes.NewSet()
-	for _, c := range components {
-		apart := *c
-		if !k.queue.Avoid(&apart, taken) {
-			return inventory.Never
-		}
-		at = max(at, k.queue.AvailableAt(&apart))
-		k.queue.Nodes.InsertNames(taken, k.queue.EarliestNodes(&apart))
-	}
-	return at
+	return k.components[c]
 }
 
 // newClaim returns one without a time, on the nodes of a job's set that have room first.
@@ -277,7 +244,7 @@ func withClaims(q *eligible.Queue, claims []claim) *outlook {
 	var starts []core.Start
 	for _, c := range claims {
 		if !slices.ContainsFunc(starts, func(s core.Start) bool { return s.Job == c.Job }) {
-			starts = append(starts, c.start())
+			starts = append(starts, startOfExpected(c.ExpectedStart))
 		}
 	}
 	return newOutlook(q, func(*core.Job) bool { return false }).with(starts...)

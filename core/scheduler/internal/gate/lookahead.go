@@ -16,7 +16,7 @@ import (
 //   - A verdict is temporary if it would differ on an empty cluster.
 //   - A job that is kept off nodes by jobs that it may preempt is offered those nodes (victims.go).
 //   - The first waiting jobs get claims, which later jobs must not delay (claims.go).
-//   - In a forecast, a job is deferred until the time at which its exclusion no longer matters.
+//   - In a forecast, a job is deferred until the time at which its exclusion no longer matters (forecast.go).
 
 // maxSearchCalls bounds the outlooks of one search for start times. A job whose time is still open then gets a later one.
 const maxSearchCalls = 32
@@ -25,7 +25,7 @@ const maxSearchCalls = 32
 type lookahead struct {
 	isActive bool // a rule depends on running jobs
 	claims   []claim
-	alone    map[place]bool // the jobs that were offered the nodes of their victims
+	offered  map[place]offer // the jobs that were offered the nodes of their victims
 }
 
 func (l *lookahead) isClaimant(id core.JobID) bool {
@@ -42,13 +42,14 @@ func (x *selection) lookAhead(ctx context.Context, jobs []*eligible.Candidate, l
 	if ctx.Err() != nil || !x.dependsOnRunningJobs() || x.queue.Sharing.JobsPerCPU > 0 {
 		return lookahead{}
 	}
+	x.deferOversizedJobs(ctx, jobs)
 	temporary := x.findTemporary(ctx, jobs)
 	if x.Forecast {
 		x.adjustForecast(ctx, jobs, temporary)
 		return lookahead{}
 	}
-	alone := x.offerVictims(ctx, jobs, temporary)
-	return lookahead{isActive: true, alone: alone, claims: x.claim(ctx, jobs, temporary, last.claims)}
+	offered := x.offerVictims(ctx, jobs, temporary)
+	return lookahead{isActive: true, offered: offered, claims: x.claim(ctx, jobs, temporary, last.claims)}
 }
 
 // temporaries has the jobs with a temporary verdict, and what the rules leave of each on an empty cluster.
@@ -135,33 +136,9 @@ func (x *selection) findOpenings(ctx context.Context, jobs []*eligible.Candidate
 		bisect(open, earlier[:middle])
 		bisect(closed, earlier[middle+1:])
 	}
-	if last := len(ends) - 1; last >= 0 {
+	if last := len(ends) - 1; last >= 0 && len(jobs) > 0 {
 		open, _ := try(jobs, ends[last])
 		bisect(open, ends[:last])
 	}
 	return openings
-}
-
-// adjustForecast lets a job keep the start that is fixed for it, and defers the others until their openings.
-func (x *selection) adjustForecast(ctx context.Context, jobs []*eligible.Candidate, temporary temporaries) {
-	var excluded []*eligible.Candidate
-	for _, c := range jobs {
-		switch {
-		case !x.hasTemporaryExclusion(c, temporary):
-		case x.queue.Backfill.For(c) != nil:
-			*c = *temporary[c]
-			x.queue.MakeExclusive(c) // as its claim does
-			delete(x.deferred, c)
-		case x.availableAt(c) > 0:
-			excluded = append(excluded, c)
-		}
-	}
-	if len(excluded) == 0 {
-		return
-	}
-	for c, first := range x.findOpenings(ctx, excluded, x.queue.Nodes.NewSet()) {
-		if first.at < x.availableAt(c) {
-			x.postpone(c, x.hindered[c].exclusion, time.UnixMilli(first.at).UTC())
-		}
-	}
 }

@@ -2,8 +2,10 @@ package gate
 
 import (
 	"context"
+	"errors"
 	"hash/maphash"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
@@ -11,15 +13,11 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// A crowd stands for any number of equal jobs. It adds to the counts, and to the running jobs, so many times.
-const crowdCounts, crowdRunning = 1e9, 1000
-
 // outlook is a cluster that differs from the real one in its running jobs. A rule is asked about it with an ordinary
 // request, so it needs to know nothing of this.
 type outlook struct {
 	running, ended []*core.Job  // the real ones
 	started        []core.Start // pending jobs that count as running
-	isCrowd        bool         // each of those stands for a crowd
 	hash           uint64       // of all but ended
 }
 
@@ -56,12 +54,6 @@ func (o outlook) with(starts ...core.Start) *outlook {
 	return &o
 }
 
-// withCrowd is with for any number of jobs like one.
-func (o outlook) withCrowd(start core.Start) *outlook {
-	o.isCrowd, o.hash = true, mix(o.hash, 0)
-	return o.with(start)
-}
-
 // countOutlook sets the counts of the source's requests to those of its outlook, if it has one.
 func (s *requestSource) countOutlook(ctx context.Context) {
 	o, g := s.outlook, s.gate
@@ -75,14 +67,26 @@ func (s *requestSource) countOutlook(ctx context.Context) {
 			request.Jobs = append(request.Jobs, s.plannedJob(start))
 		}
 		answer, _ := g.Call(ctx, request) // after a failure they add nothing, as running jobs do
-		for _, amount := range answer.Counted {
-			if o.isCrowd {
-				amount.Amount *= crowdCounts
-			}
-			amounts = append(amounts, amount)
-		}
+		amounts = append(amounts, answer.Counted...)
 	}
 	s.counts = finiteSums(amounts)
+}
+
+// refuses reports whether the rule defers the job of a start at a time, or excludes one of its nodes.
+func (s *requestSource) refuses(ctx context.Context, start core.Start, at time.Time) (bool, error) {
+	s.countOutlook(ctx)
+	request := s.withoutJobs(1)
+	request.Now = at.UnixMilli()
+	request.Jobs = append(request.Jobs, s.plannedJob(start))
+	answer, err := s.gate.Call(ctx, request)
+	if err == nil && slices.ContainsFunc(answer.Errors, func(e abi.JobError) bool { return e.Function != abi.FunctionPrefer }) {
+		err = errors.New(answer.Errors[0].Reason)
+	}
+	hasNode := func(e abi.Exclusion) bool {
+		return slices.ContainsFunc(e.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) })
+	}
+	defers := slices.ContainsFunc(answer.Deferred, func(d abi.Deferral) bool { return d.Allow == 0 })
+	return defers || slices.ContainsFunc(answer.Excluded, hasNode), err
 }
 
 // runningJobs returns GateRequest.Running.
@@ -94,12 +98,8 @@ func (s *requestSource) runningJobs() (jobs []abi.GateJob) {
 	for _, job := range o.running {
 		jobs = append(jobs, s.runningJob(job))
 	}
-	copies := 1
-	if o.isCrowd {
-		copies = crowdRunning
-	}
 	for _, start := range o.started {
-		jobs = append(jobs, slices.Repeat([]abi.GateJob{s.plannedJob(start)}, copies)...)
+		jobs = append(jobs, s.plannedJob(start))
 	}
 	return jobs
 }

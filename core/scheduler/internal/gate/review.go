@@ -37,19 +37,16 @@ type review struct {
 }
 
 // Review truncates a plan at the first start or preemption that a rule no longer allows. It follows a Select on the same
-// queue.
+// queue. Each preemption has its cheapest victim first.
 func (s *Stage) Review(ctx context.Context, c Cycle, q *eligible.Queue, plan *core.Plan) {
 	starts := startsOf(plan)
-	first, victims := s.findOfferedVictims(q, plan)
+	first := s.firstOffered(q, plan)
 
-	// Each rule reviews the starts before the first job that was offered its victims. That one and the rest are then
-	// reviewed without those victims.
+	// The rules review the starts before the first job that was offered its victims, and then that job without its victims.
 	r := reviewStarts(ctx, c, q, nil, starts[:first])
 	if r.allowed == first && first < len(starts) {
-		without := newOutlook(q, func(job *core.Job) bool { return victims[job.ID] })
-		r = reviewStarts(ctx, c, q, without.with(starts[:first]...), starts[first:endOfJob(q, starts, first+1)])
-		r.allowed += first
-		r.refusal.onlyPreemption = true
+		r = s.reviewOffered(ctx, c, q, plan, first)
+		starts = startsOf(plan)
 	}
 
 	if r.refusal.reason != "" {
@@ -75,30 +72,6 @@ func truncate(q *eligible.Queue, plan *core.Plan, allowed int) {
 	plan.Preempts = plan.Preempts[:max(allowed-len(plan.Starts), 0)]
 	plan.Starts = plan.Starts[:min(allowed, len(plan.Starts))]
 	q.WakeAt(q.Now.Add(refillInterval))
-}
-
-// findOfferedVictims returns the position in startsOf of the first job that preempts on the nodes from offerVictims, or their
-// number, and the jobs that exit for that one.
-func (s *Stage) findOfferedVictims(q *eligible.Queue, plan *core.Plan) (first int, victims map[core.JobID]bool) {
-	starts := startsOf(plan)
-	offered := slices.IndexFunc(plan.Preempts, func(p core.Preempt) bool { return s.lookahead.alone[placeOfStart(q, p.Start)] })
-	if offered < 0 {
-		return len(starts), nil
-	}
-	first = len(plan.Starts) + offered
-	for first > len(plan.Starts) && isSameJob(q, starts[first-1], starts[first]) {
-		first--
-	}
-	victims = map[core.JobID]bool{}
-	for _, preempt := range plan.Preempts[first-len(plan.Starts) : endOfJob(q, starts, first+1)-len(plan.Starts)] {
-		for _, id := range preempt.Victims {
-			victims[id] = true
-		}
-	}
-	for job := range q.Source.Allocated() {
-		victims[job.ID] = victims[job.ID] || job.Exiting()
-	}
-	return first, victims
 }
 
 func placeOfStart(q *eligible.Queue, start core.Start) place {

@@ -1,6 +1,8 @@
 package input
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -53,6 +55,20 @@ func (b *Builder) AddCosts(ranks map[core.JobID]uint32) {
 	c.Cost = make([]uint32, c.Len())
 	for row, id := range c.Job {
 		c.Cost[row] = ranks[core.JobID(id)]
+	}
+}
+
+// SortVictims puts the victims of each preemption in their order: by cost, then the lowest priority, then the youngest.
+func (b *Builder) SortVictims(preempts []core.Preempt) {
+	if len(preempts) == 0 {
+		return
+	}
+	running, ranks := &b.Picture.Running, map[core.JobID]uint64{}
+	for row, id := range running.Job {
+		ranks[core.JobID(id)] = uint64(b.Picture.PreemptionCost(uint32(row)))<<32 | uint64(running.Priority[row])
+	}
+	for _, preempt := range preempts {
+		slices.SortFunc(preempt.Victims, func(x, y core.JobID) int { return cmp.Or(cmp.Compare(ranks[x], ranks[y]), cmp.Compare(y, x)) })
 	}
 }
 
