@@ -245,6 +245,16 @@ func TestNodeOfALostClusterRecallsWhatTheBackupLacks(t *testing.T) {
 				r.t.Errorf("the node is drained again: %s", reason)
 			}
 		}},
+		"a launch from before the save": {returns: func(r rebuilt) {
+			launch := r.launch(3, "n2")
+			launch.StartedAt = wire.FromTime(r.View().Rebuild().SavedAt)
+			r.recall("n2", unfinished(launch))
+		}},
+		"a second node's own result": {want: "3 NODE_FAIL 0s 1:0 n1", returns: func(r rebuilt) {
+			launch := r.launch(3, "n1", "n2")
+			r.recall("n2", unfinished(launch))
+			r.recall("n2", r.result(launch, completed))
+		}},
 		"a saved attempt": {want: "1 COMPLETED", returns: func(r rebuilt) {
 			answer := r.result(r.launch(1, "n1"), completed)
 			answer.Results[0].Job = nil

@@ -359,3 +359,48 @@ func TestRestoreRunsNoEntryTwiceForOneDueTime(t *testing.T) {
 	want(t, "after a restore", begins(r), []time.Time{tomorrow, undecided, due, tomorrow})
 	checkInvariants(t, r.View())
 }
+
+func TestRebuildTellsAJobWhereItsEndedAttemptRan(t *testing.T) {
+	lost := billedSite(t)
+	id, elements := lost.submit(job(requeueable))[0], lost.submit(job(requeueable, array(t, "1-3")))[0]
+	saved := snapshot(t, lost.Store)
+	lost.now = lost.now.Add(time.Minute)
+	var records []*core.Job
+	for _, pending := range []core.JobID{id, elements} {
+		started := lost.mustStart(pending, "n1")
+		records = append(records, EndedByRebuild(lost.View().Job(started)))
+	}
+
+	r, _ := lost.rebuildNow(saved)
+	r.recoverJobs(records)
+	want(t, "the job", r.View().Job(id).Paused().EarlierNodes, "n1")
+	want(t, "the elements that never ran", r.View().Job(elements).Paused().EarlierNodes, "")
+}
+
+func TestEntryIsNotDelayedByARestoreOnceItsJobHasStarted(t *testing.T) {
+	r := cronSite(t, feature.RebuildRecords)
+	r.accepted(table("running"))
+	due := r.now.Add(time.Minute).Truncate(time.Second)
+	one[core.Controlled](r, core.UpdateJobs{JobSelection: core.SelectionOf(r.View().Job(1)), Changes: core.JobChanges{Begin: &due}, By: "ann"})
+	r.now = due.Add(time.Minute)
+	r.mustStart(1, "n1")
+	rebuilt, _ := r.rebuildNow(snapshot(t, r.Store))
+	want(t, "its state", rebuilt.View().Job(1).State, core.JobRunning)
+	want(t, "its time", rebuilt.View().Job(1).Spec.On().Begin, due)
+}
+
+func TestCountOfRestartsIsCarriedOnlyOnce(t *testing.T) {
+	lost := billedSite(t)
+	id := lost.submit(job(requeueable))[0]
+	r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+	r.markDown("n0")
+	r.accepted(core.RegisterNode{Name: "n1", Agent: "b", BootID: "2/s", Capacity: core.Resources{CPUs: 99}})
+	for restarts := range uint32(4) {
+		r.now = r.now.Add(time.Hour)
+		r.mustStart(id, "n1")
+		want(t, "restarts", r.View().Job(id).Restarts(), restarts)
+		r.requeue(id)
+		report := core.JobReport{Job: id, Attempt: r.View().Job(id).Attempt, State: core.JobCancelled}
+		one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{report}})
+	}
+}

@@ -267,3 +267,54 @@ func FuzzDropIn(f *testing.F) {
 		}
 	})
 }
+
+func TestWordsOfACommandAreProgramsOrOperands(t *testing.T) {
+	for _, test := range []struct {
+		argv []string
+		want string // a question mark follows an operand
+	}{
+		{argv: []string{"/opt/a", "/log"}, want: "/opt/a,/log?"},
+		{argv: []string{"/bin/python3", "-u", "/opt/a", "/log"}, want: "/bin/python3,/opt/a,/log?"},
+		{argv: []string{"env", "A=/b", "sh", "/opt/a"}, want: "env,sh,/opt/a"},
+		{argv: []string{"sh", "-c", "a | /opt/b"}, want: "sh,a,/opt/b?"},
+		{argv: []string{"/opt/my tools/a"}, want: "/opt/my,tools/a?,/opt/my tools/a?"},
+		{argv: []string{"echo", "two words"}, want: "echo,two?,words?"},
+	} {
+		var words []string
+		for _, file := range filesOfCommand("command.a", test.argv) {
+			if file.Key != "command.a" {
+				t.Errorf("%s has the key %q", file.Path, file.Key)
+			}
+			if file.IsOperand {
+				file.Path += "?"
+			}
+			words = append(words, file.Path)
+		}
+		if got := strings.Join(words, ","); got != test.want {
+			t.Errorf("%q: got %s, want %s", test.argv, got, test.want)
+		}
+	}
+}
+
+func TestLinkIsFollowedOnlyToTheDirectoryOfAConfiguredFile(t *testing.T) {
+	m := newMachine(t)
+	m.write("srv/hooks/mail", "")
+	m.write("srv/plain", "text")
+	must(t, os.Symlink(m.path("srv/hooks"), m.path("etc/rowel/hooks")), os.Symlink(m.path("srv/plain"), m.path("etc/rowel/plain")))
+	files := m.collect(`mail { program = "ROOT/etc/rowel/hooks/mail" }
+		command "a" { argv = ["ROOT/etc/rowel/plain/a"] }`)
+	if !has(files, "hooks/mail") || string(contentsOf(files, "plain")) != "text" {
+		t.Errorf("saved: %v", files)
+	}
+	if skipped := SkippedLinks(m.path("etc/rowel"), files); len(skipped) > 0 {
+		t.Errorf("skipped: %q", skipped)
+	}
+}
+
+func TestTrialAcceptsACertificateThatIsKeptElsewhere(t *testing.T) {
+	m := newMachine(t)
+	m.write("etc/rowel/config.hcl", strings.Replace(baseConfig, "etc/rowel/tls/ca.pem", "vault/ca.pem", 1)+`backup { kept_elsewhere = ["ROOT/vault"] }`)
+	if _, err := Try(m.path("etc/rowel"), m.collect(""), time.Now()); err != nil {
+		t.Error(err)
+	}
+}
