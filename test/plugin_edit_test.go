@@ -61,7 +61,7 @@ func TestPluginGoesFromItsSourceToTheClusterInOneCommand(t *testing.T) {
 	c.rowel("plugin", "activate", "mine.wasm")
 	c.awaitOutput("squeue -h -o %R", "mine: edit 2")
 
-	writeFile(t, c.dir, "mine.lua", `rowel.admission { on_failure = "allow", run = function() end }`, 0o644)
+	writeFile(t, c.dir, "mine.lua", `rowel.check { run = function() end }`, 0o644)
 	fails("name conflict", "activate", "mine.lua")
 	writeFile(t, filepath.Join(c.dir, "mine"), "broken.go", "package main\nfunc", 0o644)
 	fails("broken.go:2", "activate", "./mine")
