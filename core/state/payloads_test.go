@@ -95,6 +95,7 @@ func series() map[string]func(i int) core.Payload {
 func TestSimilarPayloadsAreSmall(t *testing.T) {
 	testenv.Slow(t)
 	const jobs, batch, most = 400, 50, 3000
+	newReplica(t).submit(job()) // a process's first command allocates a megabyte that no job has caused
 	for name, payload := range series() {
 		t.Run(name, func(t *testing.T) {
 			r := newReplica(t)
