@@ -75,8 +75,8 @@ func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.Rec
 	return answer, err
 }
 
-// takeOverArchive makes this cluster the only writer of its rows in the database.
-func (s backupStatusService) takeOverArchive(
+// takeOver makes this cluster the only writer of its rows in the database.
+func (s archiveService) takeOver(
 	ctx context.Context, _ identity, _ *wire.TakeOverArchiveRequest,
 ) (*wire.TakeOverArchiveResponse, error) {
 	takeOver := s.server.config.TakeOverArchive

@@ -124,7 +124,7 @@ var callRules = map[string]callRule{
 	wireconnect.BackupServiceHistoryProcedure:               {action: "back up the job history", role: core.RoleAdmin, ownEvent: true, recovery: true},
 	wireconnect.BackupServicePreviewProcedure:               {action: "preview a restore", role: core.RoleAdmin},
 	wireconnect.BackupStatusServiceRecordProcedure:          {action: "record the outcome of a backup", role: core.RoleAdmin},
-	wireconnect.BackupStatusServiceTakeOverArchiveProcedure: {action: "take the archive over", role: core.RoleAdmin},
+	wireconnect.ArchiveServiceTakeOverProcedure:             {action: "take the archive over", role: core.RoleAdmin},
 	wireconnect.StepServiceListProcedure:                    {action: "list job steps", role: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure:                  {action: "signal or cancel job steps", role: core.RoleUser, scope: owned},
 	wireconnect.StepServiceEndedProcedure:                   {action: "copy the history of job steps", role: core.RoleViewer, scope: shown},
@@ -134,55 +134,55 @@ var callRules = map[string]callRule{
 
 // writes has every call that changes anything for a user.
 var writes = map[string]writeKind{
-	wireconnect.AccessServiceCreateTokenProcedure:           replicated,
-	wireconnect.AccessServiceRevokeTokenProcedure:           replicated,
-	wireconnect.AccessServiceEnrolProcedure:                 replicated,
-	wireconnect.DataServicePutFeedProcedure:                 replicated,
-	wireconnect.DataServiceRemoveFeedProcedure:              replicated,
-	wireconnect.DataServiceClearStateProcedure:              replicated,
-	wireconnect.CertificateServiceRevokeProcedure:           replicated,
-	wireconnect.SettingsServicePublishProcedure:             replicated,
-	wireconnect.SpecServiceReplaceProcedure:                 replicated,
-	wireconnect.SpecEditServiceEditProcedure:                replicated,
-	wireconnect.SpecEditServiceReloadProcedure:              repeatable,
-	wireconnect.SpecEditServiceResetUsageProcedure:          replicated,
-	wireconnect.MemberServiceAddProcedure:                   repeatable,
-	wireconnect.MemberServicePromoteProcedure:               repeatable,
-	wireconnect.MemberServiceDemoteProcedure:                repeatable,
-	wireconnect.MemberServiceRemoveProcedure:                repeatable,
-	wireconnect.MemberServiceTransferProcedure:              repeatable,
-	wireconnect.JobServiceSubmitProcedure:                   submission,
-	wireconnect.JobServiceSubmitEachProcedure:               submission,
-	wireconnect.JobServiceCancelProcedure:                   replicated,
-	wireconnect.JobServiceHoldProcedure:                     replicated,
-	wireconnect.JobServiceReleaseProcedure:                  replicated,
-	wireconnect.JobServiceRequeueProcedure:                  replicated,
-	wireconnect.JobServiceUpdateProcedure:                   replicated,
-	wireconnect.JobServiceSuspendProcedure:                  replicated,
-	wireconnect.JobServiceResumeProcedure:                   replicated,
-	wireconnect.JobServiceSignalProcedure:                   delivered,
-	wireconnect.NodeServiceDrainProcedure:                   replicated,
-	wireconnect.NodeServiceResumeProcedure:                  replicated,
-	wireconnect.NodeAdminServiceRemoveProcedure:             replicated,
-	wireconnect.NodePowerServiceRebootProcedure:             replicated,
-	wireconnect.AutomationServicePowerProcedure:             replicated,
-	wireconnect.AutomationServiceControlRunsProcedure:       replicated,
-	wireconnect.StatisticsServiceResetProcedure:             repeatable,
-	wireconnect.JobTableServicePutProcedure:                 replicated,
-	wireconnect.NodeDetailServiceUpdateProcedure:            replicated,
-	wireconnect.PluginServiceInstallProcedure:               replicated,
-	wireconnect.PluginServiceActivateProcedure:              replicated,
-	wireconnect.PluginServiceDeactivateProcedure:            replicated,
-	wireconnect.PluginServiceRollbackProcedure:              replicated,
-	wireconnect.PluginServiceRemoveProcedure:                replicated,
-	wireconnect.PluginServiceResetProcedure:                 replicated,
-	wireconnect.QueueImportServiceMoveProcedure:             replicated,
-	wireconnect.SnapshotServiceRestoreProcedure:             replicated,
-	wireconnect.BackupStatusServiceRecordProcedure:          replicated,
-	wireconnect.BackupStatusServiceTakeOverArchiveProcedure: repeatable,
-	wireconnect.StepServiceSignalProcedure:                  delivered,
-	wireconnect.LiveJobServiceNotifyProcedure:               delivered,
-	wireconnect.LiveJobServiceSetStepTimeLimitProcedure:     repeatable,
+	wireconnect.AccessServiceCreateTokenProcedure:       replicated,
+	wireconnect.AccessServiceRevokeTokenProcedure:       replicated,
+	wireconnect.AccessServiceEnrolProcedure:             replicated,
+	wireconnect.DataServicePutFeedProcedure:             replicated,
+	wireconnect.DataServiceRemoveFeedProcedure:          replicated,
+	wireconnect.DataServiceClearStateProcedure:          replicated,
+	wireconnect.CertificateServiceRevokeProcedure:       replicated,
+	wireconnect.SettingsServicePublishProcedure:         replicated,
+	wireconnect.SpecServiceReplaceProcedure:             replicated,
+	wireconnect.SpecEditServiceEditProcedure:            replicated,
+	wireconnect.SpecEditServiceReloadProcedure:          repeatable,
+	wireconnect.SpecEditServiceResetUsageProcedure:      replicated,
+	wireconnect.MemberServiceAddProcedure:               repeatable,
+	wireconnect.MemberServicePromoteProcedure:           repeatable,
+	wireconnect.MemberServiceDemoteProcedure:            repeatable,
+	wireconnect.MemberServiceRemoveProcedure:            repeatable,
+	wireconnect.MemberServiceTransferProcedure:          repeatable,
+	wireconnect.JobServiceSubmitProcedure:               submission,
+	wireconnect.JobServiceSubmitEachProcedure:           submission,
+	wireconnect.JobServiceCancelProcedure:               replicated,
+	wireconnect.JobServiceHoldProcedure:                 replicated,
+	wireconnect.JobServiceReleaseProcedure:              replicated,
+	wireconnect.JobServiceRequeueProcedure:              replicated,
+	wireconnect.JobServiceUpdateProcedure:               replicated,
+	wireconnect.JobServiceSuspendProcedure:              replicated,
+	wireconnect.JobServiceResumeProcedure:               replicated,
+	wireconnect.JobServiceSignalProcedure:               delivered,
+	wireconnect.NodeServiceDrainProcedure:               replicated,
+	wireconnect.NodeServiceResumeProcedure:              replicated,
+	wireconnect.NodeAdminServiceRemoveProcedure:         replicated,
+	wireconnect.NodePowerServiceRebootProcedure:         replicated,
+	wireconnect.AutomationServicePowerProcedure:         replicated,
+	wireconnect.AutomationServiceControlRunsProcedure:   replicated,
+	wireconnect.StatisticsServiceResetProcedure:         repeatable,
+	wireconnect.JobTableServicePutProcedure:             replicated,
+	wireconnect.NodeDetailServiceUpdateProcedure:        replicated,
+	wireconnect.PluginServiceInstallProcedure:           replicated,
+	wireconnect.PluginServiceActivateProcedure:          replicated,
+	wireconnect.PluginServiceDeactivateProcedure:        replicated,
+	wireconnect.PluginServiceRollbackProcedure:          replicated,
+	wireconnect.PluginServiceRemoveProcedure:            replicated,
+	wireconnect.PluginServiceResetProcedure:             replicated,
+	wireconnect.QueueImportServiceMoveProcedure:         replicated,
+	wireconnect.SnapshotServiceRestoreProcedure:         replicated,
+	wireconnect.BackupStatusServiceRecordProcedure:      replicated,
+	wireconnect.ArchiveServiceTakeOverProcedure:         repeatable,
+	wireconnect.StepServiceSignalProcedure:              delivered,
+	wireconnect.LiveJobServiceNotifyProcedure:           delivered,
+	wireconnect.LiveJobServiceSetStepTimeLimitProcedure: repeatable,
 }
 
 // register passes the path and the handler of each service to handle.
@@ -217,6 +217,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewSnapshotServiceHandler(snapshotService{s}, options...))
 	handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
 	handle(wireconnect.NewBackupStatusServiceHandler(backupStatusService{s}, options...))
+	handle(wireconnect.NewArchiveServiceHandler(archiveService{s}, options...))
 	handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	handle(wireconnect.NewLiveJobServiceHandler(liveJobService{s}, options...))
 }
@@ -636,8 +637,10 @@ func (s backupStatusService) Record(ctx context.Context, request *connect.Reques
 	return onLeader(ctx, s.server, request, wireconnect.BackupStatusServiceClient.Record, s.record)
 }
 
-func (s backupStatusService) TakeOverArchive(ctx context.Context, request *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
-	return onLeader(ctx, s.server, request, wireconnect.BackupStatusServiceClient.TakeOverArchive, s.takeOverArchive)
+type archiveService struct{ server *Server }
+
+func (s archiveService) TakeOver(ctx context.Context, request *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
+	return onLeader(ctx, s.server, request, wireconnect.ArchiveServiceClient.TakeOver, s.takeOver)
 }
 
 type stepService struct{ server *Server }

@@ -127,7 +127,7 @@ func TestStepInTheArchiveKeepsAJobFromStartingTwice(t *testing.T) {
 func TestTakeOverOfTheArchiveCountsTheRefusedClusters(t *testing.T) {
 	f := newFixture(t)
 	takeOver := func() (*wire.TakeOverArchiveResponse, error) {
-		return backupStatusService{f.server}.takeOverArchive(t.Context(), asAdmin, nil)
+		return archiveService{f.server}.takeOver(t.Context(), asAdmin, nil)
 	}
 	coded(t, "without a database", errOf(takeOver()), "archive_not_configured")
 	f.server.config.TakeOverArchive = func(context.Context) (int, error) { return 2, nil }

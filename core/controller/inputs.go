@@ -42,7 +42,7 @@ func (c *Controller) openOptionalInputs() {
 	}
 	if dsn := c.config.Accounting.Postgres.DSN; dsn != "" { // it can name certificates
 		c.archive, c.archiveErr = postgres.Open(postgres.Config{
-			DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres"), Predecessors: lineage{c}.RecoveredFrom,
+			DSN: dsn, Cluster: c.config.Cluster, Logger: c.log.Named("postgres"), Lineage: lineage{c},
 		})
 	}
 	c.readInputs()

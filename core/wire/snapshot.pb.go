@@ -786,10 +786,11 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\aRestore\x12 .rowel.v1.RestoreSnapshotRequest\x1a!.rowel.v1.RestoreSnapshotResponse(\x012\xa4\x01\n" +
 	"\rBackupService\x12B\n" +
 	"\aHistory\x12\x1e.rowel.v1.BackupHistoryRequest\x1a\x15.rowel.v1.ImportBatch0\x01\x12O\n" +
-	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x012\xb6\x01\n" +
+	"\aPreview\x12 .rowel.v1.RestoreSnapshotRequest\x1a .rowel.v1.PreviewRestoreResponse(\x012^\n" +
 	"\x13BackupStatusService\x12G\n" +
-	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponse\x12V\n" +
-	"\x0fTakeOverArchive\x12 .rowel.v1.TakeOverArchiveRequest\x1a!.rowel.v1.TakeOverArchiveResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponse2a\n" +
+	"\x0eArchiveService\x12O\n" +
+	"\bTakeOver\x12 .rowel.v1.TakeOverArchiveRequest\x1a!.rowel.v1.TakeOverArchiveResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_snapshot_proto_rawDescOnce sync.Once
@@ -833,13 +834,13 @@ var file_core_wire_snapshot_proto_depIdxs = []int32{
 	2,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
 	9,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
 	3,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
-	0,  // 9: rowel.v1.BackupStatusService.TakeOverArchive:input_type -> rowel.v1.TakeOverArchiveRequest
+	0,  // 9: rowel.v1.ArchiveService.TakeOver:input_type -> rowel.v1.TakeOverArchiveRequest
 	8,  // 10: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
 	11, // 11: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
 	13, // 12: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
 	5,  // 13: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
 	4,  // 14: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
-	1,  // 15: rowel.v1.BackupStatusService.TakeOverArchive:output_type -> rowel.v1.TakeOverArchiveResponse
+	1,  // 15: rowel.v1.ArchiveService.TakeOver:output_type -> rowel.v1.TakeOverArchiveResponse
 	10, // [10:16] is the sub-list for method output_type
 	4,  // [4:10] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
@@ -870,7 +871,7 @@ func file_core_wire_snapshot_proto_init() {
 			NumEnums:      0,
 			NumMessages:   12,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_core_wire_snapshot_proto_goTypes,
 		DependencyIndexes: file_core_wire_snapshot_proto_depIdxs,

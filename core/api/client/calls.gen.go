@@ -104,7 +104,7 @@ func policyOf(procedure string) policy {
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.BackupStatusServiceRecordProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
-	case wireconnect.BackupStatusServiceTakeOverArchiveProcedure:
+	case wireconnect.ArchiveServiceTakeOverProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
 	case wireconnect.StepServiceSignalProcedure:
 		return policy{write: true, keyed: true, repeatable: false}
@@ -788,9 +788,9 @@ func callBackupStatusRecord(ctx context.Context, c *Client, request *wire.Record
 	return response, err
 }
 
-func callBackupStatusTakeOverArchive(ctx context.Context, c *Client, request *wire.TakeOverArchiveRequest) (response *wire.TakeOverArchiveResponse, err error) {
-	err = attemptCall(ctx, c, wireconnect.BackupStatusServiceTakeOverArchiveProcedure, func(ctx context.Context, e *endpoint) (err error) {
-		response, err = message(e.BackupStatusService().TakeOverArchive(ctx, connect.NewRequest(request)))
+func callArchiveTakeOver(ctx context.Context, c *Client, request *wire.TakeOverArchiveRequest) (response *wire.TakeOverArchiveResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.ArchiveServiceTakeOverProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.ArchiveService().TakeOver(ctx, connect.NewRequest(request)))
 		return err
 	})
 	return response, err

@@ -131,7 +131,7 @@ func (c *Client) RecordBackup(ctx context.Context, outcome core.RecordBackup) er
 // TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name, such as the one
 // that it replaces. It returns how many were still accepted.
 func (c *Client) TakeOverArchive(ctx context.Context) (refused int, _ error) {
-	answer, err := callBackupStatusTakeOverArchive(ctx, c, &wire.TakeOverArchiveRequest{})
+	answer, err := callArchiveTakeOver(ctx, c, &wire.TakeOverArchiveRequest{})
 	return int(answer.GetRefused()), err
 }
 

@@ -32,8 +32,11 @@ type Config struct {
 	Cluster string // the name under which rows are kept
 	Logger  hclog.Logger
 
-	Predecessors func() []string // the IDs of the clusters that this one has replaced; nil: none
+	Lineage Lineage // nil: the cluster has replaced none
 }
+
+// Lineage knows the IDs of the clusters that one has replaced.
+type Lineage interface{ RecoveredFrom() []string }
 
 // Archive is the database as seen from one controller. Its methods may be called from any
 // goroutine; only one Run may be active.
@@ -44,7 +47,7 @@ type Archive struct {
 	trouble atomic.Pointer[string] // why Run is behind; nil: it is not
 	readers chan struct{}          // holds a token for each running query
 
-	predecessors   func() []string
+	lineage        Lineage
 	awaitsTakeOver atomic.Bool
 	tookOver       chan struct{} // ends Run's wait for its next try
 }
@@ -76,12 +79,9 @@ func Open(c Config) (*Archive, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "accounting.postgres: %w", err)
 	}
-	if c.Predecessors == nil {
-		c.Predecessors = func() []string { return nil }
-	}
 	return &Archive{
 		pool: pool, cluster: c.Cluster, logger: c.Logger, readers: make(chan struct{}, maxReaders),
-		predecessors: c.Predecessors, tookOver: make(chan struct{}, 1),
+		lineage: c.Lineage, tookOver: make(chan struct{}, 1),
 	}, nil
 }
 

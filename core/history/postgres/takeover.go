@@ -81,6 +81,13 @@ func (g *guard) check(ctx context.Context) error {
 	return nil
 }
 
+func (a *Archive) predecessors() []string {
+	if a.lineage == nil {
+		return nil
+	}
+	return a.lineage.RecoveredFrom()
+}
+
 func (g *guard) checkPredecessors(ctx context.Context, predecessors []string) error {
 	if len(predecessors) == 0 {
 		return nil

@@ -14,7 +14,7 @@ func TestSuccessorWritesBesideNoPredecessorAndRefusesItAfterATakeOver(t *testing
 	testenv.Slow(t)
 	s, ctx := postgrestest.New(t), t.Context()
 	old, successor, neighbour := open(t, s), open(t, s), open(t, s)
-	successor.predecessors = func() []string { return []string{"never wrote", "old"} }
+	successor.lineage = replacing{"never wrote", "old"}
 	neighbour.cluster = "test"
 	must := func(_ any, err error) {
 		t.Helper()
@@ -83,3 +83,8 @@ func TestRefusedClusterAddsNoRowUntilItTakesTheDatabaseBack(t *testing.T) {
 	}
 	wantJobs(t, a, 2)
 }
+
+// replacing is the Lineage of a cluster that has replaced these.
+type replacing []string
+
+func (r replacing) RecoveredFrom() []string { return r }

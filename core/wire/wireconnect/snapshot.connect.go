@@ -29,6 +29,8 @@ const (
 	BackupServiceName = "rowel.v1.BackupService"
 	// BackupStatusServiceName is the fully-qualified name of the BackupStatusService service.
 	BackupStatusServiceName = "rowel.v1.BackupStatusService"
+	// ArchiveServiceName is the fully-qualified name of the ArchiveService service.
+	ArchiveServiceName = "rowel.v1.ArchiveService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -50,9 +52,8 @@ const (
 	// BackupStatusServiceRecordProcedure is the fully-qualified name of the BackupStatusService's
 	// Record RPC.
 	BackupStatusServiceRecordProcedure = "/rowel.v1.BackupStatusService/Record"
-	// BackupStatusServiceTakeOverArchiveProcedure is the fully-qualified name of the
-	// BackupStatusService's TakeOverArchive RPC.
-	BackupStatusServiceTakeOverArchiveProcedure = "/rowel.v1.BackupStatusService/TakeOverArchive"
+	// ArchiveServiceTakeOverProcedure is the fully-qualified name of the ArchiveService's TakeOver RPC.
+	ArchiveServiceTakeOverProcedure = "/rowel.v1.ArchiveService/TakeOver"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -265,8 +266,6 @@ func (UnimplementedBackupServiceHandler) Preview(context.Context, *connect.Clien
 type BackupStatusServiceClient interface {
 	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
 	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
-	// TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name.
-	TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
 }
 
 // NewBackupStatusServiceClient constructs a client for the rowel.v1.BackupStatusService service. By
@@ -286,19 +285,12 @@ func NewBackupStatusServiceClient(httpClient connect.HTTPClient, baseURL string,
 			connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
 			connect.WithClientOptions(opts...),
 		),
-		takeOverArchive: connect.NewClient[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse](
-			httpClient,
-			baseURL+BackupStatusServiceTakeOverArchiveProcedure,
-			connect.WithSchema(backupStatusServiceMethods.ByName("TakeOverArchive")),
-			connect.WithClientOptions(opts...),
-		),
 	}
 }
 
 // backupStatusServiceClient implements BackupStatusServiceClient.
 type backupStatusServiceClient struct {
-	record          *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
-	takeOverArchive *connect.Client[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse]
+	record *connect.Client[wire.RecordBackupRequest, wire.RecordBackupResponse]
 }
 
 // Record calls rowel.v1.BackupStatusService.Record.
@@ -306,17 +298,10 @@ func (c *backupStatusServiceClient) Record(ctx context.Context, req *connect.Req
 	return c.record.CallUnary(ctx, req)
 }
 
-// TakeOverArchive calls rowel.v1.BackupStatusService.TakeOverArchive.
-func (c *backupStatusServiceClient) TakeOverArchive(ctx context.Context, req *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
-	return c.takeOverArchive.CallUnary(ctx, req)
-}
-
 // BackupStatusServiceHandler is an implementation of the rowel.v1.BackupStatusService service.
 type BackupStatusServiceHandler interface {
 	// Record notes the outcome of a scheduled backup, for the warnings of the status and for the metrics.
 	Record(context.Context, *connect.Request[wire.RecordBackupRequest]) (*connect.Response[wire.RecordBackupResponse], error)
-	// TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name.
-	TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
 }
 
 // NewBackupStatusServiceHandler builds an HTTP handler from the service implementation. It returns
@@ -332,18 +317,10 @@ func NewBackupStatusServiceHandler(svc BackupStatusServiceHandler, opts ...conne
 		connect.WithSchema(backupStatusServiceMethods.ByName("Record")),
 		connect.WithHandlerOptions(opts...),
 	)
-	backupStatusServiceTakeOverArchiveHandler := connect.NewUnaryHandler(
-		BackupStatusServiceTakeOverArchiveProcedure,
-		svc.TakeOverArchive,
-		connect.WithSchema(backupStatusServiceMethods.ByName("TakeOverArchive")),
-		connect.WithHandlerOptions(opts...),
-	)
 	return "/rowel.v1.BackupStatusService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case BackupStatusServiceRecordProcedure:
 			backupStatusServiceRecordHandler.ServeHTTP(w, r)
-		case BackupStatusServiceTakeOverArchiveProcedure:
-			backupStatusServiceTakeOverArchiveHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -357,6 +334,74 @@ func (UnimplementedBackupStatusServiceHandler) Record(context.Context, *connect.
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupStatusService.Record is not implemented"))
 }
 
-func (UnimplementedBackupStatusServiceHandler) TakeOverArchive(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupStatusService.TakeOverArchive is not implemented"))
+// ArchiveServiceClient is a client for the rowel.v1.ArchiveService service.
+type ArchiveServiceClient interface {
+	// TakeOver has the archive refuse the writes of all other clusters with this one's name.
+	TakeOver(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
+}
+
+// NewArchiveServiceClient constructs a client for the rowel.v1.ArchiveService service. By default,
+// it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and
+// sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC()
+// or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewArchiveServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) ArchiveServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	archiveServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("ArchiveService").Methods()
+	return &archiveServiceClient{
+		takeOver: connect.NewClient[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse](
+			httpClient,
+			baseURL+ArchiveServiceTakeOverProcedure,
+			connect.WithSchema(archiveServiceMethods.ByName("TakeOver")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// archiveServiceClient implements ArchiveServiceClient.
+type archiveServiceClient struct {
+	takeOver *connect.Client[wire.TakeOverArchiveRequest, wire.TakeOverArchiveResponse]
+}
+
+// TakeOver calls rowel.v1.ArchiveService.TakeOver.
+func (c *archiveServiceClient) TakeOver(ctx context.Context, req *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
+	return c.takeOver.CallUnary(ctx, req)
+}
+
+// ArchiveServiceHandler is an implementation of the rowel.v1.ArchiveService service.
+type ArchiveServiceHandler interface {
+	// TakeOver has the archive refuse the writes of all other clusters with this one's name.
+	TakeOver(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error)
+}
+
+// NewArchiveServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewArchiveServiceHandler(svc ArchiveServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	archiveServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("ArchiveService").Methods()
+	archiveServiceTakeOverHandler := connect.NewUnaryHandler(
+		ArchiveServiceTakeOverProcedure,
+		svc.TakeOver,
+		connect.WithSchema(archiveServiceMethods.ByName("TakeOver")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.ArchiveService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case ArchiveServiceTakeOverProcedure:
+			archiveServiceTakeOverHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedArchiveServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedArchiveServiceHandler struct{}
+
+func (UnimplementedArchiveServiceHandler) TakeOver(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.ArchiveService.TakeOver is not implemented"))
 }

@@ -36,6 +36,7 @@ type Clients struct {
 	SnapshotService     func() wireconnect.SnapshotServiceClient
 	BackupService       func() wireconnect.BackupServiceClient
 	BackupStatusService func() wireconnect.BackupStatusServiceClient
+	ArchiveService      func() wireconnect.ArchiveServiceClient
 	StepService         func() wireconnect.StepServiceClient
 	LiveJobService      func() wireconnect.LiveJobServiceClient
 }
@@ -72,6 +73,7 @@ func newClients(e *endpoint) Clients {
 		SnapshotService:     lazily(wireconnect.NewSnapshotServiceClient, e, wireconnect.SnapshotServiceName),
 		BackupService:       lazily(wireconnect.NewBackupServiceClient, e, wireconnect.BackupServiceName),
 		BackupStatusService: lazily(wireconnect.NewBackupStatusServiceClient, e, wireconnect.BackupStatusServiceName),
+		ArchiveService:      lazily(wireconnect.NewArchiveServiceClient, e, wireconnect.ArchiveServiceName),
 		StepService:         lazily(wireconnect.NewStepServiceClient, e, wireconnect.StepServiceName),
 		LiveJobService:      lazily(wireconnect.NewLiveJobServiceClient, e, wireconnect.LiveJobServiceName),
 	}
