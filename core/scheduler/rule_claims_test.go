@@ -194,10 +194,7 @@ func TestOnlyTheVictimsThatCauseAnExclusionArePreempted(t *testing.T) {
 }
 
 func TestJobUnderASharedCapIsNotOvertakenForEver(t *testing.T) {
-	c, s := newRuledCluster(t, sdk.Rule{
-		Count: func(job *sdk.Job, _ *sdk.Cluster, add func(string, float64)) { add("all", float64(job.CPUs)) },
-		Defer: func(job *sdk.Job, c *sdk.Cluster) string { return reasonIf(c.Counts["all"]+float64(job.CPUs) > 9) },
-	}, 3)
+	c, s := newRuledCluster(t, capOf(9), 3)
 	first := c.submit(2, by("ada", 10))
 	c.cycles(s, 1)
 	wide := c.submit(4, by("bob", 30), onNodes(2))
@@ -211,6 +208,55 @@ func TestJobUnderASharedCapIsNotOvertakenForEver(t *testing.T) {
 	c.cycles(s, 1)
 	c.wants(wide, core.JobRunning)
 	c.wants(fits, core.JobRunning)
+}
+
+func capOf(cpus float64) sdk.Rule {
+	return sdk.Rule{
+		Count: func(job *sdk.Job, _ *sdk.Cluster, add func(string, float64)) { add("all", float64(job.CPUs)) },
+		Defer: func(job *sdk.Job, c *sdk.Cluster) string { return reasonIf(c.Counts["all"]+float64(job.CPUs) > cpus) },
+	}
+}
+
+func TestSharedCapIsNoQuotaOfTheOwnerWhoseJobsFillIt(t *testing.T) {
+	lab := func(s *core.JobSpec) { s.Account = "lab" }
+	for _, first := range []string{"ada", "bob"} {
+		c, s := newRuledCluster(t, capOf(8), 3)
+		c.submit(1, by(first, 10), lab)
+		c.cycles(s, 1)
+		c.submit(4, by("bob", 30), lab, onNodes(2))
+		later := c.submit(1, by("cy", 600), lab)
+		c.cycles(s, 2)
+		c.waitsFor(later, core.ReasonPriority, "")
+	}
+}
+
+func TestShortestTimeLimitIsNotExtendedPastAJobThatACapOrALicenseKeepsWaiting(t *testing.T) {
+	for name, test := range map[string]struct {
+		cap      float64
+		licenses core.Gres
+		want     []time.Duration
+	}{
+		"a cap":               {cap: 8, licenses: "a:99", want: []time.Duration{10 * time.Minute, 10 * time.Minute}},
+		"a license":           {cap: 99, licenses: "a:8", want: []time.Duration{10 * time.Minute, 10 * time.Minute}},
+		"a license with room": {cap: 99, licenses: "a:9", want: []time.Duration{10 * time.Hour, 10 * time.Minute}},
+	} {
+		c, s := newRuledCluster(t, capOf(test.cap), 4)
+		c.specify(func(spec *core.ClusterSpec) { spec.Licenses = test.licenses })
+		needs := func(licenses core.Gres, shortest time.Duration) func(*core.JobSpec) {
+			return func(s *core.JobSpec) { s.Terms = &core.Terms{Licenses: licenses, MinTime: shortest} }
+		}
+		c.submit(4, by("ada", 10), needs("a:4", 0))
+		c.cycles(s, 1)
+		c.submit(4, by("bob", 30), onNodes(2), needs("a:8", 0))
+		later := []core.JobID{c.submit(1, by("cy", 600), needs("a:1", time.Minute)), c.submit(1, by("cy", 600), needs("a:1", time.Minute))}
+		c.cycles(s, 2)
+		for i, id := range later {
+			c.wants(id, core.JobRunning)
+			if got := c.job(id).Spec.TimeLimit; got != test.want[i] {
+				t.Errorf("%s: job %d has the time limit %v, want %v", name, id, got, test.want[i])
+			}
+		}
+	}
 }
 
 func TestPermanentExclusionKeepsNoNodes(t *testing.T) {

@@ -64,6 +64,9 @@ type Candidate struct {
 	Override  int8      // see cluster.Override
 	Ranks     *[]uint32 // of each node, by a gate or for a rerun; the lowest is used first. nil: none
 
+	// EndsBy is the time of a rule's claim, in Unix milliseconds, past which a --time-min is not extended. 0: none.
+	EndsBy int64
+
 	// Alternative numbers the candidates of a job that has several, from 1. It is 0 for the only one.
 	Alternative uint32
 

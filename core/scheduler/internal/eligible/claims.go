@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
@@ -135,15 +136,20 @@ func (q *Queue) Enforce(more []Claim, jobs []*Candidate) {
 	}
 }
 
-// ClaimsOn returns the claims that rank ahead of a job and have one of some nodes.
-func (q *Queue) ClaimsOn(c *Candidate, nodes []string) (ahead []core.ExpectedStart) {
+// LatestEnd returns the time of the first claim that a job on some nodes would delay by running longer than its candidate
+// says, or the zero time.
+func (q *Queue) LatestEnd(c *Candidate, nodes []string) time.Time {
+	at := min(cmp.Or(c.EndsBy, inventory.Never), q.licenses.latestEnd(&q.Scope, c), q.parts.latestEnd(&q.Assessor, c, nodes))
 	for _, claim := range q.claims.list {
 		hasNode := slices.ContainsFunc(claim.Nodes, func(name string) bool { return slices.Contains(nodes, name) })
 		if hasNode && claim.Job != c.ID && claim.Rank.Precedes(c.Rank()) {
-			ahead = append(ahead, claim.ExpectedStart)
+			at = min(at, claim.at())
 		}
 	}
-	return ahead
+	if at == inventory.Never {
+		return time.Time{}
+	}
+	return time.UnixMilli(at).UTC()
 }
 
 // keepNodes claims the nodes of a job's last attempt, for as long as its recovery says.

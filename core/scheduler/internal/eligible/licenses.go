@@ -145,6 +145,27 @@ func (l *licenseClaims) delays(scope *Scope, t *Table, e Entry) bool {
 	return false
 }
 
+// latestEnd is Queue.LatestEnd for licenses, in Unix milliseconds. It counts what the job takes of those that are to spare.
+func (l *licenseClaims) latestEnd(scope *Scope, c *Candidate) int64 {
+	latest := int64(inventory.Never)
+	for _, take := range c.Takes {
+		at := l.indexOf(take)
+		if at < 0 {
+			continue
+		}
+		claim := &l.list[at]
+		isCounted := scope.outlasts(c.TimeLimit, claim.at) // by delays
+		switch {
+		case claim.includes(c.ID) || !claim.Rank.Precedes(c.Rank()) || isCounted:
+		case take.Amount <= claim.spare:
+			claim.spare -= take.Amount
+		default:
+			latest = min(latest, claim.at)
+		}
+	}
+	return latest
+}
+
 type licenseRelease struct {
 	at     int64
 	amount uint64

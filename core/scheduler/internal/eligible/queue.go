@@ -291,7 +291,7 @@ func (q *Queue) Expand(e *Entry, c *Candidate) {
 	c.ID = r.id
 	c.Submitted = r.submitted
 	c.Priority, c.Record, c.Alternative, c.Forgoes = e.Priority, e.Record, 0, nil
-	c.Override, c.Ranks = r.override, nil
+	c.Override, c.Ranks, c.EndsBy = r.override, nil, 0
 	if r.recovering {
 		if group := q.rerunsOf(r.job); group != nil {
 			c.Ranks = group.ranks

@@ -221,6 +221,16 @@ func (cs *partClaims) avoid(a *Assessor, c *Candidate) {
 	c.Restrict(cs.sets[key])
 }
 
+// latestEnd is Queue.LatestEnd for parts and blocks, in Unix milliseconds.
+func (cs *partClaims) latestEnd(a *Assessor, c *Candidate, nodes []string) int64 {
+	claim, known := cs.first[c.Spec.On().Reservation]
+	isClaimed := func(name string) bool { return claim.nodes.Has(int(a.Nodes.Rows[name])) }
+	if known && claim.rank.Precedes(c.Rank()) && slices.ContainsFunc(nodes, isClaimed) {
+		return claim.at
+	}
+	return inventory.Never
+}
+
 // Bounds on the work of forecasts.
 const (
 	maxForecastTimes    = 64 // at which one request is tried

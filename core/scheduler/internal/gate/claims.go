@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,8 +18,8 @@ import (
 //   - A job with a backfill reservation.
 //   - The first job for its nodes, if a temporary exclusion keeps the policy from reserving the best ones. The stage makes
 //     the reservation instead, and keeps later jobs off its nodes, since a rule need not be symmetric.
-//   - The first job that a rule defers for some reason, unless its owner's jobs alone cause that. Then it is a quota, under
-//     which later jobs may overtake, as they do under a limit of the specification. It keeps no nodes.
+//   - The first job that a rule defers for some reason, unless that is its owner's quota, under which later jobs may
+//     overtake as they do under a limit of the specification. It keeps no nodes.
 
 // maxClaims bounds the claims of a pass, and the searches for their times.
 const maxClaims = 8
@@ -162,11 +163,7 @@ func (k *claimer) claimForDeferral(ctx context.Context, c *eligible.Candidate) [
 		return nil
 	}
 	k.reasons[reason] = true
-	byOwner := newOutlook(k.queue, func(job *core.Job) bool {
-		sharesAccount := c.Spec.Account != "" && job.Spec.Account == c.Spec.Account
-		return job.Spec.User != c.Spec.User && !sharesAccount
-	})
-	if isQuota := len(k.passing(ctx, byOwner, []*eligible.Candidate{c})) == 0; isQuota {
+	if k.exceedsQuota(ctx, c) {
 		return nil
 	}
 	first := k.findOpening(ctx, c, k.queue.Nodes.NewSet())
@@ -176,6 +173,21 @@ func (k *claimer) claimForDeferral(ctx context.Context, c *eligible.Candidate) [
 	found := k.newClaim(first.job, forDeferral)
 	found.At = k.timeOf(first.at)
 	return []claim{found}
+}
+
+// exceedsQuota reports whether the jobs of its user and its account suffice to defer a job, and would not defer the same
+// job of another owner.
+func (k *claimer) exceedsQuota(ctx context.Context, c *eligible.Candidate) bool {
+	passes := func(o *outlook) bool { return len(k.passing(ctx, o, []*eligible.Candidate{c})) > 0 }
+	byOwner := newOutlook(k.queue, func(job *core.Job) bool {
+		sharesAccount := c.Spec.Account != "" && job.Spec.Account == c.Spec.Account
+		return job.Spec.User != c.Spec.User && !sharesAccount
+	})
+	if passes(byOwner) {
+		return false
+	}
+	// A rule may also refuse every owner whom it does not know.
+	return passes(byOwner.forStrangers()) || !passes(k.outlookAt(inventory.Never).forStrangers())
 }
 
 func (k *claimer) findOpening(ctx context.Context, c *eligible.Candidate, taken inventory.Set) opening {
@@ -218,15 +230,53 @@ func (k *claimer) bind(ctx context.Context, jobs []*eligible.Candidate) {
 	if len(k.claims) == 0 {
 		return
 	}
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(c *eligible.Candidate) bool { return k.deferred.has(c) || !isBound(k.queue, c, k.claims) })
+	var bound []*eligible.Candidate
+	shortened := map[*eligible.Candidate]*eligible.Candidate{} // by the copy with its full time limit, which is judged
+	for _, c := range jobs {
+		switch {
+		case k.deferred.has(c):
+		case isBound(k.queue, c, k.claims):
+			bound = append(bound, c)
+		case c.Job.Spec.On().MinTime > 0:
+			if full := withTimeLimit(k.queue, c, 0); isBound(k.queue, full, k.claims) {
+				bound = append(bound, full)
+				shortened[full] = c
+			}
+		}
+	}
 	supposed := k.suppose(withClaims(k.queue, k.claims))
 	supposed.Gates = slices.DeleteFunc(supposed.Gates, func(g Gate) bool { return !g.dependsOnRunningJobs() })
-	supposed.applyRules(ctx, jobs)
+	supposed.applyRules(ctx, bound)
+	for full, c := range shortened {
+		if supposed.deferred.has(full) {
+			c.EndsBy = k.firstClaimTime()
+			delete(supposed.deferred, full)
+		}
+	}
 	for c, d := range supposed.deferred {
 		d.IsBehindClaim = true
 		k.deferred[c] = d
 	}
 	k.restricts = k.restricts || supposed.restricts
+}
+
+// firstClaimTime returns the earliest time of the claims so far, in Unix milliseconds.
+func (k *claimer) firstClaimTime() int64 {
+	at := int64(inventory.Never)
+	for _, c := range k.claims {
+		if !c.At.IsZero() {
+			at = min(at, c.At.UnixMilli())
+		}
+	}
+	return at
+}
+
+// withTimeLimit returns a copy of a candidate with the time limit of a start. That is 0 for the job's full one.
+func withTimeLimit(q *eligible.Queue, c *eligible.Candidate, limit time.Duration) *eligible.Candidate {
+	longer, request := *c, *c.Request
+	request.TimeLimit = eligible.Seconds(cmp.Or(limit, q.InPartition(c.Job.Spec, c.Spec.Partition).LimitAt(q.Now)))
+	longer.Request = &request
+	return &longer
 }
 
 // isBound reports whether a job that starts now may still run at the time of one of some claims. A job's own claims do not

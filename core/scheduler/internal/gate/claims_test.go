@@ -8,12 +8,13 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // claims checks those of the last pass, such as "2 policy 1h0m0s n1,n2 kept".
 func (s *site) claims(want ...string) {
-	s.t.Helper()
+	s.T.Helper()
 	var got []string
 	for _, c := range s.stage.lookahead.claims {
 		kind, at := [...]string{byPolicy: "policy", forExclusion: "exclusion", forDeferral: "deferral"}[c.kind], "never"
@@ -26,7 +27,7 @@ func (s *site) claims(want ...string) {
 		}
 		got = append(got, text)
 	}
-	equal(s.t, "claims", got, want)
+	sitetest.Equal(s.T, "claims", got, want)
 }
 
 func reservation(id core.JobID, after time.Duration, nodes ...string) core.ExpectedStart {
@@ -37,33 +38,33 @@ func (s *site) reserve(starts ...core.ExpectedStart) { s.queue.Backfill.Load(sta
 
 func TestJobThatAnExclusionLeavesTooFewNodesKeepsThemForLater(t *testing.T) {
 	s := newSite(t, 3)
-	s.run("n1", by("bob"))
-	s.run("n3", by("bob"), lasts(5*time.Hour))
-	s.run("n3", by("bob"), lasts(3*time.Hour))
-	s.submit(wide(2))
-	s.submit(by("bob"), lasts(time.Hour))
-	s.submit(by("bob"), lasts(2*time.Hour))
-	s.submit(lasts(2 * time.Hour))
+	s.Run("n1", sitetest.By("bob"))
+	s.Run("n3", sitetest.By("bob"), sitetest.Lasts(5*time.Hour))
+	s.Run("n3", sitetest.By("bob"), sitetest.Lasts(3*time.Hour))
+	s.Submit(sitetest.Wide(2))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(time.Hour))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(2*time.Hour))
+	s.Submit(sitetest.Lasts(2 * time.Hour))
 	s.rule("r", each(apart), abi.InputRunning)
 	s.offers("5@n1,n2,n3 6@n3 7@")
 	s.claims("4 exclusion 1h0m0s n1,n2 kept")
 	s.defers("4 r: another user")
-	equal(t, "carried", len(s.queue.Carried), 1)
-	equal(t, "the nodes that the job could use", s.stage.Deferred[0].Size, 3)
-	equal(t, "its exclusions", s.stage.Excluded(4, core.DefaultPartition), map[string]string{"n1": "r: another user", "n3": "r: another user"})
-	equal(t, "no exclusion by a claimant is shown", s.stage.Excluded(6, core.DefaultPartition), map[string]string{})
+	sitetest.Equal(t, "carried", len(s.queue.Carried), 1)
+	sitetest.Equal(t, "the nodes that the job could use", s.stage.Deferred[0].Size, 3)
+	sitetest.Equal(t, "its exclusions", s.stage.Excluded(4, core.DefaultPartition), map[string]string{"n1": "r: another user", "n3": "r: another user"})
+	sitetest.Equal(t, "no exclusion by a claimant is shown", s.stage.Excluded(6, core.DefaultPartition), map[string]string{})
 }
 
 func TestPolicyReservesUnlessAnExclusionEndsBeforeItsNodesAreFree(t *testing.T) {
 	for limit, want := range map[time.Duration][]string{time.Hour: {"3 exclusion 1h0m0s n1 kept"}, 2 * time.Hour: nil, 3 * time.Hour: nil} {
 		s := newSite(t, 2)
-		s.run("n1", by("bob"), lasts(limit))
-		s.run("n2", cpus(4), lasts(2*time.Hour))
-		s.submit()
+		s.Run("n1", sitetest.By("bob"), sitetest.Lasts(limit))
+		s.Run("n2", sitetest.CPUs(4), sitetest.Lasts(2*time.Hour))
+		s.Submit()
 		s.rule("r", each(apart), abi.InputRunning)
 		offered := s.pass()
 		s.claims(want...)
-		equal(t, "is withdrawn from the policy", offered == "", want != nil)
+		sitetest.Equal(t, "is withdrawn from the policy", offered == "", want != nil)
 		if want != nil {
 			s.defers("3 r: another user")
 		}
@@ -72,10 +73,10 @@ func TestPolicyReservesUnlessAnExclusionEndsBeforeItsNodesAreFree(t *testing.T) 
 
 func TestPermanentVerdictsAndJobsThatCanStartHaveNoClaim(t *testing.T) {
 	s := newSite(t, 2)
-	s.run("n1", by("bob"))
-	s.submit(by("never"))
-	s.submit(by("not there"), wide(2))
-	s.submit()
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit(sitetest.By("never"))
+	s.Submit(sitetest.By("not there"), sitetest.Wide(2))
+	s.Submit()
 	s.rule("r", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
 		switch job.User {
 		case "never":
@@ -88,20 +89,20 @@ func TestPermanentVerdictsAndJobsThatCanStartHaveNoClaim(t *testing.T) {
 	}), abi.InputRunning)
 	s.offers("4@n2")
 	s.claims()
-	equal(t, "has looked ahead", s.stage.HasLookedAhead(), true)
+	sitetest.Equal(t, "has looked ahead", s.stage.HasLookedAhead(), true)
 	s.gates[0].Shadow = func(core.ShadowFinding) {}
 	s.pass()
-	equal(t, "has looked ahead for a shadow", s.stage.HasLookedAhead(), false)
+	sitetest.Equal(t, "has looked ahead for a shadow", s.stage.HasLookedAhead(), false)
 }
 
 func TestOnlyTheFirstJobForSomeNodesHasAClaim(t *testing.T) {
 	s := newSite(t, 3)
-	s.partitions(core.Partition{Name: "main", Nodes: "n[1-2]"}, core.Partition{Name: "other", Nodes: "n3"})
-	s.run("n1", by("bob"))
-	s.run("n3", by("bob"), in("other"), lasts(2*time.Hour))
+	s.Partitions(core.Partition{Name: "main", Nodes: "n[1-2]"}, core.Partition{Name: "other", Nodes: "n3"})
+	s.Run("n1", sitetest.By("bob"))
+	s.Run("n3", sitetest.By("bob"), sitetest.In("other"), sitetest.Lasts(2*time.Hour))
 	for range 2 {
-		s.submit(wide(2))
-		s.submit(in("other"))
+		s.Submit(sitetest.Wide(2))
+		s.Submit(sitetest.In("other"))
 	}
 	s.rule("r", each(apart), abi.InputRunning)
 	s.offers("")
@@ -110,10 +111,10 @@ func TestOnlyTheFirstJobForSomeNodesHasAClaim(t *testing.T) {
 
 func TestJobThatWaitsForEverDoesNotTakeTheNextOnesClaim(t *testing.T) {
 	s := newSite(t, 3)
-	s.run("n1", by("bob"), cpus(4), lasts(core.Unlimited))
-	s.run("n2", by("bob"))
-	s.submit(wide(3))
-	s.submit(wide(2))
+	s.Run("n1", sitetest.By("bob"), sitetest.CPUs(4), sitetest.Lasts(core.Unlimited))
+	s.Run("n2", sitetest.By("bob"))
+	s.Submit(sitetest.Wide(3))
+	s.Submit(sitetest.Wide(2))
 	s.rule("r", each(apart), abi.InputRunning)
 	s.pass()
 	s.claims("3 exclusion never n2,n3,n1 kept", "4 exclusion 1h0m0s n2,n3 kept")
@@ -123,53 +124,83 @@ func TestClaimsOfAPassAreBounded(t *testing.T) {
 	s := newSite(t, maxClaims+2)
 	var reserved []core.ExpectedStart
 	for i := range maxClaims + 2 {
-		reserved = append(reserved, reservation(s.submit(), time.Hour, fmt.Sprint("n", i+1)))
+		reserved = append(reserved, reservation(s.Submit(), time.Hour, fmt.Sprint("n", i+1)))
 	}
 	s.rule("r", limited(99, overall), abi.InputCounts)
 	s.reserve(reserved...)
 	s.pass()
-	equal(t, "claims", len(s.stage.lookahead.claims), maxClaims)
+	sitetest.Equal(t, "claims", len(s.stage.lookahead.claims), maxClaims)
 }
 
 func TestJobThatOthersKeepAtASharedLimitCountsAsRunning(t *testing.T) {
 	s := newSite(t, 2)
 	for hours := range 3 {
-		s.run("n1", by("bob"), lasts(time.Duration(hours+1)*time.Hour))
+		s.Run("n1", sitetest.By("bob"), sitetest.Lasts(time.Duration(hours+1)*time.Hour))
 	}
-	s.submit(cpus(3))
-	s.submit(cpus(3))
-	s.submit(by("bob"), lasts(2*time.Hour))
-	s.submit(by("bob"), lasts(2*time.Hour+time.Minute))
+	s.Submit(sitetest.CPUs(3))
+	s.Submit(sitetest.CPUs(3))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(2*time.Hour))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(2*time.Hour+time.Minute))
 	s.rule("cap", limited(4, overall), abi.InputCounts)
 	s.offers("6@n1,n2")
 	s.claims("4 deferral 2h0m0s n2")
 	s.defers("4 cap: too many", "5 cap: too many", "7 cap: too many behind a claim")
-	equal(t, "reasons", []string{s.reason(4), s.reason(7)}, []string{"Policy cap: too many", "Priority"})
-	equal(t, "carried", s.queue.Carried, nil)
+	sitetest.Equal(t, "reasons", []string{s.reason(4), s.reason(7)}, []string{"Policy cap: too many", "Priority"})
+	sitetest.Equal(t, "carried", s.queue.Carried, nil)
 }
 
 func TestJobBeyondItsOwnersQuotaHasNoClaim(t *testing.T) {
 	physics := func(spec *core.JobSpec) { spec.Account = "physics" }
-	for name, owner := range map[string][]edit{"its user": nil, "its account": {by("bob"), physics}} {
-		t.Run(name, func(t *testing.T) {
-			s := newSite(t, 2)
-			s.run("n1", append(owner, cpus(3))...)
-			s.submit(cpus(3), physics)
-			s.submit(lasts(9 * time.Hour))
-			s.rule("cap", limited(4, overall), abi.InputCounts)
-			s.offers("3@n1,n2")
-			s.claims()
-		})
+	onlyKnown := func(r *abi.GateRequest, a *abi.GateAnswer) error {
+		if len(r.Jobs) > 0 && r.Jobs[0].User == stranger {
+			return limited(0, perUser)(r, a)
+		}
+		return limited(4, perUser)(r, a)
+	}
+	perAccount := func(job abi.GateJob) string { return job.Account }
+	asRequested := func(job abi.GateJob) string { return job.Request.Account }
+	for name, test := range map[string]struct {
+		running  string
+		rule     answerer
+		hasClaim bool
+	}{
+		"of its user":              {running: "ann", rule: limited(4, perUser)},
+		"of its account":           {running: "bob", rule: limited(4, perAccount)},
+		"of the requested account": {running: "bob", rule: limited(4, asRequested)},
+		"for listed users":         {running: "ann", rule: onlyKnown},
+		"a cap that it has filled": {running: "ann", rule: limited(4, overall), hasClaim: true},
+	} {
+		s := newSite(t, 2)
+		s.Run("n1", sitetest.By(test.running), physics, sitetest.CPUs(3))
+		s.Submit(sitetest.CPUs(4), physics)
+		s.rule("plain", each(func(job abi.GateJob, _ *abi.GateRequest, _ *abi.GateAnswer) {
+			sitetest.Equal(t, "the user for a rule that counts nothing", job.User, "ann")
+		}), abi.InputState)
+		s.rule("limit", test.rule, abi.InputCounts, abi.InputRequests)
+		s.offers("")
+		sitetest.Equal(t, name, len(s.stage.lookahead.claims) == 1, test.hasClaim)
+	}
+}
+
+func TestShortenedJobEndsBeforeTheFirstClaimOnlyIfItWouldBeDeferredBesideIt(t *testing.T) {
+	for most, want := range map[float64]int64{6: epoch.Add(time.Hour).UnixMilli(), 7: 0} {
+		s := reservedUnderACap(t, most)
+		shortened := func(spec *core.JobSpec) { spec.Terms = &core.Terms{MinTime: time.Minute} }
+		s.Submit(shortened, sitetest.Lasts(2*time.Hour))
+		s.Submit(shortened)
+		s.pass()
+		jobs := s.window.Jobs[len(s.window.Jobs)-2:]
+		sitetest.Equal(t, "jobs and ends", []int64{int64(jobs[0].ID), jobs[0].EndsBy, jobs[1].EndsBy}, []int64{6, want, 0})
 	}
 }
 
 // reservedUnderACap has job 2 reserved for both nodes in an hour. Jobs 3 and 4 last longer, and 5 does not.
 func reservedUnderACap(t *testing.T, most float64) *site {
 	s := newSite(t, 2)
-	s.run("n1", cpus(4))
-	s.submit(wide(2))
-	s.submitMany(2, lasts(2*time.Hour))
-	s.submit(lasts(time.Minute))
+	s.Run("n1", sitetest.CPUs(4))
+	s.Submit(sitetest.Wide(2))
+	s.SubmitMany(2, sitetest.Lasts(2*time.Hour))
+	s.Submit(sitetest.Lasts(time.Minute))
 	s.rule("cap", limited(most, overall), abi.InputCounts)
 	s.reserve(reservation(2, time.Hour, "n1", "n2"), reservation(2, 2*time.Hour, "n1", "n2"))
 	return s
@@ -180,9 +211,9 @@ func TestJobWithABackfillReservationCountsAsRunningForThoseThatOutlastIt(t *test
 	s.offers("2@n1,n2 5@n1,n2")
 	s.claims("2 policy 1h0m0s n1,n2")
 	s.defers("3 cap: too many behind a claim", "4 cap: too many behind a claim")
-	equal(t, "restricts", s.stage.Restricts, true)
+	sitetest.Equal(t, "restricts", s.stage.Restricts, true)
 
-	s.preemptions = []eligible.Preemption{{Start: startOn(3, "n2"), Spec: s.job(3).Spec, Rank: eligible.Rank{Tier: 9}}}
+	s.preemptions = []eligible.Preemption{{Start: sitetest.StartOn(3, "n2"), Spec: s.Job(3).Spec, Rank: eligible.Rank{Tier: 9}}}
 	s.pass()
 	s.defers("4 cap: too many behind a claim")
 
@@ -201,28 +232,28 @@ func TestReservedJobThatAnEarlierClaimDefersHasNone(t *testing.T) {
 
 func TestReservedJobKeepsItsNodesOnceItsExclusionHasEnded(t *testing.T) {
 	s := newSite(t, 2)
-	other := s.run("n1", by("bob"))
-	s.run("n2", cpus(4), lasts(2*time.Hour))
-	s.submit(wide(2))
-	s.submit(by("bob"), lasts(3*time.Hour))
+	other := s.Run("n1", sitetest.By("bob"))
+	s.Run("n2", sitetest.CPUs(4), sitetest.Lasts(2*time.Hour))
+	s.Submit(sitetest.Wide(2))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(3*time.Hour))
 	s.rule("r", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
 		if job.User == "ann" {
 			apart(job, r, a)
 		}
 	}), abi.InputRunning)
 	s.offers("4@")
-	s.finish(other)
+	s.Finish(other)
 	s.reserve(reservation(3, 2*time.Hour, "n1", "n2"))
 	s.offers("3@n1,n2 4@")
 	s.claims("3 policy 2h0m0s n1,n2 kept")
-	equal(t, "restricts", s.stage.Restricts, true)
+	sitetest.Equal(t, "restricts", s.stage.Restricts, true)
 }
 
 func TestComponentsClaimDifferentNodesForOneTime(t *testing.T) {
 	s := newSite(t, 2)
-	s.run("n1", by("bob"))
-	s.run("n2", by("bob"), lasts(2*time.Hour))
-	s.submitHet(submission(), submission(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: "n1"} }))
+	s.Run("n1", sitetest.By("bob"))
+	s.Run("n2", sitetest.By("bob"), sitetest.Lasts(2*time.Hour))
+	s.SubmitHet(sitetest.Submission(), sitetest.Submission(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: "n1"} }))
 	s.rule("r", each(apart), abi.InputRunning)
 	s.offers("")
 	s.claims("4 exclusion 2h0m0s n1 kept", "3 exclusion 2h0m0s n2 kept")
@@ -230,30 +261,30 @@ func TestComponentsClaimDifferentNodesForOneTime(t *testing.T) {
 
 func TestComponentsThatAnExclusionLeavesOneNodeClaimTheOther(t *testing.T) {
 	s := newSite(t, 2)
-	s.run("n1", by("bob"))
-	s.submitHet(submission(), submission())
+	s.Run("n1", sitetest.By("bob"))
+	s.SubmitHet(sitetest.Submission(), sitetest.Submission())
 	s.rule("r", each(apart), abi.InputRunning)
 	s.offers("")
 	s.defers("2 r: another user", "3 r: another user")
-	s.register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
+	s.Register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
 	s.offers("2@n2,n3 3@n2,n3")
 	s.claims()
 }
 
 func TestHeterogeneousJobIsJudgedWhole(t *testing.T) {
 	s := newSite(t, 3)
-	s.submitHet(submission(cpus(2)), submission(cpus(2)), submission())
-	s.submitHet(submission(cpus(2)), submission(cpus(2)))
+	s.SubmitHet(sitetest.Submission(sitetest.CPUs(2)), sitetest.Submission(sitetest.CPUs(2)), sitetest.Submission())
+	s.SubmitHet(sitetest.Submission(sitetest.CPUs(2)), sitetest.Submission(sitetest.CPUs(2)))
 	s.rule("quota", limited(4, perUser), abi.InputCounts)
 	s.offers("4@n1,n2,n3 5@n1,n2,n3")
 	s.defers("1 quota: too many", "2 quota: too many", "3 quota: too many")
 	s.claims()
-	s.run("n1")
+	s.Run("n1")
 	s.offers("")
 }
 
 func (s *site) checkClaims(plan core.Plan, reserved ...core.ExpectedStart) string {
-	s.stage.CheckClaims(s.t.Context(), s.cycle(), &s.window, &plan, reserved)
+	s.stage.CheckClaims(s.T.Context(), s.cycle(), &s.window, &plan, reserved)
 	return fmt.Sprint(describePlan(&plan), " ", s.stage.Unfinished)
 }
 
@@ -270,7 +301,7 @@ func TestPlanEndsWhereItsReservationsDifferFromTheClaims(t *testing.T) {
 	} {
 		s := reservedUnderACap(t, 99)
 		s.pass()
-		equal(t, name, s.checkClaims(planOf(startOn(3, "n2"), startOn(5, "n2")), test.reserved...), test.want)
+		sitetest.Equal(t, name, s.checkClaims(planOf(sitetest.StartOn(3, "n2"), sitetest.StartOn(5, "n2")), test.reserved...), test.want)
 	}
 }
 
@@ -278,7 +309,7 @@ func TestPolicyThatDoesNotSettleStartsJobsInItsSecondPass(t *testing.T) {
 	s := reservedUnderACap(t, 99)
 	for _, want := range []string{" true", "3 false", " true"} {
 		s.pass()
-		equal(t, "the plan", s.checkClaims(planOf(startOn(3, "n2"))), want)
+		sitetest.Equal(t, "the plan", s.checkClaims(planOf(sitetest.StartOn(3, "n2"))), want)
 	}
 }
 
@@ -287,50 +318,50 @@ func TestPassCommitsOnlyTheStartsBetweenTwoClaimants(t *testing.T) {
 	reserved := reservation(4, time.Hour, "n1")
 	s.reserve(reserved)
 	s.pass()
-	equal(t, "the plan", s.checkClaims(planOf(startOn(3, "n2"), startOn(5, "n2")), reserved), "3 true")
+	sitetest.Equal(t, "the plan", s.checkClaims(planOf(sitetest.StartOn(3, "n2"), sitetest.StartOn(5, "n2")), reserved), "3 true")
 }
 
 func TestStartsThatOutlastAClaimAreJudgedTogether(t *testing.T) {
 	for most, want := range map[float64]string{7: "3 true", 8: "3 4 false"} {
 		s := reservedUnderACap(t, most)
 		s.pass()
-		equal(t, "the plan", s.checkClaims(planOf(startOn(3, "n2"), startOn(4, "n2")), s.queue.Backfill.Starts[0]), want)
+		sitetest.Equal(t, "the plan", s.checkClaims(planOf(sitetest.StartOn(3, "n2"), sitetest.StartOn(4, "n2")), s.queue.Backfill.Starts[0]), want)
 	}
 	s := reservedUnderACap(t, 8)
 	s.pass()
-	equal(t, "after a short job", s.checkClaims(planOf(startOn(5, "n2"), startOn(3, "n2"), startOn(4, "n2")), s.queue.Backfill.Starts[0]), "5 3 true")
+	sitetest.Equal(t, "after a short job", s.checkClaims(planOf(sitetest.StartOn(5, "n2"), sitetest.StartOn(3, "n2"), sitetest.StartOn(4, "n2")), s.queue.Backfill.Starts[0]), "5 3 true")
 }
 
 func TestForecastDefersAJobUntilItsExclusionEnds(t *testing.T) {
 	s := newSite(t, 2)
 	s.isForecast = true
-	s.run("n1", by("bob"), lasts(time.Minute))
-	s.run("n1", by("bob"))
-	s.run("n2", lasts(3*time.Hour))
-	s.submit(wide(2))
-	s.submit(cpus(4))
-	s.submit()
+	s.Run("n1", sitetest.By("bob"), sitetest.Lasts(time.Minute))
+	s.Run("n1", sitetest.By("bob"))
+	s.Run("n2", sitetest.Lasts(3*time.Hour))
+	s.Submit(sitetest.Wide(2))
+	s.Submit(sitetest.CPUs(4))
+	s.Submit()
 	s.rule("r", each(apart), abi.InputRunning)
 	s.offers("6@n2")
 	s.defers("4 r: another user until 1h0m0s", "5 r: another user until 1h0m0s")
-	equal(t, "has looked ahead", s.stage.HasLookedAhead(), false)
+	sitetest.Equal(t, "has looked ahead", s.stage.HasLookedAhead(), false)
 
 	s.reserve(reservation(4, time.Hour, "n1", "n2"))
 	s.offers("4@n1,n2 6@n2")
-	equal(t, "asks for whole nodes", s.window.Jobs[0].Whole, true)
+	sitetest.Equal(t, "asks for whole nodes", s.window.Jobs[0].Whole, true)
 
 	s.reserve()
-	s.now = epoch.Add(time.Hour)
+	s.Now = epoch.Add(time.Hour)
 	s.offers("4@n1,n2 5@n1,n2 6@n1,n2")
 }
 
 func TestForecastStartsThatARuleKeepsApartConflict(t *testing.T) {
 	s := newSite(t, 2)
-	s.run("n2", by("cy"))
-	s.submit()
-	s.submit(by("bob"))
-	s.submit(by("bob"), lasts(core.Unlimited))
-	s.submitMany(2)
+	s.Run("n2", sitetest.By("cy"))
+	s.Submit()
+	s.Submit(sitetest.By("bob"))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(core.Unlimited))
+	s.SubmitMany(2)
 	s.rule("plain", deferring(2, 3, 4, 5, 6))
 	s.rule("r", each(apart), abi.InputRunning)
 	s.pass()
@@ -338,6 +369,6 @@ func TestForecastStartsThatARuleKeepsApartConflict(t *testing.T) {
 		reservation(6, 9*time.Hour, "n1"), reservation(2, 0, "n1"), reservation(3, time.Hour-time.Second, "n1"),
 		reservation(4, time.Hour, "n1"), reservation(5, time.Hour, "n2"),
 	})
-	equal(t, "conflicts", conflicts, map[core.JobID]bool{3: true, 6: true})
-	equal(t, "the time of the last question", s.requests[len(s.requests)-1].Now, epoch.Add(9*time.Hour).UnixMilli())
+	sitetest.Equal(t, "conflicts", conflicts, map[core.JobID]bool{3: true, 6: true})
+	sitetest.Equal(t, "the time of the last question", s.requests[len(s.requests)-1].Now, epoch.Add(9*time.Hour).UnixMilli())
 }

@@ -19,6 +19,8 @@ type outlook struct {
 	running, ended []*core.Job  // the real ones
 	started        []core.Start // pending jobs that count as running
 	hash           uint64       // of all but ended
+
+	hasStrangers bool // the pending jobs seem to be of a user and an account that have no other job
 }
 
 var nodeSeed = maphash.MakeSeed()
@@ -52,6 +54,25 @@ func (o outlook) with(starts ...core.Start) *outlook {
 		}
 	}
 	return &o
+}
+
+// forStrangers returns the outlook with hasStrangers.
+func (o outlook) forStrangers() *outlook {
+	o.hasStrangers, o.hash = true, mix(o.hash, 0)
+	return &o
+}
+
+// stranger is no valid name of a user or an account.
+const stranger = "(another owner)"
+
+func giveToStranger(j *abi.GateJob) {
+	j.User, j.ParentAccounts = stranger, nil
+	if j.Account != "" {
+		j.Account = stranger
+	}
+	if j.Request != nil {
+		j.Request.Account = j.Account
+	}
 }
 
 // countOutlook sets the counts of the source's requests to those of its outlook, if it has one.

@@ -5,13 +5,14 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // threePartitions has a on n1 and n2, b on n3 and n4, and c on n5. The earlier one has the higher tier.
 func threePartitions(t *testing.T) *site {
 	s := newSite(t, 5)
-	s.partitions(
+	s.Partitions(
 		core.Partition{Name: "a", Nodes: "n[1-2]", Tier: 3}, core.Partition{Name: "b", Nodes: "n[3-4]", Tier: 2},
 		core.Partition{Name: "c", Nodes: "n5", Tier: 1},
 	)
@@ -29,29 +30,29 @@ func closing(hours map[string]int) answerer {
 
 func TestRefusedJobTriesItsNextPartition(t *testing.T) {
 	s := threePartitions(t)
-	s.submit(in("a,b,c"))
-	s.submit(in("b"))
-	s.submit(in("a"))
+	s.Submit(sitetest.In("a,b,c"))
+	s.Submit(sitetest.In("b"))
+	s.Submit(sitetest.In("a"))
 	s.rule("r", closing(map[string]int{"a": 0}))
 	s.offers("1/b@n3,n4 2/b@n3,n4")
 	s.defers("3 r: a")
-	equal(t, "its list", s.requests[0].Jobs[0].Partitions, []string{"a", "b", "c"})
+	sitetest.Equal(t, "its list", s.requests[0].Jobs[0].Partitions, []string{"a", "b", "c"})
 
 	s.gates = nil
 	s.rule("other", closing(map[string]int{"a": 0, "b": 0}))
-	s.submit(in("c"))
+	s.Submit(sitetest.In("c"))
 	s.offers("1/c@n5 4/c@n5")
 }
 
 func TestJobThatMovesToALowerTierFollowsTheOthers(t *testing.T) {
 	s := threePartitions(t)
-	s.submit(in("a,c"))
-	s.submit(in("b"))
+	s.Submit(sitetest.In("a,c"))
+	s.Submit(sitetest.In("b"))
 	s.rule("r", closing(map[string]int{"a": 0}), abi.InputState)
 	s.offers("2/b@n3,n4 1/c@n5")
-	equal(t, "asked", s.asked(), "[1 2][2 1]")
+	sitetest.Equal(t, "asked", s.asked(), "[1 2][2 1]")
 	s.pass()
-	equal(t, "asked without a change", s.asked(), "")
+	sitetest.Equal(t, "asked without a change", s.asked(), "")
 }
 
 func TestJobThatIsRefusedEverywhereHasTheDeferralThatEndsFirst(t *testing.T) {
@@ -62,7 +63,7 @@ func TestJobThatIsRefusedEverywhereHasTheDeferralThatEndsFirst(t *testing.T) {
 		"1 r: a until 1h0m0s": {"a": 1, "b": 1, "c": 0},
 	} {
 		s := threePartitions(t)
-		s.submit(in("a,b,c"))
+		s.Submit(sitetest.In("a,b,c"))
 		s.rule("r", closing(hours))
 		s.offers("")
 		s.defers(want)
@@ -86,9 +87,9 @@ func TestJobWithoutRoomAfterAnExclusionMovesOnlyToAPartitionWithRoom(t *testing.
 			s := threePartitions(t)
 			partitionOf := map[string]string{"n2": "a", "n3": "b", "n4": "b", "n5": "c"}
 			for _, node := range test.full {
-				s.run(node, in(partitionOf[node]), cpus(4))
+				s.Run(node, sitetest.In(partitionOf[node]), sitetest.CPUs(4))
 			}
-			id := s.submit(in("a,b,c"))
+			id := s.Submit(sitetest.In("a,b,c"))
 			s.rule("r", each(func(job abi.GateJob, _ *abi.GateRequest, a *abi.GateAnswer) { a.Exclude(test.excluded, "no", job.ID) }))
 			s.offers(id.String() + test.want)
 		})
@@ -98,19 +99,19 @@ func TestJobWithoutRoomAfterAnExclusionMovesOnlyToAPartitionWithRoom(t *testing.
 func TestEachAlternativeOfAJobIsJudgedInItsOwnCall(t *testing.T) {
 	s := threePartitions(t)
 	s.seesAlternatives = true
-	s.submit(in("a,b,c"))
-	s.submit(in("a,c"))
-	s.submit(in("b"))
+	s.Submit(sitetest.In("a,b,c"))
+	s.Submit(sitetest.In("a,c"))
+	s.Submit(sitetest.In("b"))
 	s.rule("r", closing(map[string]int{"a": 0, "c": 0}))
 	s.rule("shadow", deferring(), abi.InputState).Shadow = func(core.ShadowFinding) {}
 	s.offers("1/b@n3,n4 3/b@n3,n4")
-	equal(t, "asked", s.asked(), "[1 2 3][1 2][1][1 3]")
+	sitetest.Equal(t, "asked", s.asked(), "[1 2 3][1 2][1][1 3]")
 	s.defers("2 r: a", "2 r: c")
-	equal(t, "reasons", []string{s.reason(1), s.reason(2)}, []string{"", "Policy r: a"})
+	sitetest.Equal(t, "reasons", []string{s.reason(1), s.reason(2)}, []string{"", "Policy r: a"})
 
 	s.gates = s.gates[1:]
 	s.offers("1/a@n1,n2 2/a@n1,n2 1/b@n3,n4 3/b@n3,n4 1/c@n5 2/c@n5")
-	equal(t, "a shadow that sees all jobs", s.asked(), "[1 2 3]")
+	sitetest.Equal(t, "a shadow that sees all jobs", s.asked(), "[1 2 3]")
 	s.gates[0].Shadow = nil
 	s.offers("1/a@n1,n2 2/a@n1,n2 3/b@n3,n4")
 }

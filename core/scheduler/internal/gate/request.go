@@ -59,8 +59,13 @@ func newRequestSource(c Cycle, g *Gate, q *eligible.Queue, data *plugindata.Read
 // pending returns the request for verdicts on some jobs.
 func (s *requestSource) pending(jobs []*eligible.Candidate) *abi.GateRequest {
 	r := s.withoutJobs(len(jobs))
-	for _, c := range jobs {
+	// The verdicts of other rules are shared with the real cluster.
+	hasStrangers := s.outlook != nil && s.outlook.hasStrangers && s.gate.dependsOnRunningJobs()
+	for i, c := range jobs {
 		r.Jobs = append(r.Jobs, s.pendingJob(c))
+		if hasStrangers {
+			giveToStranger(&r.Jobs[i])
+		}
 	}
 	return r
 }

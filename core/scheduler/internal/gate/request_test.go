@@ -10,6 +10,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -19,42 +20,42 @@ func sizeOf(job abi.GateJob) []uint64 {
 
 func TestPendingJobHasTheLeastThatItWouldBeAllocated(t *testing.T) {
 	s := newSite(t, 0)
-	s.register("n1", core.Resources{CPUs: 8, MemoryMiB: 900, Gres: "gpu:4"})
-	s.register("n2", core.Resources{CPUs: 6, MemoryMiB: 700, Gres: "gpu:2"})
-	s.register("n3", core.Resources{CPUs: 7, MemoryMiB: 800, Gres: "gpu:3"})
-	s.submit(wide(2), cpus(2), func(spec *core.JobSpec) { spec.MemoryMiB, spec.Gres = 100, "gpu:1" })
-	s.submit(wide(2), func(spec *core.JobSpec) { spec.Exclusive = true })
-	s.submit(wide(2), func(spec *core.JobSpec) { spec.Terms = &core.Terms{MinTime: time.Minute} })
+	s.Register("n1", core.Resources{CPUs: 8, MemoryMiB: 900, Gres: "gpu:4"})
+	s.Register("n2", core.Resources{CPUs: 6, MemoryMiB: 700, Gres: "gpu:2"})
+	s.Register("n3", core.Resources{CPUs: 7, MemoryMiB: 800, Gres: "gpu:3"})
+	s.Submit(sitetest.Wide(2), sitetest.CPUs(2), func(spec *core.JobSpec) { spec.MemoryMiB, spec.Gres = 100, "gpu:1" })
+	s.Submit(sitetest.Wide(2), func(spec *core.JobSpec) { spec.Exclusive = true })
+	s.Submit(sitetest.Wide(2), func(spec *core.JobSpec) { spec.Terms = &core.Terms{MinTime: time.Minute} })
 	s.rule("a", deferring())
 	s.pass()
 	var sizes [][]uint64
 	for _, job := range s.requests[0].Jobs {
 		sizes = append(sizes, sizeOf(job))
 	}
-	equal(t, "sizes", sizes, [][]uint64{{2, 4, 200, 2, 3600}, {2, 12, 1400, 4, 3600}, {2, 2, 0, 0, 3600}})
+	sitetest.Equal(t, "sizes", sizes, [][]uint64{{2, 4, 200, 2, 3600}, {2, 12, 1400, 4, 3600}, {2, 2, 0, 0, 3600}})
 }
 
 func TestPlannedJobHasWhatItsStartGivesIt(t *testing.T) {
 	s := newSite(t, 1)
-	s.register("n2", core.Resources{CPUs: 8, MemoryMiB: 800, Gres: "gpu:2"})
-	s.submit(wide(2), func(spec *core.JobSpec) { spec.Exclusive = true })
-	s.submit()
+	s.Register("n2", core.Resources{CPUs: 8, MemoryMiB: 800, Gres: "gpu:2"})
+	s.Submit(sitetest.Wide(2), func(spec *core.JobSpec) { spec.Exclusive = true })
+	s.Submit()
 	s.rule("a", deferring(), abi.InputCounts)
 	s.pass()
-	s.review(planOf(startOn(1, "n2", "n1"), core.Start{Job: 2, Nodes: []string{"n1"}, TimeLimit: time.Minute}))
+	s.review(planOf(sitetest.StartOn(1, "n2", "n1"), core.Start{Job: 2, Nodes: []string{"n1"}, TimeLimit: time.Minute}))
 	jobs := s.requests[len(s.requests)-1].Jobs
-	equal(t, "sizes", [][]uint64{sizeOf(jobs[0]), sizeOf(jobs[1])}, [][]uint64{{2, 12, 1200, 2, 3600}, {1, 1, 0, 0, 60}})
-	equal(t, "the start", []any{jobs[0].Nodes, jobs[0].Start, jobs[0].Elements}, []any{[]string{"n2", "n1"}, epoch.UnixMilli(), uint32(1)})
+	sitetest.Equal(t, "sizes", [][]uint64{sizeOf(jobs[0]), sizeOf(jobs[1])}, [][]uint64{{2, 12, 1200, 2, 3600}, {1, 1, 0, 0, 60}})
+	sitetest.Equal(t, "the start", []any{jobs[0].Nodes, jobs[0].Start, jobs[0].Elements}, []any{[]string{"n2", "n1"}, epoch.UnixMilli(), uint32(1)})
 }
 
 func TestRuleGetsOnlyTheOptionalInputsThatItDeclares(t *testing.T) {
 	s := newSite(t, 0)
-	s.register("n1", core.Resources{CPUs: 8, MemoryMiB: 800, Gres: "gpu:3"})
-	s.specify(func(spec *core.ClusterSpec) {
+	s.Register("n1", core.Resources{CPUs: 8, MemoryMiB: 800, Gres: "gpu:3"})
+	s.Specify(func(spec *core.ClusterSpec) {
 		spec.QOS = []core.QOS{{Name: "fast"}}
 		spec.Accounts = []core.Account{{Name: "science"}, {Name: "physics", Parent: "science"}}
 	})
-	job := s.job(s.run("n1", cpus(2), func(spec *core.JobSpec) {
+	job := s.Job(s.Run("n1", sitetest.CPUs(2), func(spec *core.JobSpec) {
 		spec.MemoryMiB, spec.Gres, spec.QOS, spec.Account = 100, "gpu:1", "fast", "physics"
 	}))
 	s.pass()
@@ -65,58 +66,58 @@ func TestRuleGetsOnlyTheOptionalInputsThatItDeclares(t *testing.T) {
 		return newRequestSource(c, g, &s.queue, &new(verdictCache).data).running([]*eligible.Candidate{runningCandidate(job)})
 	}
 	plain, full := request(), request(abi.InputTimeZone, abi.InputFree, abi.InputRequests)
-	equal(t, "undeclared", []bool{plain.TimeZone == "", plain.Nodes[0].Free == nil, plain.Jobs[0].Request == nil}, []bool{true, true, true})
-	equal(t, "declared", []any{full.TimeZone, *full.Nodes[0].Free, full.Jobs[0].Request.JobName}, []any{"UTC0", abi.FreeResources{CPUs: 6, MemoryMiB: 700, GPUs: 2}, "job"})
+	sitetest.Equal(t, "undeclared", []bool{plain.TimeZone == "", plain.Nodes[0].Free == nil, plain.Jobs[0].Request == nil}, []bool{true, true, true})
+	sitetest.Equal(t, "declared", []any{full.TimeZone, *full.Nodes[0].Free, full.Jobs[0].Request.JobName}, []any{"UTC0", abi.FreeResources{CPUs: 6, MemoryMiB: 700, GPUs: 2}, "job"})
 	got := plain.Jobs[0]
-	equal(t, "the job", []any{got.QOS, got.ParentAccounts[0], got.Values}, []any{"fast", "science", map[string]float64{"step": 7}})
+	sitetest.Equal(t, "the job", []any{got.QOS, got.ParentAccounts[0], got.Values}, []any{"fast", "science", map[string]float64{"step": 7}})
 }
 
 func TestRuleSeesThePriorityAndItsFactors(t *testing.T) {
 	s := newSite(t, 1)
-	s.submit(func(spec *core.JobSpec) { spec.Nice = 7 })
+	s.Submit(func(spec *core.JobSpec) { spec.Nice = 7 })
 	s.rule("a", deferring())
 	s.pass()
 	job := s.requests[0].Jobs[0]
-	equal(t, "the priority and the nice value", []float64{job.Priority, float64(job.Factors.Nice)}, []float64{-7, 7})
+	sitetest.Equal(t, "the priority and the nice value", []float64{job.Priority, float64(job.Factors.Nice)}, []float64{-7, 7})
 }
 
 // try tries a rule on the pending jobs.
 func (s *site) try(answer answerer, inputs ...string) ([]string, error) {
 	s.gates, s.requests = nil, nil
 	g := *s.rule("new", answer, inputs...)
-	c, jobs := Cycle{View: s.store.View(), TimeZone: "UTC0"}, slices.Collect(s.store.View().Pending())
-	return Try(s.t.Context(), c, g, s.scope(), jobs, func(job *core.Job) string { return "job " + job.DisplayID() })
+	c, jobs := Cycle{View: s.View(), TimeZone: "UTC0"}, slices.Collect(s.View().Pending())
+	return Try(s.T.Context(), c, g, s.scope(), jobs, func(job *core.Job) string { return "job " + job.DisplayID() })
 }
 
 func TestTrialMakesEachKindOfRequestThatTheRuleDeclares(t *testing.T) {
 	s := newSite(t, 3)
-	s.run("n1")
-	s.submit(wide(2))
+	s.Run("n1")
+	s.Submit(sitetest.Wide(2))
 	kinds := func(inputs ...string) (all [][3]bool) {
 		warnings, err := s.try(limited(9, overall), inputs...)
-		equal(t, "has no findings", len(warnings) == 0 && err == nil, true)
+		sitetest.Equal(t, "has no findings", len(warnings) == 0 && err == nil, true)
 		for _, r := range s.requests {
 			all = append(all, [3]bool{r.Counting, r.Costing, r.Scoring})
 		}
 		return all
 	}
-	equal(t, "a plain rule", kinds(), [][3]bool{{}})
-	equal(t, "one that only scores", kinds(abi.InputScoring, abi.InputOnlyScoring), [][3]bool{{2: true}})
-	equal(t, "one that does all", kinds(abi.InputCounts, abi.InputCosts, abi.InputScoring, abi.InputTimeZone),
+	sitetest.Equal(t, "a plain rule", kinds(), [][3]bool{{}})
+	sitetest.Equal(t, "one that only scores", kinds(abi.InputScoring, abi.InputOnlyScoring), [][3]bool{{2: true}})
+	sitetest.Equal(t, "one that does all", kinds(abi.InputCounts, abi.InputCosts, abi.InputScoring, abi.InputTimeZone),
 		[][3]bool{{0: true}, {0: true}, {1: true}, {2: true}, {}})
 	counted, last := s.requests[1], s.requests[4]
-	equal(t, "as if it ran", []any{counted.Jobs[0].Nodes, counted.Jobs[0].Start, len(counted.Counts)}, []any{[]string{"n1", "n2"}, epoch.UnixMilli(), 0})
-	equal(t, "as it waits", []any{last.Counts["all"], last.TimeZone, last.Jobs[0].Elements, len(last.Nodes)}, []any{1.0, "UTC0", uint32(1), 0})
+	sitetest.Equal(t, "as if it ran", []any{counted.Jobs[0].Nodes, counted.Jobs[0].Start, len(counted.Counts)}, []any{[]string{"n1", "n2"}, epoch.UnixMilli(), 0})
+	sitetest.Equal(t, "as it waits", []any{last.Counts["all"], last.TimeZone, last.Jobs[0].Elements, len(last.Nodes)}, []any{1.0, "UTC0", uint32(1), 0})
 }
 
 func TestTrialInventsANodeOnlyIfThereIsNone(t *testing.T) {
 	for nodes, want := range []abi.GateNode{{Name: "trial", CPUs: 1, Free: &abi.FreeResources{CPUs: 1}}, {Name: "n1", CPUs: 4, MemoryMiB: 400, Partitions: []string{"main"}}} {
 		s := newSite(t, nodes)
-		s.submit()
+		s.Submit()
 		if _, err := s.try(deferring(), abi.InputNodes); err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "nodes", s.requests[0].Nodes, []abi.GateNode{want})
+		sitetest.Equal(t, "nodes", s.requests[0].Nodes, []abi.GateNode{want})
 	}
 }
 
@@ -154,14 +155,14 @@ func TestTrialRefusesARuleThatAlwaysFailsAndWarnsOfOthers(t *testing.T) {
 		},
 	} {
 		s := newSite(t, 1)
-		s.submit()
-		s.submitMany(2, lasts(core.Unlimited))
+		s.Submit()
+		s.SubmitMany(2, sitetest.Lasts(core.Unlimited))
 		warnings, err := s.try(test.answer)
 		refusal := ""
 		if err != nil {
 			refusal = err.Error()
 		}
-		equal(t, name, []any{warnings, refusal}, []any{test.warnings, test.refusal})
+		sitetest.Equal(t, name, []any{warnings, refusal}, []any{test.warnings, test.refusal})
 	}
 }
 
@@ -173,28 +174,28 @@ func scoringBy(scores map[any]float64) answerer {
 }
 
 func (s *site) score(scorer *Scorer) {
-	s.t.Helper()
+	s.T.Helper()
 	c := s.cycle()
 	s.requests = nil
 	if err := scorer.Update(context.Background(), func() (Cycle, func()) { return c, func() {} }, s.scope()); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 }
 
 func TestShadowScoresReportTheJobsThatWouldMove(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(3)
-	s.submit(func(spec *core.JobSpec) { spec.Hold = true })
+	s.SubmitMany(3)
+	s.Submit(func(spec *core.JobSpec) { spec.Hold = true })
 	var findings []core.ShadowFinding
 	var scorer Scorer
 	proposed := map[any]float64{1: 1, 2: 2, 3: 3.5, 4: 9}
 	s.rule("a", scoringBy(map[any]float64{1: 3, 2: 2, 3: 1}), abi.InputScoring)
 	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
-		equal(t, "sees the scores of the rule that it would replace", r.Jobs[0].Priority != 0, false)
+		sitetest.Equal(t, "sees the scores of the rule that it would replace", r.Jobs[0].Priority != 0, false)
 		return scoringBy(proposed)(r, a)
 	}, abi.InputScoring).Shadow = func(f core.ShadowFinding) { findings = append(findings, f) }
 	update := func(after time.Duration) []core.ShadowFinding {
-		findings, s.now = nil, s.now.Add(after)
+		findings, s.Now = nil, s.Now.Add(after)
 		s.score(&scorer)
 		return findings
 	}
@@ -203,18 +204,18 @@ func TestShadowScoresReportTheJobsThatWouldMove(t *testing.T) {
 		{Outcome: "unmoved"},
 		{Outcome: "earlier", Subject: "job 3", Reason: "position 1 instead of 3, with the score 3.5"},
 	}
-	equal(t, "at first", update(0), all)
-	equal(t, "without a change", update(verdictLife), nil)
+	sitetest.Equal(t, "at first", update(0), all)
+	sitetest.Equal(t, "without a change", update(verdictLife), nil)
 	s.gates[1].Edition[0]++
-	equal(t, "before it is due", update(0), nil)
-	equal(t, "after an activation", update(verdictLife), all)
+	sitetest.Equal(t, "before it is due", update(0), nil)
+	sitetest.Equal(t, "after an activation", update(verdictLife), all)
 	proposed[2] = 0
-	equal(t, "after a change", len(update(verdictLife)), 1)
+	sitetest.Equal(t, "after a change", len(update(verdictLife)), 1)
 }
 
 func TestScoresFollowTheCountsAtOnce(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(2)
+	s.SubmitMany(2)
 	var scorer Scorer
 	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
 		if r.Scoring {
@@ -224,17 +225,17 @@ func TestScoresFollowTheCountsAtOnce(t *testing.T) {
 		return limited(9, overall)(r, a)
 	}, abi.InputScoring, abi.InputCounts)
 	s.score(&scorer)
-	s.start(1, "n1")
+	s.Start(1, "n1")
 	s.score(&scorer)
-	_, value, _ := scorer.Scores.Priority(s.job(2), core.DefaultPartition)
-	equal(t, "the score", value, 9)
+	_, value, _ := scorer.Scores.Priority(s.Job(2), core.DefaultPartition)
+	sitetest.Equal(t, "the score", value, 9)
 	s.score(&scorer)
-	equal(t, "asked without a change", s.asked(), "")
+	sitetest.Equal(t, "asked without a change", s.asked(), "")
 }
 
 func TestJobKeepsItsScoreWhileTheRuleFailsAndItsPriorityAfterAnError(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(2)
+	s.SubmitMany(2)
 	var scorer Scorer
 	var fault error
 	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
@@ -242,16 +243,16 @@ func TestJobKeepsItsScoreWhileTheRuleFailsAndItsPriorityAfterAnError(t *testing.
 		return errors.Join(fault, scoringBy(map[any]float64{1: 5, 2: 5})(r, a))
 	}, abi.InputScoring)
 	for _, fault = range []error{nil, errors.New("trap")} {
-		s.now = s.now.Add(verdictLife)
+		s.Now = s.Now.Add(verdictLife)
 		s.score(&scorer)
-		priority, _, _ := scorer.Scores.Priority(s.job(1), core.DefaultPartition)
-		_, _, isGiven := scorer.Scores.Priority(s.job(2), core.DefaultPartition)
-		equal(t, "priorities", []any{priority, isGiven}, []any{uint32(core.BasePriority + 5), false})
+		priority, _, _ := scorer.Scores.Priority(s.Job(1), core.DefaultPartition)
+		_, _, isGiven := scorer.Scores.Priority(s.Job(2), core.DefaultPartition)
+		sitetest.Equal(t, "priorities", []any{priority, isGiven}, []any{uint32(core.BasePriority + 5), false})
 	}
-	s.apply(core.UpdateJobs{JobSelection: selecting(1), Changes: core.JobChanges{TimeLimit: new(time.Minute)}, By: "root"})
+	s.Apply(core.UpdateJobs{JobSelection: sitetest.Selecting(1), Changes: core.JobChanges{TimeLimit: new(time.Minute)}, By: "root"})
 	s.score(&scorer)
-	_, _, isGiven := scorer.Scores.Priority(s.job(1), core.DefaultPartition)
-	equal(t, "a changed job has the old score", isGiven, false)
+	_, _, isGiven := scorer.Scores.Priority(s.Job(1), core.DefaultPartition)
+	sitetest.Equal(t, "a changed job has the old score", isGiven, false)
 }
 
 func TestJobThatIsNotSubmittedYetGetsTheScoreOfItsBestPartition(t *testing.T) {
@@ -259,7 +260,7 @@ func TestJobThatIsNotSubmittedYetGetsTheScoreOfItsBestPartition(t *testing.T) {
 	var scorer Scorer
 	s.rule("a", scoringBy(map[any]float64{"a": -9, "b": -3, "c": -5}), abi.InputScoring)
 	s.score(&scorer)
-	job := &core.Job{ID: 1, Spec: new(submission(in("a,b,c")).Spec), State: core.JobPending, Priority: core.BasePriority}
+	job := &core.Job{ID: 1, Spec: new(sitetest.Submission(sitetest.In("a,b,c")).Spec), State: core.JobPending, Priority: core.BasePriority}
 	priority, value := scorer.Scores.Foresee(t.Context(), s.cycle(), s.scope(), job)
-	equal(t, "the priority and the score", []any{priority, value}, []any{uint32(core.BasePriority - 3), -3.0})
+	sitetest.Equal(t, "the priority and the score", []any{priority, value}, []any{uint32(core.BasePriority - 3), -3.0})
 }

@@ -58,7 +58,9 @@ func (s *Stage) CheckClaims(ctx context.Context, c Cycle, w *window.Window, plan
 	if allowed > 0 {
 		rank := candidateOf(starts[0]).Rank()
 		ahead := slices.DeleteFunc(slices.Clone(s.lookahead.claims), func(k claim) bool { return !k.Rank.Precedes(rank) })
-		bound := slices.IndexFunc(starts[:allowed], func(start core.Start) bool { return isBound(q, candidateOf(start), ahead) })
+		bound := slices.IndexFunc(starts[:allowed], func(start core.Start) bool {
+			return isBound(q, withTimeLimit(q, candidateOf(start), start.TimeLimit), ahead)
+		})
 		if bound >= 0 {
 			r := reviewStarts(ctx, c, q, withClaims(q, ahead).with(starts[:bound]...), starts[bound:allowed])
 			allowed = endOfJob(q, starts, bound+r.allowed)

@@ -5,41 +5,42 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 func TestReviewEndsAPlanAtTheFirstStartThatAnyRuleRefuses(t *testing.T) {
 	s := newSite(t, 2)
-	running := s.run("n2", by("bob"))
-	s.submitMany(4)
+	running := s.Run("n2", sitetest.By("bob"))
+	s.SubmitMany(4)
 	s.rule("wide", limited(4, overall), abi.InputCounts)
 	s.rule("narrow", limited(2, perUser), abi.InputCounts)
 	s.rule("open", limited(9, overall), abi.InputCounts)
 	s.rule("shadow", limited(0, overall), abi.InputCounts).Shadow = func(core.ShadowFinding) {}
 	s.rule("plain", func(r *abi.GateRequest, _ *abi.GateAnswer) error {
-		equal(t, "a rule that counts nothing reviews", r.Starting, false)
+		sitetest.Equal(t, "a rule that counts nothing reviews", r.Starting, false)
 		return nil
 	})
 	s.pass()
-	equal(t, "a plan within the limits", s.review(planOf(startOn(2, "n1"), startOn(3, "n1"))), "2 3")
-	equal(t, "unfinished", s.stage.Unfinished, false)
+	sitetest.Equal(t, "a plan within the limits", s.review(planOf(sitetest.StartOn(2, "n1"), sitetest.StartOn(3, "n1"))), "2 3")
+	sitetest.Equal(t, "unfinished", s.stage.Unfinished, false)
 
-	plan := planOf(startOn(2, "n1"))
+	plan := planOf(sitetest.StartOn(2, "n1"))
 	for id := range core.JobID(3) {
-		plan.Preempts = append(plan.Preempts, core.Preempt{Start: startOn(id+3, "n2"), Victims: []core.JobID{running}})
+		plan.Preempts = append(plan.Preempts, core.Preempt{Start: sitetest.StartOn(id+3, "n2"), Victims: []core.JobID{running}})
 	}
-	equal(t, "a longer plan", s.review(plan), "2 3-1")
-	equal(t, "unfinished", s.stage.Unfinished, true)
-	equal(t, "the next cycle", s.queue.Due, epoch.Add(refillInterval))
+	sitetest.Equal(t, "a longer plan", s.review(plan), "2 3-1")
+	sitetest.Equal(t, "unfinished", s.stage.Unfinished, true)
+	sitetest.Equal(t, "the next cycle", s.queue.Due, epoch.Add(refillInterval))
 	s.pass()
 	s.defers("4 narrow: too many")
-	equal(t, "unfinished after the next pass", s.stage.Unfinished, false)
+	sitetest.Equal(t, "unfinished after the next pass", s.stage.Unfinished, false)
 }
 
 // reviewing returns a site with so many pending jobs, whose rule passes them all and answers each review alike.
 func reviewing(t *testing.T, jobs int, answer abi.GateAnswer, fault error) (*site, core.Plan) {
 	s := newSite(t, 8)
-	s.submitMany(jobs)
+	s.SubmitMany(jobs)
 	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
 		if r.Starting {
 			*a = answer
@@ -49,7 +50,7 @@ func reviewing(t *testing.T, jobs int, answer abi.GateAnswer, fault error) (*sit
 	}, abi.InputCounts)
 	var plan core.Plan
 	for id := range core.JobID(jobs) {
-		plan.Starts = append(plan.Starts, startOn(id+1, "n1"))
+		plan.Starts = append(plan.Starts, sitetest.StartOn(id+1, "n1"))
 	}
 	s.pass()
 	return s, plan
@@ -57,18 +58,18 @@ func reviewing(t *testing.T, jobs int, answer abi.GateAnswer, fault error) (*sit
 
 func TestRefusalHoldsUntilTheCountsChangeOrItIsOld(t *testing.T) {
 	for name, change := range map[string]func(*site){
-		"a start": func(s *site) { s.start(1, "n1") },
-		"time":    func(s *site) { s.now = epoch.Add(verdictLife) },
+		"a start": func(s *site) { s.Start(1, "n1") },
+		"time":    func(s *site) { s.Now = epoch.Add(verdictLife) },
 	} {
 		s, plan := reviewing(t, 2, abi.GateAnswer{Review: &abi.StartReview{Allowed: 1, Reason: "no"}}, nil)
 		s.review(plan)
-		s.now = epoch.Add(verdictLife - 1)
+		s.Now = epoch.Add(verdictLife - 1)
 		s.pass()
 		s.defers("2 a: no")
-		equal(t, "the next cycle", s.queue.Next, epoch.Add(verdictLife))
+		sitetest.Equal(t, "the next cycle", s.queue.Next, epoch.Add(verdictLife))
 		change(s)
 		s.pass()
-		equal(t, name, s.deferred(), nil)
+		sitetest.Equal(t, name, s.deferred(), nil)
 	}
 }
 
@@ -94,8 +95,8 @@ func TestFailedReviewFollowsOnFailure(t *testing.T) {
 			s, plan := reviewing(t, 3, test.answer, test.fault)
 			s.gates[0].Deny = test.deny
 			s.rule("open", limited(9, overall), abi.InputCounts)
-			equal(t, "the plan", s.review(plan), test.want)
-			equal(t, "unfinished", s.stage.Unfinished, test.isUnfinished)
+			sitetest.Equal(t, "the plan", s.review(plan), test.want)
+			sitetest.Equal(t, "unfinished", s.stage.Unfinished, test.isUnfinished)
 			s.pass()
 			s.defers(test.deferred...)
 		})
@@ -105,35 +106,35 @@ func TestFailedReviewFollowsOnFailure(t *testing.T) {
 func TestLoweredScoreEndsAPlanAfterItsFirstEighth(t *testing.T) {
 	for want, lowered := range map[string][]uint32{"1 2": {1, 2, 3}, "1 2 3": {1, 3}, "1 2 3 4": {4, 9}} {
 		s, plan := reviewing(t, 16, abi.GateAnswer{Review: &abi.StartReview{Allowed: 4, Reason: "no", Lowered: lowered}}, nil)
-		equal(t, "the plan", s.review(plan), want)
+		sitetest.Equal(t, "the plan", s.review(plan), want)
 		s.pass()
-		equal(t, "refusals", len(s.deferred()) == 1, want == "1 2 3 4")
+		sitetest.Equal(t, "refusals", len(s.deferred()) == 1, want == "1 2 3 4")
 	}
 }
 
 func TestReviewLeavesOutTheJobsThatMakeTheRuleTrap(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(4)
+	s.SubmitMany(4)
 	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
 		return errors.Join(trapping(0, 1)(r, a), limited(2, overall)(r, a))
 	}, abi.InputCounts)
 	s.pass()
-	equal(t, "the plan", s.review(planOf(startOn(1, "n1"), startOn(2, "n1"), startOn(3, "n1"), startOn(4, "n1"))), "1 2 3")
+	sitetest.Equal(t, "the plan", s.review(planOf(sitetest.StartOn(1, "n1"), sitetest.StartOn(2, "n1"), sitetest.StartOn(3, "n1"), sitetest.StartOn(4, "n1"))), "1 2 3")
 }
 
 func TestFailedReviewKeepsAHeterogeneousJobWhole(t *testing.T) {
 	s, _ := reviewing(t, 1, abi.GateAnswer{}, errors.New("trap"))
 	s.gates[0].Deny = true
-	s.submitHet(submission(), submission())
-	s.submitHet(submission(), submission())
+	s.SubmitHet(sitetest.Submission(), sitetest.Submission())
+	s.SubmitHet(sitetest.Submission(), sitetest.Submission())
 	s.pass()
-	equal(t, "the plan", s.review(planOf(startOn(2, "n1"), startOn(3, "n2"), startOn(4, "n3"), startOn(5, "n4"))), "2 3")
+	sitetest.Equal(t, "the plan", s.review(planOf(sitetest.StartOn(2, "n1"), sitetest.StartOn(3, "n2"), sitetest.StartOn(4, "n3"), sitetest.StartOn(5, "n4"))), "2 3")
 }
 
 func TestRefusalIsForThePartitionOfTheStart(t *testing.T) {
 	s := threePartitions(t)
 	s.seesAlternatives = true
-	s.submit(in("a,b"))
+	s.Submit(sitetest.In("a,b"))
 	s.rule("r", func(r *abi.GateRequest, a *abi.GateAnswer) error {
 		if r.Starting {
 			a.Review = &abi.StartReview{Reason: "not in " + r.Jobs[0].Partition}
@@ -141,6 +142,6 @@ func TestRefusalIsForThePartitionOfTheStart(t *testing.T) {
 		return nil
 	}, abi.InputCounts)
 	s.pass()
-	equal(t, "the plan", s.review(planOf(core.Start{Job: 1, Nodes: []string{"n3"}, Partition: "b"})), "")
+	sitetest.Equal(t, "the plan", s.review(planOf(core.Start{Job: 1, Nodes: []string{"n3"}, Partition: "b"})), "")
 	s.offers("1/a@n1,n2")
 }

@@ -3,27 +3,19 @@ package gate
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
-	"github.com/rowelhq/rowel/core/state"
-	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// site runs the stage on a real state, without a policy. Its nodes are n1, n2 and so on, with 4 CPUs and 400 MiB each.
+// site runs the stage on a real state, without a policy.
 type site struct {
-	t     *testing.T
-	store *state.Store
-	now   time.Time
+	*sitetest.Site
 	gates []Gate
 
 	size             int // of the window
@@ -40,142 +32,11 @@ type site struct {
 	requests []abi.GateRequest  // since the last pass began
 }
 
-var epoch = time.Unix(1_000_000, 0).UTC()
+var epoch = sitetest.Epoch
 
 func newSite(t *testing.T, nodes int) *site {
-	s := &site{t: t, store: state.New(), now: epoch, size: 100}
-	for i := range nodes {
-		s.register(fmt.Sprint("n", i+1), core.Resources{CPUs: 4, MemoryMiB: 400})
-	}
-	return s
+	return &site{Site: sitetest.New(t, nodes), size: 100}
 }
-
-func equal[T any](t *testing.T, what string, got, want T) {
-	t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", what, diff)
-	}
-}
-
-func (s *site) apply(command core.Command) core.Result {
-	s.t.Helper()
-	data, err := wire.EncodeCommand(command)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	results, err := s.store.Apply(s.store.View().Index()+1, s.now, [][]byte{data})
-	if _, refused := results[0].(error); err != nil || refused {
-		s.t.Fatal(results, err)
-	}
-	return results[0]
-}
-
-func (s *site) register(name string, capacity core.Resources) {
-	s.apply(core.RegisterNode{Name: name, Agent: name, Capacity: capacity})
-}
-
-func (s *site) specify(change func(*core.ClusterSpec)) {
-	s.t.Helper()
-	spec, index := s.store.View().Spec()
-	change(&spec)
-	s.apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "root"})
-}
-
-// partitions replaces them. The first is the default.
-func (s *site) partitions(all ...core.Partition) {
-	s.t.Helper()
-	all[0].Default = true
-	s.specify(func(spec *core.ClusterSpec) { spec.Partitions = all })
-}
-
-type edit = func(*core.JobSpec)
-
-func by(user string) edit        { return func(s *core.JobSpec) { s.User = user } }
-func cpus(n uint32) edit         { return func(s *core.JobSpec) { s.CPUsPerTask = n } }
-func wide(nodes uint32) edit     { return func(s *core.JobSpec) { s.Nodes, s.Tasks = nodes, nodes } }
-func lasts(d time.Duration) edit { return func(s *core.JobSpec) { s.TimeLimit = d } }
-
-// in names one partition, or a list.
-func in(partitions string) edit {
-	return func(s *core.JobSpec) {
-		s.Partition, _, _ = strings.Cut(partitions, ",")
-		if s.Partition != partitions {
-			s.Terms = &core.Terms{Partitions: partitions}
-		}
-	}
-}
-
-func array(text string) edit {
-	return func(s *core.JobSpec) { s.Array, _ = core.ParseArray(text) }
-}
-
-// submission asks for one CPU for an hour, for ann.
-func submission(edits ...edit) core.Submission {
-	spec := core.JobSpec{Name: "job", User: "ann", Partition: core.DefaultPartition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeLimit: time.Hour}
-	for _, change := range edits {
-		change(&spec)
-	}
-	return core.Submission{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}}
-}
-
-func (s *site) submitAll(jobs []core.Submission) core.JobID {
-	s.t.Helper()
-	return s.apply(core.SubmitJobs{RequestKey: fmt.Sprint(s.store.View().Index()), Jobs: jobs}).(core.Submitted).Jobs[0]
-}
-
-func (s *site) submit(edits ...edit) core.JobID {
-	s.t.Helper()
-	return s.submitAll([]core.Submission{submission(edits...)})
-}
-
-func (s *site) submitMany(n int, edits ...edit) {
-	s.t.Helper()
-	s.submitAll(slices.Repeat([]core.Submission{submission(edits...)}, n))
-}
-
-func (s *site) submitHet(components ...core.Submission) core.JobID {
-	s.t.Helper()
-	core.JoinComponents(components)
-	return s.submitAll(components)
-}
-
-func startOn(id core.JobID, nodes ...string) core.Start { return core.Start{Job: id, Nodes: nodes} }
-
-func (s *site) start(id core.JobID, nodes ...string) {
-	s.t.Helper()
-	s.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{startOn(id, nodes...)}}})
-	if job := s.job(id); job.State != core.JobRunning {
-		s.t.Fatalf("job %d is %s", id, job.State)
-	}
-}
-
-// run submits a job and starts it on a node.
-func (s *site) run(node string, edits ...edit) core.JobID {
-	s.t.Helper()
-	id := s.submit(edits...)
-	s.start(id, node)
-	return id
-}
-
-func (s *site) finish(id core.JobID) {
-	s.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: s.job(id).Attempt, State: core.JobCompleted}}})
-}
-
-func selecting(id core.JobID) core.JobSelection {
-	return core.JobSelection{Refs: []core.JobRef{{ID: id}}}
-}
-
-func (s *site) cancel(id core.JobID) {
-	s.apply(core.CancelJobs{JobSelection: selecting(id), By: "root"})
-}
-
-// requeue makes a running job pending again.
-func (s *site) requeue(id core.JobID) {
-	s.apply(core.RequeueJobs{JobSelection: selecting(id), By: "root"})
-	s.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: s.job(id).Attempt, State: core.JobCancelled}}})
-}
-
-func (s *site) job(id core.JobID) *core.Job { return s.store.View().Job(id) }
 
 type answerer = func(*abi.GateRequest, *abi.GateAnswer) error
 
@@ -238,28 +99,28 @@ func overall(abi.GateJob) string     { return "all" }
 
 func (s *site) scope() eligible.Scope {
 	return eligible.Scope{
-		Source: s.store.View(), Now: s.now, SeesAlternatives: s.seesAlternatives, Preemptions: s.preemptions,
+		Source: s.View(), Now: s.Now, SeesAlternatives: s.seesAlternatives, Preemptions: s.preemptions,
 		Schedules: func(core.JobID) bool { return true },
 	}
 }
 
 func (s *site) cycle() Cycle {
-	c := Cycle{Gates: s.gates, View: s.store.View(), Failures: &s.failures}
-	c.Counts = s.counter.Update(s.t.Context(), c, s.scope())
+	c := Cycle{Gates: s.gates, View: s.View(), Failures: &s.failures}
+	c.Counts = s.counter.Update(s.T.Context(), c, s.scope())
 	c.Forecast = s.isForecast
 	return c
 }
 
 // pass runs Select, and returns the window, such as "2@n1,n2 3/debug@n1". A job with several starts is "4x3@n1".
 func (s *site) pass() string {
-	s.t.Helper()
+	s.T.Helper()
 	c := s.cycle()
 	s.requests = nil
 	s.queue.Update(s.scope())
 	var err error
-	s.changes, err = s.stage.Select(s.t.Context(), c, &s.queue, &s.window, window.Options{Size: s.size})
+	s.changes, err = s.stage.Select(s.T.Context(), c, &s.queue, &s.window, window.Options{Size: s.size})
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	var jobs []string
 	for _, job := range s.window.Jobs {
@@ -280,9 +141,9 @@ func (s *site) pass() string {
 }
 
 func (s *site) offers(want string) {
-	s.t.Helper()
+	s.T.Helper()
 	if got := s.pass(); got != want {
-		s.t.Errorf("the window has %q, want %q; deferred: %q", got, want, s.deferred())
+		s.T.Errorf("the window has %q, want %q; deferred: %q", got, want, s.deferred())
 	}
 }
 
@@ -302,8 +163,8 @@ func (s *site) deferred() (all []string) {
 }
 
 func (s *site) defers(want ...string) {
-	s.t.Helper()
-	equal(s.t, "deferrals", s.deferred(), want)
+	s.T.Helper()
+	sitetest.Equal(s.T, "deferrals", s.deferred(), want)
 }
 
 // asked returns the jobs of each request since the last pass began.
@@ -346,7 +207,7 @@ func describePlan(plan *core.Plan) string {
 }
 
 func (s *site) review(plan core.Plan) string {
-	s.stage.Review(s.t.Context(), s.cycle(), &s.queue, &plan)
+	s.stage.Review(s.T.Context(), s.cycle(), &s.queue, &plan)
 	return describePlan(&plan)
 }
 

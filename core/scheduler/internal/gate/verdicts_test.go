@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 func TestStrictestDeferralOfAJobHolds(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(3, array("1-9"))
+	s.SubmitMany(3, sitetest.Array("1-9"))
 	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 		a.DeferAfter(1, 3, "three")
 		a.DeferAfter(1, 2, "two")
@@ -29,13 +30,13 @@ func TestStrictestDeferralOfAJobHolds(t *testing.T) {
 	})
 	s.offers("1x2@n1 3x9@n1")
 	s.defers("2 a: first")
-	equal(t, "the partition", s.stage.Deferred[0].Partition, core.DefaultPartition)
-	equal(t, "the nodes", s.stage.Deferred[0].Nodes, 1)
+	sitetest.Equal(t, "the partition", s.stage.Deferred[0].Partition, core.DefaultPartition)
+	sitetest.Equal(t, "the nodes", s.stage.Deferred[0].Nodes, 1)
 }
 
 func TestDeferralEndsAtItsTime(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(2)
+	s.SubmitMany(2)
 	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 		a.DeferUntil(1, epoch.Add(time.Second).UnixMilli(), "soon")
 		a.DeferUntil(2, epoch.UnixMilli(), "already")
@@ -43,67 +44,67 @@ func TestDeferralEndsAtItsTime(t *testing.T) {
 	})
 	s.offers("")
 	s.defers("1 a: soon until 1s", "2 a: already")
-	equal(t, "the next cycle", s.queue.Due, epoch.Add(time.Second))
-	s.now = epoch.Add(time.Second - 1)
+	sitetest.Equal(t, "the next cycle", s.queue.Due, epoch.Add(time.Second))
+	s.Now = epoch.Add(time.Second - 1)
 	s.pass()
-	equal(t, "asked before that", s.asked(), "")
-	s.now = epoch.Add(time.Second)
+	sitetest.Equal(t, "asked before that", s.asked(), "")
+	s.Now = epoch.Add(time.Second)
 	s.pass()
-	equal(t, "asked then", s.asked(), "[1]")
+	sitetest.Equal(t, "asked then", s.asked(), "[1]")
 }
 
 func TestVerdictIsForOneRequestAndAttempt(t *testing.T) {
 	s := newSite(t, 1)
-	again, elements := s.submit(func(spec *core.JobSpec) { spec.Requeue = true }), s.submit(array("1-3"))
+	again, elements := s.Submit(func(spec *core.JobSpec) { spec.Requeue = true }), s.Submit(sitetest.Array("1-3"))
 	s.rule("a", deferring())
 	s.pass()
-	s.start(again, "n1")
-	s.requeue(again)
+	s.Start(again, "n1")
+	s.Requeue(again)
 	s.pass()
-	equal(t, "after a requeue", s.asked(), "[1]")
+	sitetest.Equal(t, "after a requeue", s.asked(), "[1]")
 	job := s.requests[0].Jobs[0]
-	equal(t, "its past", []any{job.Attempt, job.EarlierNodes}, []any{uint32(2), []string{"n1"}})
+	sitetest.Equal(t, "its past", []any{job.Attempt, job.EarlierNodes}, []any{uint32(2), []string{"n1"}})
 
-	s.apply(core.ApplyPlan{Plan: planOf(startOn(elements, "n1"))})
+	s.Apply(core.ApplyPlan{Plan: planOf(sitetest.StartOn(elements, "n1"))})
 	s.pass()
-	equal(t, "after an element has started", s.asked(), "[2]")
-	s.register("n2", core.Resources{CPUs: 4})
+	sitetest.Equal(t, "after an element has started", s.asked(), "[2]")
+	s.Register("n2", core.Resources{CPUs: 4})
 	s.pass()
-	equal(t, "after a node has joined", s.asked(), "[1 2]")
+	sitetest.Equal(t, "after a node has joined", s.asked(), "[1 2]")
 }
 
 func TestRuleThatSeesAllJobsIsAskedAgainWhenOneLeaves(t *testing.T) {
 	for _, input := range []string{abi.InputRunning, abi.InputState} {
 		s := newSite(t, 1)
-		s.submitMany(3)
+		s.SubmitMany(3)
 		s.rule("a", deferring(), input)
 		s.pass()
-		s.cancel(2)
+		s.Cancel(2)
 		s.pass()
-		equal(t, input, s.asked(), "[1 3]")
+		sitetest.Equal(t, input, s.asked(), "[1 3]")
 		s.pass()
-		equal(t, input+", without a change", s.asked(), "")
+		sitetest.Equal(t, input+", without a change", s.asked(), "")
 	}
 }
 
 func TestVerdictsFollowOnlyTheRunningJobsThatTheRuleSees(t *testing.T) {
 	for input, want := range map[string]string{abi.InputFree: "[2]", abi.InputCounts: "[2]", abi.InputRunning: "[2]", abi.InputNodes: ""} {
 		s := newSite(t, 1)
-		running := s.run("n1")
-		s.submit()
+		running := s.Run("n1")
+		s.Submit()
 		s.rule("a", limited(9, overall), input)
 		s.pass()
-		s.finish(running)
+		s.Finish(running)
 		s.pass()
-		equal(t, input, s.asked(), want)
+		sitetest.Equal(t, input, s.asked(), want)
 	}
 }
 
 func TestExclusionsOfSeveralRulesAddUp(t *testing.T) {
 	s := newSite(t, 4)
-	s.submit()
-	s.submit(wide(3))
-	s.submit(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: "n4"} })
+	s.Submit()
+	s.Submit(sitetest.Wide(3))
+	s.Submit(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: "n4"} })
 	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 		a.Excluded = []abi.Exclusion{
 			{Jobs: []uint64{1, 2}, Nodes: []string{"n1"}, Reason: "hot"}, {Jobs: []uint64{3}, Nodes: []string{"n3"}, Reason: "hot"},
@@ -118,26 +119,26 @@ func TestExclusionsOfSeveralRulesAddUp(t *testing.T) {
 	})).Shadow = func(core.ShadowFinding) {}
 	s.offers("1@n3,n4 3@n4")
 	s.defers("2 b: cold")
-	equal(t, "reasons", s.stage.Excluded(1, core.DefaultPartition), map[string]string{"n1": "b: cold", "n2": "b: cold"})
-	equal(t, "in another partition", s.stage.Excluded(1, "other"), map[string]string{})
-	equal(t, "the next cycle", s.queue.Next, epoch.Add(verdictLife))
+	sitetest.Equal(t, "reasons", s.stage.Excluded(1, core.DefaultPartition), map[string]string{"n1": "b: cold", "n2": "b: cold"})
+	sitetest.Equal(t, "in another partition", s.stage.Excluded(1, "other"), map[string]string{})
+	sitetest.Equal(t, "the next cycle", s.queue.Next, epoch.Add(verdictLife))
 }
 
 func TestJobTakesMoreNodesIfItsLargeOnesAreExcluded(t *testing.T) {
 	s := newSite(t, 2)
-	s.register("n3", core.Resources{CPUs: 8, MemoryMiB: 400})
-	s.register("n4", core.Resources{CPUs: 8, MemoryMiB: 400})
-	s.submit(func(spec *core.JobSpec) { spec.Tasks, spec.MaxNodes = 8, 2 })
+	s.Register("n3", core.Resources{CPUs: 8, MemoryMiB: 400})
+	s.Register("n4", core.Resources{CPUs: 8, MemoryMiB: 400})
+	s.Submit(func(spec *core.JobSpec) { spec.Tasks, spec.MaxNodes = 8, 2 })
 	for _, node := range []string{"n3", "n4"} {
 		s.rule(node, each(func(job abi.GateJob, _ *abi.GateRequest, a *abi.GateAnswer) { a.Exclude([]string{node}, "no", job.ID) }))
 	}
 	s.offers("1@n1,n2")
-	equal(t, "nodes", s.window.Jobs[0].Nodes, 2)
+	sitetest.Equal(t, "nodes", s.window.Jobs[0].Nodes, 2)
 }
 
 func TestLastPreferenceOfAllNodesOrdersThem(t *testing.T) {
 	s := newSite(t, 3)
-	s.submitMany(3)
+	s.SubmitMany(3)
 	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 		a.Preferred = []abi.Preference{{Jobs: []uint64{1, 2}, Scores: []float64{1, 5, 1}}, {Jobs: []uint64{3}, Scores: []float64{1}}}
 		return nil
@@ -151,15 +152,15 @@ func TestLastPreferenceOfAllNodesOrdersThem(t *testing.T) {
 	for _, job := range s.window.Jobs {
 		ranks = append(ranks, job.Ranks)
 	}
-	equal(t, "ranks", ranks, []*[]uint32{{1, 0, 1}, {0, 1, 2}, nil})
-	equal(t, "restricts", s.stage.Restricts, false)
+	sitetest.Equal(t, "ranks", ranks, []*[]uint32{{1, 0, 1}, {0, 1, 2}, nil})
+	sitetest.Equal(t, "restricts", s.stage.Restricts, false)
 }
 
 func TestErrorOfAFunctionDefersItsJobOnlyUnderDeny(t *testing.T) {
 	for deny, want := range map[bool][]string{false: nil, true: {"1 a: defer fails for this job: nil"}} {
 		s := newSite(t, 1)
-		s.submit(array("1-3"))
-		s.submit()
+		s.Submit(sitetest.Array("1-3"))
+		s.Submit()
 		s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 			a.Deferred = []abi.Deferral{{Jobs: []uint64{1}, Reason: "two", Allow: 2, Until: epoch.Add(time.Hour).UnixMilli()}}
 			a.Errors = []abi.JobError{{Function: abi.FunctionDefer, Reason: "nil"}, {Index: 1, Function: abi.FunctionPrefer, Reason: "nil"}}
@@ -172,7 +173,7 @@ func TestErrorOfAFunctionDefersItsJobOnlyUnderDeny(t *testing.T) {
 
 func TestLastVerdictStandsWhileTheRuleFails(t *testing.T) {
 	s := newSite(t, 1)
-	s.submitMany(2)
+	s.SubmitMany(2)
 	var fault error
 	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
 		a.Defer(1, "not now")
@@ -180,11 +181,11 @@ func TestLastVerdictStandsWhileTheRuleFails(t *testing.T) {
 		return fault
 	}).Deny = true
 	s.offers("2@n1")
-	fault, s.now = errors.New("trap"), epoch.Add(verdictLife)
-	s.submit()
+	fault, s.Now = errors.New("trap"), epoch.Add(verdictLife)
+	s.Submit()
 	s.offers("2@n1")
 	s.defers("1 a: not now", "3 a: the rule is unavailable, and its on_failure is deny")
-	equal(t, "the preference", s.window.Jobs[0].Ranks, nil)
+	sitetest.Equal(t, "the preference", s.window.Jobs[0].Ranks, nil)
 
 	s.gates[0].Edition[1]++
 	s.gates[0].Deny = false
@@ -195,13 +196,13 @@ func TestLastVerdictStandsWhileTheRuleFails(t *testing.T) {
 
 func TestVerdictsOnJobsThatHaveLeftAreForgotten(t *testing.T) {
 	s := newSite(t, 1)
-	s.submit()
+	s.Submit()
 	s.rule("a", deferring())
 	for range 200 {
-		id := s.submit()
+		id := s.Submit()
 		s.pass()
-		equal(t, "asked about the oldest", id > 2 && s.requests[0].Jobs[0].ID == 1, false)
-		s.cancel(id)
+		sitetest.Equal(t, "asked about the oldest", id > 2 && s.requests[0].Jobs[0].ID == 1, false)
+		s.Cancel(id)
 	}
 	for _, cache := range s.stage.caches {
 		if len(cache.verdicts) > 70 {
@@ -212,8 +213,8 @@ func TestVerdictsOnJobsThatHaveLeftAreForgotten(t *testing.T) {
 
 func TestShadowRuleReportsEachKindOfVerdict(t *testing.T) {
 	s := newSite(t, 2)
-	s.submitMany(4)
-	s.submit(array("1-2"))
+	s.SubmitMany(4)
+	s.Submit(sitetest.Array("1-2"))
 	var fault error
 	var findings []core.ShadowFinding
 	s.rule("a", deferring()) // the active rule of that name has its own verdicts
@@ -226,7 +227,7 @@ func TestShadowRuleReportsEachKindOfVerdict(t *testing.T) {
 		return fault
 	}).Shadow = func(f core.ShadowFinding) { findings = append(findings, f) }
 	s.offers("1@n1,n2 2@n1,n2 3@n1,n2 4@n1,n2 5x2@n1,n2")
-	equal(t, "findings", findings, []core.ShadowFinding{
+	sitetest.Equal(t, "findings", findings, []core.ShadowFinding{
 		{Outcome: "fault", Subject: "job 1", Reason: "defer fails for this job: nil"},
 		{Outcome: "defer", Subject: "job 2", Reason: "a: later"},
 		{Outcome: "exclude", Subject: "job 3", Reason: "a: hot"},
@@ -234,16 +235,16 @@ func TestShadowRuleReportsEachKindOfVerdict(t *testing.T) {
 		{Outcome: "pass"},
 	})
 
-	findings, fault, s.now = nil, errors.New("trap"), epoch.Add(verdictLife)
+	findings, fault, s.Now = nil, errors.New("trap"), epoch.Add(verdictLife)
 	s.pass()
-	equal(t, "after a trap", findings, []core.ShadowFinding{{Outcome: "fault", Subject: "job 1", Reason: "trap"}})
-	equal(t, "troubles", s.failures.Troubles(s.store.View()), nil)
+	sitetest.Equal(t, "after a trap", findings, []core.ShadowFinding{{Outcome: "fault", Subject: "job 1", Reason: "trap"}})
+	sitetest.Equal(t, "troubles", s.failures.Troubles(s.View()), nil)
 }
 
 func TestOnlyRealQuestionsChangeARulesState(t *testing.T) {
 	s := newSite(t, 1)
-	s.run("n1", by("bob"))
-	s.submit()
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit()
 	for _, name := range []string{"b", "a"} {
 		s.rule(name, func(r *abi.GateRequest, a *abi.GateAnswer) error {
 			r.Data.Set("running", []byte{byte(len(r.Running))})
@@ -258,12 +259,12 @@ func TestOnlyRealQuestionsChangeARulesState(t *testing.T) {
 	for _, change := range s.changes {
 		written = append(written, change.Plugin, string(change.Entries[0].Value))
 	}
-	equal(t, "changes", written, []any{"a", "\x01", "b", "\x01"})
+	sitetest.Equal(t, "changes", written, []any{"a", "\x01", "b", "\x01"})
 }
 
 func TestSelectEndsWithItsContext(t *testing.T) {
 	s := newSite(t, 1)
-	s.submit()
+	s.Submit()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	s.rule("a", deferring())
@@ -275,11 +276,11 @@ func TestSelectEndsWithItsContext(t *testing.T) {
 	s.rule("c", deferring())
 	s.requests = nil
 	_, err := s.stage.Select(ctx, s.cycle(), &s.queue, &s.window, window.Options{Size: s.size})
-	equal(t, "is cancelled", errors.Is(err, context.Canceled), true)
-	equal(t, "troubles", s.failures.Troubles(s.store.View()), nil)
-	equal(t, "asked", s.asked(), "[1][]")
+	sitetest.Equal(t, "is cancelled", errors.Is(err, context.Canceled), true)
+	sitetest.Equal(t, "troubles", s.failures.Troubles(s.View()), nil)
+	sitetest.Equal(t, "asked", s.asked(), "[1][]")
 
 	s.gates = slices.Delete(s.gates, 1, 3)
 	s.pass()
-	equal(t, "asked in the next pass", s.asked(), "[1]")
+	sitetest.Equal(t, "asked in the next pass", s.asked(), "[1]")
 }

@@ -58,11 +58,15 @@ func (v *Validator) extendTimeLimit(start *core.Start) {
 	}
 	there := v.window.Queue.InPartition(c.Job.Spec, c.Spec.Partition)
 	limit, shortest := there.LimitAt(now), c.Spec.LimitAt(now)
-	for _, expected := range slices.Concat(v.Expected, v.window.Queue.ClaimsOn(c, start.Nodes)) {
-		left := expected.At.Sub(now).Truncate(time.Second)
-		shared := slices.ContainsFunc(expected.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) })
-		if shared && !expected.At.IsZero() && (limit == core.Unlimited || left < limit) {
+	endBy := func(at time.Time) {
+		if left := at.Sub(now).Truncate(time.Second); !at.IsZero() && (limit == core.Unlimited || left < limit) {
 			limit = left
+		}
+	}
+	endBy(v.window.Queue.LatestEnd(c, start.Nodes))
+	for _, expected := range v.Expected {
+		if slices.ContainsFunc(expected.Nodes, func(name string) bool { return slices.Contains(start.Nodes, name) }) {
+			endBy(expected.At)
 		}
 	}
 	limit = v.window.Queue.ExtendTime(c.Request, start, limit, v.Usage)
