@@ -52,11 +52,14 @@ type outcome struct {
 	caught, survived []fault
 }
 
-// addCaught moves some of the survivors to the caught faults.
+// addCaught moves those of some faults that are survivors of this package to its caught ones.
 func (o *outcome) addCaught(caught []fault) {
-	o.caught = append(o.caught, caught...)
 	o.survived = slices.DeleteFunc(o.survived, func(survivor fault) bool {
-		return slices.ContainsFunc(caught, func(f fault) bool { return f.id == survivor.id })
+		isCaught := slices.ContainsFunc(caught, func(f fault) bool { return f.id == survivor.id })
+		if isCaught {
+			o.caught = append(o.caught, survivor)
+		}
+		return isCaught
 	})
 }
 
@@ -71,12 +74,23 @@ func (e experiment) run(t *testing.T) []*outcome {
 		o.caught, o.survived = tr.try(o.dir, o.sampled)
 	}
 	// Other packages' tests get the time that is left. A survivor that they have no time for remains one.
+	others := slices.Clone(e.also)
 	for _, o := range outcomes {
-		for _, dir := range slices.Concat(e.also, owners(o.dir)) {
-			if len(o.survived) > 0 {
-				caught, _ := tr.try(dir, o.survived)
-				o.addCaught(caught)
+		others = append(others, slices.DeleteFunc(owners(o.dir), func(dir string) bool { return slices.Contains(others, dir) })...)
+	}
+	for _, dir := range others {
+		var survivors []fault
+		for _, o := range outcomes {
+			if slices.Contains(e.also, dir) || slices.Contains(owners(o.dir), dir) {
+				survivors = append(survivors, o.survived...)
 			}
+		}
+		if len(survivors) == 0 {
+			continue
+		}
+		caught := tr.tryFurther(dir, survivors)
+		for _, o := range outcomes {
+			o.addCaught(caught)
 		}
 	}
 	return outcomes

@@ -58,6 +58,23 @@ func (tr *trial) try(dir string, faults []fault) (caught, survived []fault) {
 	return caught, survived
 }
 
+// tryFurther returns the faults that a test in the directory catches in time. It gives all faults to the quickest test
+// first, so that those which survive slow tests do not use up the time of the others.
+func (tr *trial) tryFurther(dir string, faults []fault) (caught []fault) {
+	isCaught := make([]bool, len(faults))
+	for _, test := range tr.tracesOf(dir) {
+		tr.each(len(faults), func(i int) {
+			isCaught[i] = isCaught[i] || (tr.catches(test, faults[i]) && tr.ctx.Err() == nil)
+		})
+	}
+	for i, f := range faults {
+		if isCaught[i] {
+			caught = append(caught, f)
+		}
+	}
+	return caught
+}
+
 func (tr *trial) catches(test trace, f fault) bool {
 	if test.reached[f.id] == 0 {
 		return false
