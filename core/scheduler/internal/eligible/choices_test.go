@@ -2,6 +2,7 @@ package eligible
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -187,4 +188,42 @@ func TestSizerSizesAJobThatIsNotEligible(t *testing.T) {
 	sitetest.Equal(t, "in a deleted partition", size("gone"), []uint32{1, 3, 1, 0, 3600})
 	s.Register("large", core.Resources{CPUs: 16})
 	sitetest.Equal(t, "after it has grown", size("large"), []uint32{1, 3, 1, 16, 3600})
+}
+
+func TestReasonIsSetAgainUntilTheJobHasItAndFollowsItsLimit(t *testing.T) {
+	s := newSite(t, 2)
+	s.limit(core.Limits{PerUser: core.Bounds{Jobs: bound(2), CPUs: bound(4)}})
+	s.Submit(sitetest.CPUs(3))
+	s.Run("n1", sitetest.CPUs(2))
+	for range 2 {
+		s.update()
+		sitetest.Equal(t, "while its plan is lost", s.reasons(), []string{"1 QOSMaxCpuPerUserLimit"})
+	}
+	s.Apply(core.ApplyPlan{Plan: core.Plan{Waits: s.Queue.Waits}})
+	s.update()
+	s.explains()
+	s.Run("n1")
+	s.update()
+	s.explains("1 QOSMaxJobsPerUserLimit")
+}
+
+func TestExplanationCountsTheNodesAndKeepsTheReasonOfAnEligibleJob(t *testing.T) {
+	s := newSite(t, 3)
+	s.Submit()
+	coded := core.NewMessage("gate_deferred", "later")
+	s.Apply(core.ApplyPlan{Plan: core.Plan{Waits: []core.Wait{{Job: 1, Reason: core.ReasonPolicy, Message: "later", Coded: coded}}}})
+	e := Explain(s.scope(), s.Job(1), Restriction{Excluded: map[string]string{"n1": "hot"}}, false)
+	sitetest.Equal(t, "the reason", []any{e.Reason, e.Message, e.Coded}, []any{core.ReasonPolicy, "later", coded})
+	sitetest.Equal(t, "rules that eliminate nodes", slices.ContainsFunc(e.Rules, func(r core.RuleCount) bool { return r.Nodes == 1 }), true)
+}
+
+func TestJobWithoutATimeLimitIsOfferedWithItsShortest(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit(sitetest.Lasts(core.Unlimited), terms(core.Terms{MinTime: time.Minute}))
+	s.Submit(sitetest.Lasts(core.Unlimited), terms(core.Terms{End: epoch.Add(time.Hour)}))
+	for _, left := range []uint32{3600, 1800} {
+		jobs := s.update()
+		sitetest.Equal(t, "time limits", []uint32{jobs[0].TimeLimit, jobs[1].TimeLimit}, []uint32{60, left})
+		s.Now = s.Now.Add(30 * time.Minute)
+	}
 }

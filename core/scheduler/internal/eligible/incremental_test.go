@@ -114,7 +114,7 @@ func (w *workload) step() {
 }
 
 // content describes all that later stages read of a queue. The second result has no priorities.
-func (q *Queue) content() (all, requests []string) {
+func (q *Queue) content(t *testing.T) (all, requests []string) {
 	byPriority, byAge := q.Lines()
 	if byAge == nil {
 		byAge = byPriority
@@ -138,7 +138,8 @@ func (q *Queue) content() (all, requests []string) {
 		all = append(all, fmt.Sprint(q.ID(&e), " ", e.Priority))
 	}
 	hasCounts := slices.Equal(byKind, q.Groups.Jobs) && slices.Equal(byAssociation, q.JobsByAssociation()) && q.Len() == len(requests)
-	return append(append(all, requests...), fmt.Sprint(hasCounts, q.Expired, q.Due, q.Polls, len(q.Claimants()))), requests
+	sitetest.Equal(t, "the counts agree with the entries", hasCounts, true)
+	return append(append(all, requests...), fmt.Sprint(q.Expired, q.Due, q.Polls, len(q.Claimants()))), requests
 }
 
 func TestQueueThatFollowsTheStateEqualsANewOne(t *testing.T) {
@@ -153,8 +154,8 @@ func TestQueueThatFollowsTheStateEqualsANewOne(t *testing.T) {
 			isUnchanged := w.Queue.Unchanged
 
 			what := fmt.Sprintf("seed %d, step %d", seed, step)
-			got, requests := w.Queue.content()
-			want, _ := fresh.Queue.content()
+			got, requests := w.Queue.content(t)
+			want, _ := fresh.Queue.content(t)
 			if !slices.Equal(got, want) || (isUnchanged && !slices.Equal(requests, last)) {
 				sitetest.Equal(t, what, got, want)
 				sitetest.Equal(t, what+", which is called unchanged", requests, last)
@@ -294,4 +295,51 @@ func TestSimilarRequestsShareABucket(t *testing.T) {
 	whole, split := q.Groups.Footprints[1], q.Groups.Footprints[2]
 	sitetest.Equal(t, "a whole node", []any{whole.Nodes, whole.CPUs, whole.Whole, kinds[4][4] > 0}, []any{uint32(1), uint32(4), true, true})
 	sitetest.Equal(t, "unequal shares", []any{split.CPUs, split.AllCPUs}, []any{uint32(1), uint64(6)})
+}
+
+func TestRecordsOfAPassFollowTheJobsAndKeepWhatIsUnchanged(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	var r records
+	jobs := make([]*core.Job, 12)
+	for range 300 {
+		for range 3 {
+			at := random.IntN(len(jobs))
+			jobs[at] = pick(random, nil, &core.Job{ID: core.JobID(at + 1)})
+		}
+		before := slices.Clone(r.list)
+		var want, got []string
+		r.beginPass()
+		for _, job := range jobs {
+			if job != nil {
+				r.advance(job)
+				isKept := slices.ContainsFunc(before, func(old record) bool { return old.job == job })
+				want = append(want, fmt.Sprintf("%d %p %t", job.ID, job, isKept))
+			}
+		}
+		r.endPass()
+		for i := range r.list {
+			got = append(got, fmt.Sprintf("%d %p %t", r.list[i].id, r.list[i].job, r.list[i].valid))
+			r.list[i].valid = true
+		}
+		holdsJob := slices.ContainsFunc(r.list[len(r.list):cap(r.list)], func(old record) bool { return old.job != nil })
+		if !slices.Equal(got, want) || holdsJob {
+			t.Fatalf("got %q, want %q; a job that has left is held: %t", got, want, holdsJob)
+		}
+	}
+}
+
+func TestBuffersOfALongQueueAreReleasedOnceItHasDrained(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	for range 5 {
+		s.SubmitMany(1000, sitetest.By("bob"))
+	}
+	s.update()
+	selection := core.JobSelection{}
+	for id := range core.JobID(5000) {
+		selection.Refs = append(selection.Refs, core.JobRef{ID: id + 2})
+	}
+	s.Apply(core.CancelJobs{JobSelection: selection, By: "root"})
+	s.offers("1@n1")
+	sitetest.Equal(t, "is small", cap(s.Queue.records.list) < 100, true)
 }

@@ -231,3 +231,16 @@ func TestExclusiveJobGetsOnlyTheNodesWithinItsLimit(t *testing.T) {
 	s.Finish(running)
 	s.offers("1@n1")
 }
+
+func TestExclusiveJobDrawsOnItsAllowancesForWholeNodes(t *testing.T) {
+	s := newSite(t, 0)
+	s.Register("n1", core.Resources{CPUs: 4, MemoryMiB: 400, Gres: "gpu:2"})
+	s.Submit(exclusive)
+	s.Submit(func(spec *core.JobSpec) { spec.MemoryMiB, spec.Gres = 10, "gpu:1" })
+	var sizes [][]uint64
+	for _, c := range s.update() {
+		size := s.Queue.charged(c.Request)
+		sizes = append(sizes, []uint64{size.CPUs, size.MemoryMiB, uint64(size.Gres.Count("gpu"))})
+	}
+	sitetest.Equal(t, "CPUs, memory and GPUs", sizes, [][]uint64{{4, 400, 2}, {1, 10, 1}})
+}

@@ -372,3 +372,100 @@ func TestForecastStartsThatARuleKeepsApartConflict(t *testing.T) {
 	sitetest.Equal(t, "conflicts", conflicts, map[core.JobID]bool{3: true, 6: true})
 	sitetest.Equal(t, "the time of the last question", s.requests[len(s.requests)-1].Now, epoch.Add(9*time.Hour).UnixMilli())
 }
+
+func TestLookaheadAsksNoShadowRuleAndNothingTwice(t *testing.T) {
+	s := reservedUnderACap(t, 6)
+	s.rule("shadow", func(r *abi.GateRequest, _ *abi.GateAnswer) error {
+		sitetest.Equal(t, "the running jobs that a shadow sees", len(r.Running), 1)
+		return nil
+	}, abi.InputRunning).Shadow = func(core.ShadowFinding) {}
+	s.pass()
+	s.pass()
+	sitetest.Equal(t, "asked without a change", s.asked(), "")
+}
+
+func TestVerdictsFollowTheNodesAndTheJobOfAClaim(t *testing.T) {
+	s := newSite(t, 2)
+	s.Submit()
+	s.Submit(sitetest.By("bob"))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(2*time.Hour))
+	s.rule("r", each(apart), abi.InputRunning)
+	for _, test := range []struct {
+		reserved core.ExpectedStart
+		want     string
+	}{
+		{reserved: reservation(1, time.Hour, "n1"), want: "3@n2"},
+		{reserved: reservation(1, time.Hour, "n2"), want: "3@n1"},
+		{reserved: reservation(2, time.Hour, "n2"), want: "3@n1,n2"},
+	} {
+		s.reserve(test.reserved)
+		s.offers("1@n1,n2 2@n1,n2 " + test.want)
+	}
+}
+
+func TestJobHasAClaimInEachOfItsPartitionsAndCountsOnce(t *testing.T) {
+	s := threePartitions(t)
+	s.seesAlternatives = true
+	s.Submit(sitetest.In("a,b"), sitetest.Lasts(9*time.Hour))
+	s.Submit(sitetest.In("c"), sitetest.Lasts(9*time.Hour))
+	s.rule("cap", limited(1, overall), abi.InputCounts)
+	other := reservation(1, time.Hour, "n3")
+	other.Partition = "b"
+	s.reserve(reservation(1, time.Hour, "n1"), other)
+	s.offers("1/a@n1,n2 1/b@n3,n4")
+	s.claims("1 policy 1h0m0s n1", "1 policy 1h0m0s n3")
+	moved := other
+	moved.Partition = ""
+	sitetest.Equal(t, "a plan that reserves in one", s.checkClaims(planOf(), s.queue.Backfill.Starts[0], moved), " true")
+
+	s.gates = nil
+	s.rule("larger", limited(2, overall), abi.InputCounts)
+	s.offers("1/a@n1,n2 1/b@n3,n4 2/c@n5")
+}
+
+func TestJobBehindOneThatWaitsForItsNodesHasNoClaim(t *testing.T) {
+	s := newSite(t, 2)
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit(sitetest.By("bob"), sitetest.Wide(2), sitetest.CPUs(4))
+	s.Submit(sitetest.Wide(2))
+	s.rule("r", each(apart), abi.InputRunning)
+	s.offers("2@n1,n2")
+	s.claims()
+}
+
+func TestJobsWithoutAnAccountShareNoQuota(t *testing.T) {
+	s := newSite(t, 2)
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit()
+	s.rule("r", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
+		if job.User == "ann" && len(r.Running) > 0 {
+			a.Defer(job.ID, "ann waits for all")
+		}
+	}), abi.InputRunning)
+	s.pass()
+	s.claims("2 deferral 1h0m0s n1")
+}
+
+func TestForecastGivesEachJobTheEndOfItsOwnExclusion(t *testing.T) {
+	s := newSite(t, 4)
+	s.isForecast = true
+	for hours, node := range []string{"n1", "n2", "n3", "n4"} {
+		s.Run(node, sitetest.By("bob"), sitetest.Lasts(time.Duration(hours+1)*time.Hour))
+	}
+	for nodes := range uint32(4) {
+		s.Submit(sitetest.Wide(nodes + 1))
+	}
+	s.rule("r", each(apart), abi.InputRunning)
+	s.pass()
+	s.defers("5 r: another user until 1h0m0s", "6 r: another user until 2h0m0s", "7 r: another user until 3h0m0s", "8 r: another user until 4h0m0s")
+}
+
+func TestForecastStartsBeyondACapConflictExceptTheFirst(t *testing.T) {
+	for most, want := range map[float64]map[core.JobID]bool{0: {2: true}, 1: {2: true}, 2: {}} {
+		s := newSite(t, 2)
+		s.SubmitMany(2)
+		s.rule("cap", limited(most, overall), abi.InputCounts)
+		s.pass()
+		sitetest.Equal(t, "conflicts", Conflicts(t.Context(), s.cycle(), &s.queue, []core.ExpectedStart{reservation(1, 0, "n1"), reservation(2, 0, "n2")}), want)
+	}
+}

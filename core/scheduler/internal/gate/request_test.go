@@ -264,3 +264,33 @@ func TestJobThatIsNotSubmittedYetGetsTheScoreOfItsBestPartition(t *testing.T) {
 	priority, value := scorer.Scores.Foresee(t.Context(), s.cycle(), s.scope(), job)
 	sitetest.Equal(t, "the priority and the score", []any{priority, value}, []any{uint32(core.BasePriority - 3), -3.0})
 }
+
+func TestRuleSeesEachFactorAndItsWeight(t *testing.T) {
+	s := newSite(t, 1)
+	s.Specify(func(spec *core.ClusterSpec) {
+		spec.Priority = core.PriorityRules{Age: 10, FairShare: 20, JobSize: 30, Partition: 40, QOS: 50}
+	})
+	s.Submit()
+	s.rule("a", deferring())
+	s.pass()
+	sitetest.Equal(t, "weights", s.requests[0].Weights, abi.PriorityFactors{Age: 10, FairShare: 20, JobSize: 30, Partition: 40, QOS: 50})
+}
+
+func TestShadowScoreThatFailsForOneJobIsReported(t *testing.T) {
+	for want, answer := range map[string]answerer{
+		"job 1: trap": func(r *abi.GateRequest, a *abi.GateAnswer) error {
+			return errors.Join(trapping(0, 1)(r, a), scoringBy(nil)(r, a))
+		},
+		"job 2: nil": func(r *abi.GateRequest, a *abi.GateAnswer) error {
+			a.Errors = []abi.JobError{{Index: 1, Reason: "nil"}}
+			return scoringBy(nil)(r, a)
+		},
+	} {
+		s := newSite(t, 1)
+		s.SubmitMany(2)
+		var findings []core.ShadowFinding
+		s.rule("a", answer, abi.InputScoring).Shadow = func(f core.ShadowFinding) { findings = append(findings, f) }
+		s.score(new(Scorer))
+		sitetest.Equal(t, "findings", findings, []core.ShadowFinding{{Outcome: "fault", Subject: "its scores", Reason: want}})
+	}
+}

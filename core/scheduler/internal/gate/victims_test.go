@@ -133,3 +133,29 @@ func TestRuleThatFailsForAPreemptionFollowsItsOnFailure(t *testing.T) {
 		sitetest.Equal(t, name, s.review(core.Plan{Preempts: []core.Preempt{preempting(5, "n1", 1, 2, 3)}}), test.want)
 	}
 }
+
+func TestHeterogeneousJobIsReviewedWholeWithItsOfferedComponent(t *testing.T) {
+	s := preemptible(t, core.PreemptCancel)
+	s.Register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
+	s.Run("n3", sitetest.CPUs(4))
+	on := func(node string) core.Submission {
+		return sitetest.Submission(sitetest.In("high"), func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: node} })
+	}
+	s.SubmitHet(on("n3"), on("n1"))
+	s.offers("6/high@n3 7/high@n1")
+	sitetest.Equal(t, "the plan", s.review(core.Plan{Preempts: []core.Preempt{preempting(6, "n3", 5), preempting(7, "n1", 1, 2, 3)}}), "6-5 7-1,2,3")
+	sitetest.Equal(t, "with too few victims", s.review(core.Plan{Preempts: []core.Preempt{preempting(6, "n3", 5), preempting(7, "n1", 2)}}), "")
+}
+
+func TestCostOfAJobThatMakesTheRuleTrapIsZero(t *testing.T) {
+	s := preemptible(t, core.PreemptCancel)
+	s.pass()
+	s.rule("cost", func(r *abi.GateRequest, a *abi.GateAnswer) error {
+		for _, job := range r.Jobs {
+			a.Costs = append(a.Costs, float64(job.ID))
+		}
+		return trapping(0, 2)(r, a)
+	}, abi.InputCosts)
+	sitetest.Equal(t, "ranks", Costs(t.Context(), s.cycle(), &s.queue), map[core.JobID]uint32{1: 2, 2: 1, 3: 3})
+	s.troubles(Trouble{Rule: "cost", Jobs: 1, Job: 2, Reason: "trap"})
+}

@@ -71,7 +71,7 @@ func (s *Site) Specify(change func(*core.ClusterSpec)) {
 	s.T.Helper()
 	spec, index := s.View().Spec()
 	change(&spec)
-	s.Apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "root"})
+	s.Apply(core.ReplaceSpec{Spec: spec, Seen: index, By: "root", Bills: true})
 }
 
 // Partitions replaces them. The first is the default.
