@@ -63,6 +63,8 @@ func TestPluginGoesFromItsSourceToTheClusterInOneCommand(t *testing.T) {
 
 	writeFile(t, c.dir, "mine.lua", `rowel.check { run = function() end }`, 0o644)
 	fails("name conflict", "activate", "mine.lua")
+	writeFile(t, c.dir, "other.lua", "", 0o644)
+	fails("name one of mine.lua, other.lua", "activate", ".")
 	writeFile(t, filepath.Join(c.dir, "mine"), "broken.go", "package main\nfunc", 0o644)
 	fails("broken.go:2", "activate", "./mine")
 	fails("no such file", "activate", "./absent")

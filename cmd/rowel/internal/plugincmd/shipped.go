@@ -34,8 +34,8 @@ func findModule(c *cli.Context, name string) ([]byte, error) {
 	if scripts.Is(name) {
 		return scripts.Bundle(c, name)
 	}
-	if script := scriptAt(name); script != "" && isSource(name) {
-		return scripts.Bundle(c, script)
+	if found := scriptsAt(name); len(found) == 1 && isSource(name) {
+		return scripts.Bundle(c, found[0])
 	}
 	if isSource(name) && isDirectory(name) {
 		return buildDirectory(c, name)

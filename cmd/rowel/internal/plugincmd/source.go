@@ -33,8 +33,11 @@ func useSource(c *cli.Context, client *api.Client, path string, cmd *core.Activa
 	if pluginsource.IsRemote(path) {
 		return command.UsageErrorf(`%s: %s is not a local path: download it with "rowel plugin install" first`, command.Name(c), path)
 	}
-	if script := scriptAt(path); script != "" {
-		return useScript(c, client, script, cmd)
+	switch found := scriptsAt(path); {
+	case len(found) == 1:
+		return useScript(c, client, found[0], cmd)
+	case len(found) > 1:
+		return command.UsageErrorf("%s: %s has several scripts: name one of %s", command.Name(c), path, strings.Join(found, ", "))
 	}
 	artifact, err := readSource(c, path)
 	if err != nil {
@@ -69,25 +72,21 @@ func useSource(c *cli.Context, client *api.Client, path string, cmd *core.Activa
 	return nil
 }
 
-// scriptAt returns a path if it is that of a script, the only script of a directory that has nothing to build, or "".
-func scriptAt(path string) string {
+// scriptsAt returns a path if it is that of a script, or the scripts of a directory that has nothing to build.
+func scriptsAt(path string) (found []string) {
 	entries, err := os.ReadDir(path)
 	if err != nil && scripts.Is(path) {
-		return path
+		return []string{path}
 	}
-	var found []string
 	for _, entry := range entries {
 		switch name := entry.Name(); {
 		case strings.HasSuffix(name, ".go") || name == "Cargo.toml":
-			return ""
+			return nil
 		case scripts.Is(name) && !strings.HasSuffix(name, scriptTestSuffix) && !strings.HasPrefix(name, "."):
 			found = append(found, filepath.Join(path, name))
 		}
 	}
-	if len(found) != 1 {
-		return ""
-	}
-	return found[0]
+	return found
 }
 
 // readSource returns a module with the signature beside it, or builds a directory.
