@@ -66,7 +66,9 @@ func (h *testHost) rowelWith(environment []string, stdin string, words ...string
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "HOME=" + h.root}, environment...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = h.root, &stdout, &stderr
 	cmd.Stdin = strings.NewReader(stdin)
-	_ = cmd.Run() // the status says it
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() < 0 { // it has not started, or a signal has ended it
+		fmt.Fprintln(&stderr, err)
+	}
 	return result{stdout: stdout.String(), stderr: stderr.String(), code: cmd.ProcessState.ExitCode()}
 }
 
