@@ -55,6 +55,7 @@ func (s *lossySite) serve(r *replica) *replica {
 	config.Replica, config.Members, config.LiveJobs, config.Agents = fakes, fakes, fakes, recordingAgents{Agents: config.Agents, site: s}
 	config.Steps = &StepConfig{Managers: fakes}
 	config.Reload = func() ([]string, error) { return []string{"reloaded"}, s.record("reload") }
+	config.TakeOverArchive = func(context.Context) (int, error) { return 2, s.record("take the archive over") }
 	config.ResetStatistics = func() { _ = s.record("reset statistics") }
 	r.server = NewServer(config)
 

@@ -147,6 +147,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		wireconnect.SpecEditServiceResetUsageProcedure: func() (any, error) { return nil, c.ResetUsage(ctx, core.ResetUsage{}) },
 		wireconnect.SpecEditServiceReloadProcedure:     func() (any, error) { return c.Reload(ctx) },
 		wireconnect.StatisticsServiceResetProcedure:    func() (any, error) { return nil, c.ResetStatistics(ctx) },
+		wireconnect.ArchiveServiceTakeOverProcedure:    func() (any, error) { return c.TakeOverArchive(ctx) },
 		wireconnect.BackupStatusServiceRecordProcedure: func() (any, error) {
 			return nil, c.RecordBackup(ctx, core.RecordBackup{Host: "ctl-1", Interval: time.Hour})
 		},

@@ -62,7 +62,7 @@ func (*TakeOverArchiveRequest) Descriptor() ([]byte, []int) {
 
 type TakeOverArchiveResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Refused       uint32                 `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"` // the number of clusters that were accepted until now
+	Refused       uint32                 `protobuf:"varint,1,opt,name=refused,proto3" json:"refused,omitempty"` // the number of other clusters, whose writes are refused
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

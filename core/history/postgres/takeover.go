@@ -163,7 +163,7 @@ func (a *Archive) refuseOthers(ctx context.Context, tx pgx.Tx, clusterID string)
 	if _, err := tx.Exec(ctx, "UPDATE rowel_marks SET refused_after = NULL WHERE cluster_id = $1", clusterID); err != nil {
 		return 0, err
 	}
-	const refuse = "UPDATE rowel_marks SET refused_after = written_at WHERE cluster = $1 AND cluster_id <> $2 AND refused_after IS NULL"
+	const refuse = "UPDATE rowel_marks SET refused_after = coalesce(refused_after, written_at) WHERE cluster = $1 AND cluster_id <> $2"
 	done, err := tx.Exec(ctx, refuse, a.cluster, clusterID)
 	return int(done.RowsAffected()), err
 }

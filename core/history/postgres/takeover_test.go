@@ -44,6 +44,7 @@ func TestSuccessorWritesBesideNoPredecessorAndRefusesItAfterATakeOver(t *testing
 		t.Error("nothing asks for the take-over")
 	}
 	wantGuard("a lost controller returns", old, "old", nil)
+	must(successor.TakeOver(ctx, "new")) // its reply may be lost, so a repetition has the same
 	if refused, err := successor.TakeOver(ctx, "new"); refused != 2 || err != nil || successor.Warnings() != nil {
 		t.Errorf("%d are refused, %v, %v", refused, err, successor.Warnings())
 	}

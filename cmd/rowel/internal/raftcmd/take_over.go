@@ -10,7 +10,7 @@ import (
 
 // takeOverOutput is the JSON output of backup take-over-archive.
 type takeOverOutput struct {
-	Refused int `json:"refused"` // number of clusters whose writes were accepted until now
+	Refused int `json:"refused"` // number of other clusters, whose writes are refused
 }
 
 func takeOverCommand() *cli.Command {
@@ -30,7 +30,7 @@ To undo it, run it in the other cluster. Requires the admin role. See docs/backu
 				return err
 			}
 			return command.Printf(c, takeOverOutput{Refused: refused},
-				"The archive accepts only this cluster's writes under its name; %d others were accepted until now\n", refused)
+				"The archive accepts only this cluster's writes under its name; %d others are refused\n", refused)
 		}),
 	}
 }
