@@ -156,7 +156,8 @@ func TestOnlySomeWholeNodeJobsStartBesideSuspendedOnes(t *testing.T) {
 		{mode: core.PreemptSuspend, onlyEmpty: true, want: [2]bool{false, true}},
 	} {
 		s := newSite(t, 1)
-		if s.given.OnlyEmpty = test.onlyEmpty; test.mode != "" {
+		s.given.OnlyEmpty = test.onlyEmpty
+		if test.mode != "" {
 			s.Partitions(core.Partition{Name: "main", Preempt: test.mode}, core.Partition{Name: "high", Tier: 2})
 		}
 		s.Submit()

@@ -52,7 +52,8 @@ func TestIsolatedJobIsTriedAgainLessAndLessOften(t *testing.T) {
 	s.rule("a", trapping(0, 1))
 	var tries []time.Duration
 	for s.Now.Sub(epoch) < 100*time.Minute {
-		if s.pass(); len(s.requests) > 0 {
+		s.pass()
+		if len(s.requests) > 0 {
 			tries = append(tries, s.Now.Sub(epoch)/firstRetry)
 		}
 		s.Now = s.Now.Add(firstRetry)
