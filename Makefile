@@ -35,7 +35,7 @@ override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(
 .PHONY: build demo test test-all lint lint-style proto proto-api plugins clean help
 
 # rowel uses the rowel-lite beside it only if that has the build ID linked in here.
-LITE_ID = $(MODULE)/cmd/rowel/internal/lite/redirect.buildID
+LITE_ID = $(MODULE)/cmd/rowel/internal/cli/lite/redirect.buildID
 
 # $(call programs,DIR) builds both into DIR.
 programs = test/progress.sh '$(1)/rowel-lite and $(1)/rowel' go list -v -export ./cmd/rowel/rowel-lite ./cmd/rowel && \

@@ -27,7 +27,7 @@ const (
 	finishedJob  = `touch end.$job; rowel release $job; rowel wait $job`
 	imageCache   = `export XDG_CACHE_HOME=$PWD/cache`
 	slurmSite    = `site=$repository/cmd/rowel/internal; mkdir -p etc/slurm
-		cp -r "$site"/slurmimport/testdata/site/* etc/slurm; cp etc/slurm/{cluster.cfg,qos.txt} "$site"/sacctfile/testdata/sacct.txt .`
+		cp -r "$site"/migrate/slurmimport/testdata/site/* etc/slurm; cp etc/slurm/{cluster.cfg,qos.txt} "$site"/slurmformat/sacctfile/testdata/sacct.txt .`
 )
 
 // exampleSteps lists the commands whose examples need preparation or an order. All others run first, as they are.
@@ -68,7 +68,7 @@ var exampleSteps = []exampleStep{
 	{command: "assess", replace: []string{"rowel assess", "rowel assess --help"}}, // it needs Slurm; see test/differential
 	{
 		command: "simulate", replace: []string{"--runs 10", "--runs 2", "new.html", "new.html --runs 1"},
-		before: slurmSite + `; cp "$site"/podfile/testdata/*.csv .; cp -rT "$site"/../testdata/assessment-1 rowel-assessment
+		before: slurmSite + `; cp "$site"/replay/podfile/testdata/*.csv .; cp -rT "$site"/../testdata/assessment-1 rowel-assessment
 			sed 's/cpus = 24/cpus = 16/' rowel-assessment/spec.hcl > new.hcl`,
 	},
 	{command: "plugin install", after: `rowel plugin install disk.wasm`},

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/abbrev"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 )
 
 // selectedOption returns the name of the option that "--word" selects in a command or an #SBATCH line, or the error.
@@ -55,7 +55,7 @@ func TestNewOptionsLeaveReleasedAbbreviationsAlone(t *testing.T) {
 			c.Flags = slices.Insert(c.Flags, 0, cli.Flag(&cli.BoolFlag{Name: f.Names()[0] + "-new"}))
 		}
 	})
-	table, err := os.ReadFile("internal/abbrev/released.txt")
+	table, err := os.ReadFile("internal/cli/abbrev/released.txt")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 
 func TestSimulateNeedsNodesForSacctOutput(t *testing.T) {
 	t.Parallel()
-	const trace = "internal/sacctfile/testdata/sacct.txt"
+	const trace = "internal/slurmformat/sacctfile/testdata/sacct.txt"
 	rowel(t, "simulate", "--trace", trace).fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
 	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "are mutually exclusive")
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -108,7 +108,7 @@ type jsonManual struct {
 
 func loadOutputTypes(t *testing.T) *jsonManual {
 	m := &jsonManual{t: t, types: map[string]*outputType{}}
-	for _, dir := range []string{"internal/*", "../../core", "../../core/cluster", "../../core/activation", "../../core/agent"} {
+	for _, dir := range []string{"internal/*", "internal/*/*", "../../core", "../../core/cluster", "../../core/activation", "../../core/agent"} {
 		paths, _ := filepath.Glob(dir + "/*.go")
 		for _, path := range paths {
 			if strings.HasSuffix(path, "_test.go") {

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/wire"

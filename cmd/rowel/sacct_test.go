@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )

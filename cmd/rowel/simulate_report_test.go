@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/comparison"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/comparison"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 

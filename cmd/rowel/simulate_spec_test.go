@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/comparison"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/comparison"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/test/testenv"

@@ -97,7 +97,7 @@ func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
 func TestSimulateRunsAndPacksAPodList(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
-	args := []string{"simulate", "--trace", "internal/podfile/testdata/pods.csv", "--inventory", "internal/podfile/testdata/nodes.csv"}
+	args := []string{"simulate", "--trace", "internal/replay/podfile/testdata/pods.csv", "--inventory", "internal/replay/podfile/testdata/nodes.csv"}
 	// Best fit puts the first pod on the only T4, which the other two require.
 	if text := rowel(t, args...).ok(t); !strings.Contains(strings.Join(strings.Fields(text), " "), "GPU allocation 15.00%") {
 		t.Errorf("want 225 of 1500 GPU-seconds:\n%s", text)

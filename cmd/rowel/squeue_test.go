@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/slurmcmd"
 	"github.com/rowelhq/rowel/core"
 )
 

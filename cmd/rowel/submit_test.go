@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/jobflag"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/jobflag"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )

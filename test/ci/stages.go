@@ -12,10 +12,10 @@ import (
 var (
 	dependencies = []string{"go.mod"}
 	packaging    = []string{"Makefile", "deploy/release.mk", "deploy/package/", "core/internal/mangen/"}
-	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemoncmd/"}
+	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemon/daemoncmd/"}
 	formats      = []string{
 		"core/wire/", "core/internal/feature/", "core/state/internal/snapshots/", "core/agent/spool/", "sdk/abi/",
-		"cmd/rowel/internal/abbrev/", "test/compat/", "test/upgrade_test.go", "test/step_upgrade_test.go",
+		"cmd/rowel/internal/cli/abbrev/", "test/compat/", "test/upgrade_test.go", "test/step_upgrade_test.go",
 	}
 )
 
@@ -58,7 +58,7 @@ func stages(commit string) []stage {
 		{
 			name: "disaster", target: "test-journeys", variables: []string{"GOTOOLCHAIN=local"}, testFlags: "-run TestJourneyDisaster",
 			suites: []suite{{files: []string{
-				"cmd/rowel/internal/setup/", "cmd/rowel/internal/recovery/", "cmd/rowel/internal/raftcmd/", "cmd/rowel/internal/authcmd/init",
+				"cmd/rowel/internal/setup/", "cmd/rowel/internal/setup/recovery/", "cmd/rowel/internal/setup/raftcmd/", "cmd/rowel/internal/native/authcmd/init",
 				"core/state/internal/restore/", "core/state/internal/lifecycle/rebuild.go", "core/api/restore_evidence.go",
 				"core/api/snapshot_restore.go", "core/dispatch/recall.go", "core/agent/spool/results.go", "core/controller/predecessors.go",
 				"core/history/postgres/takeover.go", "deploy/systemd/rowel-backup", "test/install/systemd/disaster_test.go", "docs/backup.md",

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-const abbreviationsFile = "cmd/rowel/internal/abbrev/released.txt"
+const abbreviationsFile = "cmd/rowel/internal/cli/abbrev/released.txt"
 
 // TestAbbreviations gives every prefix of every option to the parsers of each release and of this version.
 func TestAbbreviations(t *testing.T) {

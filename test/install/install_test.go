@@ -92,7 +92,7 @@ func TestDebianPackage(t *testing.T) {
 
 // applyImportedSite checks that an imported specification, which names three shipped plugins, applies as it is.
 func applyImportedSite(t *testing.T, m machine) {
-	site, err := filepath.Abs("../../cmd/rowel/internal/slurmimport/testdata/site")
+	site, err := filepath.Abs("../../cmd/rowel/internal/migrate/slurmimport/testdata/site")
 	must(t, err)
 	m.want(0, "Wrote", "import", "slurm", site, "--accounts", site+"/cluster.cfg", "--qos", site+"/qos.txt")
 	m.want(0, "shipped plugins to install", "apply", "rowel-import/spec.hcl", "--dry-run")

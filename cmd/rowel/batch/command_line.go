@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
 	"github.com/rowelhq/rowel/core"
 )
 

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/inputfile"
 )

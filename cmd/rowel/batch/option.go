@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/abbrev"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev"
 )
 
 // Option is one of sbatch's or srun's options. It means the same wherever it is given.

@@ -7,10 +7,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/remote"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/slurmcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core/buildinfo"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/lite/redirect"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite/redirect"
 )
 
 func TestEntriesHaveTheNamesOfTheirCommands(t *testing.T) {

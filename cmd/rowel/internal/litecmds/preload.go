@@ -1,7 +1,7 @@
 package litecmds
 
 import (
-	"github.com/rowelhq/rowel/cmd/rowel/internal/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core/wire"
 )
 

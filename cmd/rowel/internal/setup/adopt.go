@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 )

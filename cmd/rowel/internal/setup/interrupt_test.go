@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )

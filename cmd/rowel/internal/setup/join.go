@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/enrol"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/enrol"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"

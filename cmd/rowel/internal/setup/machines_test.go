@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"

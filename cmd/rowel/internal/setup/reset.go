@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/command"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 )

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmimport"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/migrate/slurmimport"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/recovery"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/sharedconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"

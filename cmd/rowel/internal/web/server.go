@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmrest"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/slurmrest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/console"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/lobby"

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmjwt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"

@@ -13,7 +13,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmjwt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmjwt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )

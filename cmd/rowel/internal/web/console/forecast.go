@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmerr"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmerr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/core"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 )

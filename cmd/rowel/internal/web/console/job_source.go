@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/pattern"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmattr"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmattr"
 	"github.com/rowelhq/rowel/core"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/core"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/hostfunc"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmfmt"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/hostfunc"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/web/jobform"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"

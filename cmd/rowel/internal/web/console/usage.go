@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/acctedit"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/acctedit"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"

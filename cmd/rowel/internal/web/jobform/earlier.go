@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"

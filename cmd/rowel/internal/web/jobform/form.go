@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/shellwords"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmcmd/slurmcli"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmcli"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/api/client"

@@ -1,0 +1,13 @@
+package sshare
+
+import (
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev/abbrevtest"
+)
+
+func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {
+	abbrevtest.KeepsFields(t, `
+		Account Cluster EffectvUsage FairShare GrpTRESMins GrpTRESRaw ID LevelFS NormShares NormUsage Partition
+		RawShares RawUsage TRESRunMins User`, Fields())
+}
