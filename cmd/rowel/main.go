@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/daemoncmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/litecmds"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/migrate/assesscmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/migrate/importcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/authcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/clustercmd"
@@ -22,8 +23,12 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/plugincmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/speccmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/native/versioncmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/simulatecmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/backupcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/configcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/raftcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/setupcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/jobcomp"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/sacct"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/sacctmgr"
@@ -97,15 +102,17 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Reservation(now),
 		speccmd.Apply(),
 		speccmd.Export(),
-		importcmd.Assess(importcmd.Simulator{Flags: plugincmd.AssessmentFlags(), Check: plugincmd.CheckAssessment, Replay: plugincmd.ReplayAssessment}),
+		assesscmd.Assess(assesscmd.Simulator{
+			Flags: simulatecmd.AssessmentFlags(), Check: simulatecmd.CheckAssessment, Replay: simulatecmd.ReplayAssessment,
+		}),
 		importcmd.Import(),
 		clustercmd.Limits(),
 		clustercmd.Shares(),
 		plugincmd.Plugin(),
-		plugincmd.Simulate(),
+		simulatecmd.Simulate(),
 		clustercmd.Member(),
-		raftcmd.Backup(),
-		raftcmd.Snapshot(),
+		backupcmd.Backup(),
+		backupcmd.Snapshot(),
 		jobcmd.PurgeEnvironments(),
 		clustercmd.Status(),
 		authcmd.Login(),
@@ -114,14 +121,14 @@ func newApp(now command.Clock) *cli.App {
 		clustercmd.Events(now),
 		clustercmd.Top(now),
 		authcmd.Token(),
-		authcmd.JoinToken(),
-		authcmd.Init(raftcmd.VerifyBackup),
-		authcmd.Reset(),
-		authcmd.Join(),
+		setupcmd.JoinToken(),
+		setupcmd.Init(backupcmd.VerifyBackup),
+		setupcmd.Reset(),
+		setupcmd.Join(),
 		authcmd.Audit(now),
 
 		daemoncmd.Dev(web.StartDev),
-		daemoncmd.Controller(importcmd.SlurmConf),
+		daemoncmd.Controller(),
 		daemoncmd.Agent(),
 		web.Command(),
 		daemoncmd.Operator(),
@@ -131,7 +138,7 @@ func newApp(now command.Clock) *cli.App {
 		daemoncmd.Config(web.CheckFiles, configcmd.Commands()...),
 		daemoncmd.PAMAdopt(),
 		daemoncmd.PMIxHelper(),
-		authcmd.TLS(now),
+		setupcmd.TLS(now),
 		raftcmd.Raft(now),
 		runcmd.Contain(container.Exec),
 		runcmd.Task(),
@@ -159,7 +166,7 @@ func newApp(now command.Clock) *cli.App {
 
 		command.Completion(),
 		command.Complete(),
-		command.Version(),
+		versioncmd.Version(),
 		command.Help(),
 	})
 }

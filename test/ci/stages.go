@@ -58,7 +58,7 @@ func stages(commit string) []stage {
 		{
 			name: "disaster", target: "test-journeys", variables: []string{"GOTOOLCHAIN=local"}, testFlags: "-run TestJourneyDisaster",
 			suites: []suite{{files: []string{
-				"cmd/rowel/internal/setup/", "cmd/rowel/internal/setup/recovery/", "cmd/rowel/internal/setup/raftcmd/", "cmd/rowel/internal/native/authcmd/init",
+				"cmd/rowel/internal/setup/",
 				"core/state/internal/restore/", "core/state/internal/lifecycle/rebuild.go", "core/api/restore_evidence.go",
 				"core/api/snapshot_restore.go", "core/dispatch/recall.go", "core/agent/spool/results.go", "core/controller/predecessors.go",
 				"core/history/postgres/takeover.go", "deploy/systemd/rowel-backup", "test/install/systemd/disaster_test.go", "docs/backup.md",

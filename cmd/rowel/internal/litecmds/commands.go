@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/clustercmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/jobcmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/native/versioncmd"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/sacct"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/sacctmgr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/scancel"
@@ -79,7 +80,7 @@ func (s Set) entries() []entry {
 		{"sbcast", "", runcmd.Broadcast},
 		{"sattach", "", runcmd.Sattach},
 
-		{"version", "", command.Version},
+		{"version", "", versioncmd.Version},
 	}
 }
 

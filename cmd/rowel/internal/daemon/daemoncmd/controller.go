@@ -11,9 +11,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/reconfigure"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/pki"
@@ -21,12 +21,8 @@ import (
 	"github.com/rowelhq/rowel/core/supervisor"
 )
 
-// SlurmConf returns a controller's import of slurm.conf. running is the configuration that it started with, and current
-// returns that of its file.
-type SlurmConf func(running *config.Config, current func() *config.Config, logger hclog.Logger) api.SlurmConf
-
 // Controller returns the command "rowel controller".
-func Controller(slurmConf SlurmConf) *cli.Command {
+func Controller() *cli.Command {
 	return &cli.Command{
 		Name:     "controller",
 		Category: command.CategoryDaemons,
@@ -43,7 +39,7 @@ and exits. It also exits when it is removed from the cluster, unless raft.on_rem
 			"78 invalid configuration"),
 		Flags:  []cli.Flag{ConfigFlag()},
 		Before: command.Args(0, 0),
-		Action: func(c *cli.Context) error { return runController(c, slurmConf) },
+		Action: runController,
 	}
 }
 
@@ -52,7 +48,7 @@ const (
 	flushTimeFatal = 200 * time.Millisecond // likewise when the core has failed
 )
 
-func runController(c *cli.Context, slurmConf SlurmConf) error {
+func runController(c *cli.Context) error {
 	stderr := queueStderr(c)
 	loaded, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckController)
 	if err != nil {
@@ -77,16 +73,14 @@ func runController(c *cli.Context, slurmConf SlurmConf) error {
 		return errors.Join(err, command.ExitWith(guarded.Code))
 	}
 	log := supervisor.NewLogQueue(guarded.Log)
-	err = serveController(c, loaded, slurmConf, guarded, log)
+	err = serveController(c, loaded, guarded, log)
 	log.Flush(flushTime)
 	guarded.Farewell(command.ExitCode(err)) // a thread that hangs may keep this process from ending
 	return err
 }
 
 // serveController is the guarded child.
-func serveController(
-	c *cli.Context, local *config.Config, slurmConf SlurmConf, guarded supervisor.Guarded, log *supervisor.LogQueue,
-) error {
+func serveController(c *cli.Context, local *config.Config, guarded supervisor.Guarded, log *supervisor.LogQueue) error {
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
 	settings, err := follow(ctx, c, local, config.ControllerDaemon, (*config.Config).CheckController, newLogger(local, log))
@@ -94,7 +88,7 @@ func serveController(
 		return nil // stopped while it waited
 	}
 	logger := newLogger(settings.Config, log)
-	err = settings.finish(ctx, runReplica(ctx, c.App.Version, settings, slurmConf, guarded, log, logger), logger)
+	err = settings.finish(ctx, runReplica(ctx, c.App.Version, settings, guarded, log, logger), logger)
 	if errors.Is(err, errRestart) {
 		logger.Info(errRestart.Error())
 		return command.ExitWith(core.ExitRestart)
@@ -103,7 +97,7 @@ func serveController(
 }
 
 func runReplica(
-	ctx context.Context, version string, settings *following, slurmConf SlurmConf, guarded supervisor.Guarded,
+	ctx context.Context, version string, settings *following, guarded supervisor.Guarded,
 	log *supervisor.LogQueue, logger hclog.Logger,
 ) error {
 	loaded := settings.Config
@@ -126,7 +120,9 @@ func runReplica(
 		log.Flush(flushTimeFatal)
 		guarded.Exit(code)
 	}
-	replica.SlurmConf = slurmConf(&reloader.started, reloader.current, logger.Named("reconfigure"))
+	replica.SlurmConf = &reconfigure.Source{
+		Running: &reloader.started, Current: reloader.current, Logger: logger.Named("reconfigure"),
+	}
 	replica.CompileInChild(compilePluginName)
 	var sync sharedconf.Sync
 	if follower := settings.follower; follower != nil {

@@ -42,7 +42,7 @@ func importFiles(ctx context.Context, run *move.Run) error {
 	if err != nil {
 		return err
 	}
-	report := slurmimport.File{Name: "report.txt", Contents: []byte(formatNotes(result.Notes))}
+	report := slurmimport.File{Name: "report.txt", Contents: []byte(FormatNotes(result.Notes))}
 	return updateFiles(run, append(slices.Clip(result.Files), report))
 }
 

@@ -160,7 +160,8 @@ func checkFlags(c *cli.Context) error {
 	return nil
 }
 
-func confPath(c *cli.Context) string {
+// ConfPath returns the path of slurm.conf: from the argument, from SLURM_CONF, or Slurm's default.
+func ConfPath(c *cli.Context) string {
 	path := cmp.Or(c.Args().First(), os.Getenv("SLURM_CONF"), "/etc/slurm/slurm.conf")
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return filepath.Join(path, "slurm.conf")
@@ -170,7 +171,7 @@ func confPath(c *cli.Context) string {
 
 func inputOf(c *cli.Context) slurmimport.Input {
 	return slurmimport.Input{
-		SlurmConf: confPath(c), GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
+		SlurmConf: ConfPath(c), GresConf: c.String("gres"), TopologyConf: c.String("topology"), CgroupConf: c.String("cgroup"),
 		EnrootConf: c.String("enroot"), KeepSource: c.Bool("keep-source"),
 		Dump: c.String("accounts"), QOS: c.String("qos"), Port: c.Int("port"), LoginNodes: c.String("login-nodes"),
 	}
@@ -195,12 +196,12 @@ func importSlurm(c *cli.Context) error {
 	if err != nil {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}
-	dir, report := c.String("output"), formatNotes(result.Notes)
+	dir, report := c.String("output"), FormatNotes(result.Notes)
 	files := append(result.Files, slurmimport.File{Name: "report.txt", Contents: []byte(report)})
-	if err := writeFiles(c, dir, files, 0o644); err != nil {
+	if err := WriteFiles(c, dir, files, 0o644); err != nil {
 		return err
 	}
-	for _, path := range otherAgentFiles(dir, files) {
+	for _, path := range OtherAgentFiles(dir, files) {
 		command.Warn(c.App.ErrWriter, path+" is not from this import; remove it if it is outdated")
 	}
 	output := importOutput{Notes: result.Notes}

@@ -118,7 +118,7 @@ func newRun(c *cli.Context) (move.Run, error) {
 		return move.Run{}, &command.ExitError{Code: core.ExitUnavailable, Err: err}
 	}
 	if c.Args().Present() {
-		slurm.Conf = confPath(c)
+		slurm.Conf = ConfPath(c)
 	}
 	input := inputOf(c)
 	last, _ := readManifest(c.String("output"))

@@ -17,8 +17,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// writeFiles writes nothing if one of the files exists, unless --force is given.
-func writeFiles(c *cli.Context, dir string, files []slurmimport.File, mode os.FileMode) error {
+// WriteFiles writes nothing if one of the files exists, unless --force is given.
+func WriteFiles(c *cli.Context, dir string, files []slurmimport.File, mode os.FileMode) error {
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name)
 		if _, err := os.Lstat(path); err == nil && !c.Bool("force") {
@@ -39,8 +39,8 @@ func writeFiles(c *cli.Context, dir string, files []slurmimport.File, mode os.Fi
 	return nil
 }
 
-// otherAgentFiles returns the paths of the agents' files in a directory that are not among an import's.
-func otherAgentFiles(dir string, files []slurmimport.File) (paths []string) {
+// OtherAgentFiles returns the paths of the agents' files in a directory that are not among an import's.
+func OtherAgentFiles(dir string, files []slurmimport.File) (paths []string) {
 	entries, _ := os.ReadDir(dir) // a new directory has none
 	for _, entry := range entries {
 		isAgents, _ := filepath.Match("agent-*.hcl", entry.Name())
@@ -52,7 +52,8 @@ func otherAgentFiles(dir string, files []slurmimport.File) (paths []string) {
 	return paths
 }
 
-func removeFiles(paths []string) error {
+// RemoveFiles removes the files that exist.
+func RemoveFiles(paths []string) error {
 	for _, path := range paths {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
@@ -61,8 +62,8 @@ func removeFiles(paths []string) error {
 	return nil
 }
 
-// formatNotes lists the notes by kind, one a line.
-func formatNotes(notes []slurmimport.Note) string {
+// FormatNotes lists the notes by kind, one a line.
+func FormatNotes(notes []slurmimport.Note) string {
 	var b strings.Builder
 	for i, n := range notes {
 		if i == 0 || n.Kind != notes[i-1].Kind {

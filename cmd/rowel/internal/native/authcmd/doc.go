@@ -1,2 +1,2 @@
-// Package authcmd implements the commands for certificates, tokens, login and the audit log.
+// Package authcmd implements the commands for API tokens, login and the audit log.
 package authcmd

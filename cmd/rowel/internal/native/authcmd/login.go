@@ -1,9 +1,7 @@
 package authcmd
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -48,24 +46,6 @@ line. No login is needed on a controller's own machine.`,
 	}
 }
 
-// Logout returns the command "rowel logout".
-func Logout() *cli.Command {
-	return &cli.Command{
-		Name:     "logout",
-		Category: command.CategoryCluster,
-		Usage:    "delete the saved credentials",
-		Description: command.Manual(`Deletes the file that "rowel login" wrote. The token or `+
-			"certificate stays valid.", "rowel logout", command.ExitDone, command.ExitUsage),
-		Before: command.Args(0, 0),
-		Action: func(c *cli.Context) error {
-			if err := os.Remove(remote.LoginPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
-				return &command.ExitError{Code: core.ExitCannotOpen, Err: err}
-			}
-			return nil
-		},
-	}
-}
-
 func runLogin(c *cli.Context) error {
 	l := &remote.Login{Addresses: command.SplitList(c.Args().First())}
 	if err := readCredentials(c, l); err != nil {
@@ -103,7 +83,7 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 	}
 	switch given {
 	case 0:
-		l.Token, err = readSecret(c, "Token")
+		l.Token, err = ReadSecret(c, "Token")
 		return err
 	case 1, 2:
 		if given == 2 || c.String("ca") == "" {
@@ -117,7 +97,7 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 	}
 	l.CA = string(ca)
 	if given == 1 {
-		line, err := readSecret(c, "ID token")
+		line, err := ReadSecret(c, "ID token")
 		l.Token = strings.Join(strings.Fields(line), oidc.TokenSeparator)
 		return err
 	}

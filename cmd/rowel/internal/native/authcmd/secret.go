@@ -15,9 +15,9 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// readSecret reads one line of standard input, without echo on a terminal. Secrets are never passed as arguments,
+// ReadSecret reads one line of standard input, without echo on a terminal. Secrets are never passed as arguments,
 // which other users can see.
-func readSecret(c *cli.Context, what string) (string, error) {
+func ReadSecret(c *cli.Context, what string) (string, error) {
 	if file, ok := c.App.Reader.(*os.File); ok && view.IsTerminal(file) {
 		defer disableEcho(int(file.Fd()))()
 		fmt.Fprintf(c.App.ErrWriter, "%s: ", what)

@@ -51,6 +51,9 @@ func toTokenOutput(t core.Token) tokenOutput {
 	}
 }
 
+// OutputWithoutSecret returns the JSON output for a new token whose secret was written to a file.
+func OutputWithoutSecret(t core.Token) any { return tokenCreateOutput{Token: toTokenOutput(t)} }
+
 // Token returns the command "rowel token".
 func Token() *cli.Command {
 	return &cli.Command{
@@ -84,65 +87,24 @@ request names: see docs/rest-api.md.`,
 			if strings.Contains(c.Args().First(), ",") {
 				return command.UsageErrorf("%s: a token is for one user: create one for each", command.Name(c))
 			}
-			return createToken(c, api.NewToken{
+			return CreateToken(c, api.NewToken{
 				Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for"), ActsFor: c.String("acts-for"),
 			})
 		},
 	}
 }
 
-// JoinToken returns the command "rowel join-token".
-func JoinToken() *cli.Command {
-	return &cli.Command{
-		Name:      "join-token",
-		Category:  command.CategoryCluster,
-		Usage:     "create a token with which machines get their certificates",
-		ArgsUsage: "controller|agent NAMES",
-		Description: command.Manual(`Creates a join token and prints it once. Machines pass it to "rowel join", or agents read it from
-tls.join_token_file. NAMES is one controller or a host list of agents. Each name can enrol once, or with
---reusable at every boot. "rowel token list" and "rowel token revoke" manage join tokens too.
---image writes a reusable token for compute nodes into their image, with config.hcl and an enabled agent, and does
-not print it. Repeat it to renew the token. Requires the admin role, and tls.ca_key on the controllers.`,
-			`rowel join-token agent n129
-			rowel join-token agent 'n[001-500]' --image /srv/images/compute
-			rowel join-token controller ctl-4 --for 24h`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
-		Flags: remote.Flags(
-			&cli.StringFlag{Name: "image", Usage: "`DIR` root directory of diskless nodes to write the files to (default: print the token)"},
-			&cli.BoolFlag{Name: "reusable", Usage: "let each agent enrol repeatedly, for diskless nodes (default: once)"},
-			&cli.DurationFlag{
-				Name:  "for",
-				Usage: "`TIME` until the token expires, at most 168h (default: 1h); with --reusable at most 8784h (default: 8760h)",
-			},
-			&cli.StringFlag{Name: "comment", Usage: "`TEXT` shown by token list (default: none)"},
-			command.JSONFlag(),
-		),
-		Before: command.Args(2, 2),
-		Action: func(c *cli.Context) error {
-			role := c.Args().First()
-			if role == core.TokenUser {
-				return command.UsageErrorf(`join-token: users need an API token: run "rowel token create %s"`, c.Args().Get(1))
-			}
-			wanted := api.NewToken{
-				Role: role, Name: c.Args().Get(1), Life: c.Duration("for"), Reusable: c.Bool("reusable"), Comment: c.String("comment"),
-			}
-			if c.IsSet("image") {
-				return writeImage(c, wanted)
-			}
-			return createToken(c, wanted)
-		},
-	}
-}
-
-func checkLife(c *cli.Context) error {
+// CheckLife returns a usage error if --for is below a second.
+func CheckLife(c *cli.Context) error {
 	if life := c.Duration("for"); c.IsSet("for") && life < time.Second {
 		return command.UsageErrorf("%s: invalid --for %s: give at least 1s", command.Name(c), life)
 	}
 	return nil
 }
 
-func createToken(c *cli.Context, wanted api.NewToken) error {
-	if err := checkLife(c); err != nil {
+// CreateToken creates a token, and prints it with its secret.
+func CreateToken(c *cli.Context, wanted api.NewToken) error {
+	if err := CheckLife(c); err != nil {
 		return err
 	}
 	return remote.Do(c, func(client *api.Client) error {

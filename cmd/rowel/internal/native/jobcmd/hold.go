@@ -19,27 +19,3 @@ operator's hold, unless it was set with --releasable.`,
 		},
 		&cli.BoolFlag{Name: "releasable", Usage: "let the owners release the jobs, like scontrol uhold"})
 }
-
-// Release returns the command "rowel release".
-func Release() *cli.Command {
-	return controlCommand("release", "release held jobs",
-		`Lets held jobs be scheduled again. A job that is not held is not an error.`,
-		`rowel release 7
-			rowel release --me`,
-		func(c *cli.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
-			return client.Release(c.Context, jobs)
-		})
-}
-
-// Requeue returns the command "rowel requeue".
-func Requeue() *cli.Command {
-	return controlCommand("requeue", "requeue running or finished jobs",
-		`Makes jobs pending again under the same ID. A running job is first terminated, as
-by cancel. A finished job must be given by ID. Jobs submitted with --no-requeue are refused.`,
-		`rowel requeue 7
-			rowel requeue --hold --name sweep`,
-		func(c *cli.Context, client *api.Client, jobs core.JobSelection) (core.Controlled, error) {
-			return client.Requeue(c.Context, jobs, c.Bool("hold"))
-		},
-		&cli.BoolFlag{Name: "hold", Usage: "also hold the jobs, like scontrol requeuehold"})
-}

@@ -172,8 +172,8 @@ func warnOfNames(c *cli.Context, client *api.Client, cmd core.ActivatePlugin) {
 	}
 }
 
-// readPluginConfig reads a plugin configuration file and returns it as compact JSON.
-func readPluginConfig(path string) (string, error) {
+// ReadPluginConfig reads a plugin configuration file and returns it as compact JSON.
+func ReadPluginConfig(path string) (string, error) {
 	text, err := inputfile.ReadJSON(path)
 	if err != nil {
 		return "", core.Errorf(core.Invalid, "read the configuration: %w", err)

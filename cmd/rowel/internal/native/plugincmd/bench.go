@@ -70,7 +70,7 @@ func pluginBench(c *cli.Context) error {
 }
 
 func addBenchResult(rows *view.Table, cluster string, f trial.Figures) {
-	rows.Add(cluster, f.Policy.String(), fmt.Sprint(roundTime(f.Median)), fmt.Sprint(roundTime(f.Slowest)), megafuel(f.Fuel),
+	rows.Add(cluster, f.Policy.String(), fmt.Sprint(RoundTime(f.Median)), fmt.Sprint(RoundTime(f.Slowest)), megafuel(f.Fuel),
 		fmt.Sprint(f.Starts), fmt.Sprint(f.CPUs))
 }
 

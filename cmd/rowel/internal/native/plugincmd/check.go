@@ -81,7 +81,7 @@ func trialFlags() []cli.Flag {
 		&cli.StringFlag{Name: "config", Usage: "`FILE.json` configuration of the plugin (default: {})"},
 		&cli.BoolFlag{Name: "grant", Usage: "give the plugin all the grants that it requests"},
 		fileFlag(),
-		feedFlag(),
+		FeedFlag(),
 		&cli.StringFlag{
 			Name: "memory", Value: "256MiB",
 			Usage: "`SIZE` memory limit, like plugins.memory (default: 256MiB)",
@@ -134,13 +134,13 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 		return nil, setup, withConfigLine(c, setup.Config, err)
 	}
 	setup.Config = []byte(withFiles)
-	if setup.Feeds, err = readFeedFlag(c); err != nil {
+	if setup.Feeds, err = ReadFeedFlag(c); err != nil {
 		return nil, setup, err
 	}
-	if module, err = findModule(c, c.Args().First()); err != nil {
+	if module, err = FindModule(c, c.Args().First()); err != nil {
 		return nil, setup, err
 	}
-	setup.Host, err = openHost(c.Context, "", authorLog(c.App.ErrWriter))
+	setup.Host, err = OpenHost(c.Context, "", authorLog(c.App.ErrWriter))
 	return module, setup, err
 }
 
@@ -196,8 +196,8 @@ func trialText(r *trial.Report) string {
 		{"grants", cmp.Or(strings.Join(m.Grants, " "), "none")},
 		{"inputs", strings.Join(m.Inputs, " ")},
 		{"file", fmt.Sprintf("%s, sha256 %s", fileSize(int64(r.Bytes)), r.SHA256)},
-		{"load", fmt.Sprintf("%v including compilation", roundTime(r.Load))},
-		{"start", fmt.Sprint(roundTime(r.Start))},
+		{"load", fmt.Sprintf("%v including compilation", RoundTime(r.Load))},
+		{"start", fmt.Sprint(RoundTime(r.Start))},
 		{"memory", fmt.Sprintf("%.1f MiB", float64(r.MemoryBytes)/(1<<20))},
 	}
 	for _, line := range lines {
@@ -211,7 +211,7 @@ func trialText(r *trial.Report) string {
 		view.Left("INPUT"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"), view.Left("ANSWER"),
 	)
 	for _, call := range r.Calls {
-		calls.Add(call.Question, fmt.Sprint(roundTime(call.Median)), fmt.Sprint(roundTime(call.Slowest)),
+		calls.Add(call.Question, fmt.Sprint(RoundTime(call.Median)), fmt.Sprint(RoundTime(call.Slowest)),
 			megafuel(call.Fuel), call.Answer)
 	}
 	b.WriteString(calls.Text(true))
@@ -237,8 +237,8 @@ func fileSize(bytes int64) string {
 
 func megafuel(units int64) string { return fmt.Sprintf("%.2f", float64(units)/1e6) }
 
-// roundTime rounds to three significant digits.
-func roundTime(d time.Duration) time.Duration {
+// RoundTime rounds to three significant digits.
+func RoundTime(d time.Duration) time.Duration {
 	unit := time.Duration(1)
 	for d/unit >= 1000 {
 		unit *= 10

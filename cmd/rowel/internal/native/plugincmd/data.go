@@ -152,13 +152,13 @@ func removeFeed(c *cli.Context) error {
 	})
 }
 
-// feedFlag gives feeds to the commands that run a plugin without a cluster.
-func feedFlag() cli.Flag {
+// FeedFlag gives feeds to the commands that run a plugin without a cluster.
+func FeedFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "feed", Usage: "`NAME=FILE` data feed for the plugin; repeatable (default: none)"}
 }
 
-// readFeedFlag returns the content of the feeds of feedFlag, by name.
-func readFeedFlag(c *cli.Context) (map[string][]byte, error) {
+// ReadFeedFlag returns the content of the feeds of feedFlag, by name.
+func ReadFeedFlag(c *cli.Context) (map[string][]byte, error) {
 	feeds := map[string][]byte{}
 	for _, value := range c.StringSlice("feed") {
 		name, path, _ := strings.Cut(value, "=")

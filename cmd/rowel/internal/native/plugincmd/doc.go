@@ -1,2 +1,2 @@
-// Package plugincmd implements rowel plugin, which builds, tests and manages plugins, and rowel simulate.
+// Package plugincmd implements "rowel plugin", which builds, tests and manages plugins.
 package plugincmd

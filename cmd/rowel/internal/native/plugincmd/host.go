@@ -13,9 +13,9 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 )
 
-// openHost returns a host for running plugins in this process. It keeps their machine code in ROWEL_CODE_CACHE, or
+// OpenHost returns a host for running plugins in this process. It keeps their machine code in ROWEL_CODE_CACHE, or
 // else in defaultCache. Without either, every load compiles the module. log may be nil.
-func openHost(ctx context.Context, defaultCache string, log hclog.Logger) (*plugin.Host, error) {
+func OpenHost(ctx context.Context, defaultCache string, log hclog.Logger) (*plugin.Host, error) {
 	dir := os.Getenv("ROWEL_CODE_CACHE")
 	if dir == "" {
 		return plugin.Open(ctx, plugin.Config{CacheDir: defaultCache, Logger: log})

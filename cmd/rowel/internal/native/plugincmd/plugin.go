@@ -106,7 +106,7 @@ func signatureFlag() cli.Flag {
 
 // localArtifact returns the file or the shipped plugin that the first argument names, with its signature.
 func localArtifact(c *cli.Context) (artifact pluginsource.Artifact, err error) {
-	if artifact.Module, err = findModule(c, c.Args().First()); err == nil {
+	if artifact.Module, err = FindModule(c, c.Args().First()); err == nil {
 		artifact.Signature, err = pluginsource.ReadSignature(c.String("signature"), c.Args().First())
 	}
 	return artifact, err
@@ -155,7 +155,7 @@ func readModule(path string) ([]byte, error) {
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the plugin: %w", err)
 	}
-	if isShipped(path) && !bytes.HasPrefix(module, []byte("\x00asm")) {
+	if IsShipped(path) && !bytes.HasPrefix(module, []byte("\x00asm")) {
 		return nil, core.Errorf(core.Invalid, "the file ./%s is not a WebAssembly module: rename it to use the shipped plugin", path)
 	}
 	return module, nil

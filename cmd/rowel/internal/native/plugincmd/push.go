@@ -69,7 +69,7 @@ func pluginPush(c *cli.Context) error {
 
 // describe loads a module, and returns the block that activates it.
 func describe(c *cli.Context, module []byte) (core.PluginUse, error) {
-	host, err := openHost(c.Context, "", nil)
+	host, err := OpenHost(c.Context, "", nil)
 	if err != nil {
 		return core.PluginUse{}, err
 	}

@@ -102,14 +102,14 @@ NAME is a shipped plugin: see rowel plugin install --help.`,
 }
 
 func pluginReplay(c *cli.Context) error {
-	module, err := findModule(c, c.Args().First())
-	native := fallBackToNative(c, c.Args().First(), err)
+	module, err := FindModule(c, c.Args().First())
+	native := FallBackToNative(c, c.Args().First(), err)
 	if err != nil && !native {
 		return err
 	}
 	var settings string
 	if path := c.String("config"); path != "" {
-		if settings, err = readPluginConfig(path); err != nil {
+		if settings, err = ReadPluginConfig(path); err != nil {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func pluginReplay(c *cli.Context) error {
 		return core.Errorf(core.Invalid, "read the recording: %w", command.TrimPathError(err))
 	}
 	defer from.Close()
-	host, err := openHost(c.Context, "", nil)
+	host, err := OpenHost(c.Context, "", nil)
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func replayText(r *trial.Replay) string {
 			fmt.Sprintf("%s; %s million units recorded, %s replayed", equalText(r.EqualFuel, r.Calls), megafuel(r.Then.Fuel), megafuel(r.Now.Fuel)),
 		},
 		{"time", fmt.Sprintf("median %v recorded, %v replayed; slowest %v recorded, %v replayed",
-			roundTime(r.Then.Median), roundTime(r.Now.Median), roundTime(r.Then.Slowest), roundTime(r.Now.Slowest))},
+			RoundTime(r.Then.Median), RoundTime(r.Now.Median), RoundTime(r.Then.Slowest), RoundTime(r.Now.Slowest))},
 	}
 	for _, line := range lines {
 		fmt.Fprintf(&b, "%-9s %s\n", line[0], view.Printable(line[1]))

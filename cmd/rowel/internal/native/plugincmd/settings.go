@@ -95,7 +95,7 @@ func readSettings(c *cli.Context) (cmd core.ActivatePlugin, err error) {
 		return cmd, command.UsageErrorf("%s: %w", command.Name(c), err)
 	}
 	if path := c.String("config"); path != "" {
-		if cmd.Config, err = readPluginConfig(path); err != nil {
+		if cmd.Config, err = ReadPluginConfig(path); err != nil {
 			return cmd, err
 		}
 	}

@@ -185,11 +185,11 @@ func shadowText(r shadow.Report) string {
 	}
 	earlier := fmt.Sprint(r.Earlier)
 	if r.Earlier > 0 {
-		earlier += fmt.Sprintf(", by %v on average", roundTime(r.EarlierBy/time.Duration(r.Earlier)))
+		earlier += fmt.Sprintf(", by %v on average", RoundTime(r.EarlierBy/time.Duration(r.Earlier)))
 	}
 	wait := "none started yet"
 	if r.Same+r.Earlier+r.Later > 0 {
-		wait = fmt.Sprintf("%v on average; with the shadow policy %v", roundTime(r.Deciding.Waited), roundTime(r.Shadow.Waited))
+		wait = fmt.Sprintf("%v on average; with the shadow policy %v", RoundTime(r.Deciding.Waited), RoundTime(r.Shadow.Waited))
 		if r.Later > 0 {
 			wait += " or more"
 		}
@@ -211,7 +211,7 @@ func shadowText(r shadow.Report) string {
 		{"", ""},
 		{"after a cycle", "active | " + r.Policy.Name},
 		{"  CPUs in use", fmt.Sprintf("%.1f%% | %.1f%%", 100*r.Deciding.Busy, 100*r.Shadow.Busy)},
-		{"  time", fmt.Sprintf("%v | %v", roundTime(r.Deciding.Took), roundTime(r.Shadow.Took))},
+		{"  time", fmt.Sprintf("%v | %v", RoundTime(r.Deciding.Took), RoundTime(r.Shadow.Took))},
 		{"  fuel, millions", megafuel(r.Deciding.Fuel) + " | " + megafuel(r.Shadow.Fuel)},
 	}
 	var text strings.Builder

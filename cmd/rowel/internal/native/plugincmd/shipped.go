@@ -25,12 +25,13 @@ import (
 
 const exitNoModule = "69 a shipped plugin cannot be built"
 
-func isShipped(name string) bool { return slices.Contains(plugin.ShippedNames(), name) }
+// IsShipped reports whether a plugin of that name ships with Rowel.
+func IsShipped(name string) bool { return slices.Contains(plugin.ShippedNames(), name) }
 
 func shippedList() string { return strings.Join(plugin.ShippedNames(), ", ") }
 
-// findModule returns the module of a plugin file, a script or a source directory or, if there is no such file, the shipped plugin of that name.
-func findModule(c *cli.Context, name string) ([]byte, error) {
+// FindModule returns the module of a plugin file, a script or a source directory or, if there is no such file, the shipped plugin of that name.
+func FindModule(c *cli.Context, name string) ([]byte, error) {
 	if scripts.Is(name) {
 		return scripts.Bundle(c, name)
 	}
@@ -40,7 +41,7 @@ func findModule(c *cli.Context, name string) ([]byte, error) {
 	if isSource(name) && isDirectory(name) {
 		return buildDirectory(c, name)
 	}
-	if namesShipped(name) {
+	if NamesShipped(name) {
 		return shipped.Module(c, name)
 	}
 	module, err := readModule(name)
@@ -50,14 +51,14 @@ func findModule(c *cli.Context, name string) ([]byte, error) {
 	return module, err
 }
 
-// namesShipped reports whether an argument is a shipped plugin's name, which no file hides.
-func namesShipped(name string) bool {
+// NamesShipped reports whether an argument is a shipped plugin's name, which no file hides.
+func NamesShipped(name string) bool {
 	info, err := os.Stat(name)
-	return isShipped(name) && (err != nil || info.IsDir())
+	return IsShipped(name) && (err != nil || info.IsDir())
 }
 
-// fallBackToNative reports whether err is a failed build of the default policy, and warns if so.
-func fallBackToNative(c *cli.Context, name string, err error) bool {
+// FallBackToNative reports whether err is a failed build of the default policy, and warns if so.
+func FallBackToNative(c *cli.Context, name string, err error) bool {
 	if name != plugin.DefaultPolicy || core.KindOf(err) != core.Unavailable {
 		return false
 	}
@@ -91,16 +92,16 @@ func resolveRef(c *cli.Context, client *api.Client, list *api.PluginList, cmd *c
 			command.Warn(c.App.ErrWriter, fmt.Sprintf("%s is from an earlier release and not installed: using %s", ref, versions[0]))
 			ref.Version = versions[0]
 		}
-	case active != nil && (isShipped(ref.Name) || len(declared) == 1 || strings.HasPrefix(active.Version, luascript.VersionPrefix)): // else a newer one may be meant
+	case active != nil && (IsShipped(ref.Name) || len(declared) == 1 || strings.HasPrefix(active.Version, luascript.VersionPrefix)): // else a newer one may be meant
 		ref.Version = active.Version
 	case len(versions) > 1:
 		return command.UsageErrorf("%s: several versions of %s are installed (%s): write %[2]s@VERSION",
 			command.Name(c), ref.Name, strings.Join(versions, ", "))
 	case len(versions) == 1:
 		ref.Version = versions[0]
-	case !isShipped(ref.Name) && isDirectory(ref.Name):
+	case !IsShipped(ref.Name) && isDirectory(ref.Name):
 		return fmt.Errorf("%w; for the directory, write ./%s", core.Refuse(core.NotFound, "plugin_not_installed", ref.Name), ref.Name)
-	case !isShipped(ref.Name):
+	case !IsShipped(ref.Name):
 		return core.Refuse(core.NotFound, "plugin_not_installed", ref.Name)
 	default:
 		installed, err := shipped.Install(c, client, ref.Name)
@@ -116,10 +117,10 @@ var goVersion = regexp.MustCompile(`go1[\w.-]*`)
 
 // buildModule builds the Go module in dir or, if there is no such directory, writes that script or shipped plugin.
 func buildModule(c *cli.Context, dir, file string) (scaffold.Built, error) {
-	if info, err := os.Stat(dir); !isShipped(dir) && !scripts.Is(dir) || err == nil && info.IsDir() {
+	if info, err := os.Stat(dir); !IsShipped(dir) && !scripts.Is(dir) || err == nil && info.IsDir() {
 		return scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
 	}
-	module, err := findModule(c, dir)
+	module, err := FindModule(c, dir)
 	if err != nil {
 		return scaffold.Built{}, err
 	}

@@ -46,7 +46,7 @@ func pluginTest(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	host, err := openHost(c.Context, "", nil)
+	host, err := OpenHost(c.Context, "", nil)
 	if err != nil {
 		return err
 	}

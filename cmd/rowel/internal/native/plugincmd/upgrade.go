@@ -47,7 +47,7 @@ func pluginUpgrade(c *cli.Context) error {
 		return command.UsageErrorf("%s: name the plugins to upgrade: rowel status lists the outdated ones", command.Name(c))
 	}
 	for _, name := range c.Args().Slice() {
-		if !isShipped(name) {
+		if !IsShipped(name) {
 			return command.UsageErrorf("%s: %.80q is not a shipped plugin: install and activate its new version, which keeps the settings",
 				command.Name(c), name)
 		}

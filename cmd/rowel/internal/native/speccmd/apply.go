@@ -190,38 +190,3 @@ func writeApplied(c *cli.Context, diff *config.SpecDiff, replaced core.SpecRepla
 	}
 	return command.Printf(c, output, "Applied\n")
 }
-
-// Export returns the command "rowel export".
-func Export() *cli.Command {
-	return &cli.Command{
-		Name:     "export",
-		Category: command.CategoryCluster,
-		Usage:    "print the cluster's specification",
-		Description: command.Manual(`Prints the current partitions, QOS, accounts, users, limits, reservations and
-active plugins, in the format that rowel apply reads. Keep the comments in the first and last line: by them, apply
-recognizes a truncated file.`,
-			`rowel export > spec.hcl
-			rowel export --json | jq .partitions`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
-		Flags:  remote.Flags(command.JSONFlag()),
-		Before: command.Args(0, 0),
-		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
-			spec, _, err := client.Spec(c.Context)
-			if err != nil {
-				return err
-			}
-			if c.Bool("json") {
-				return view.WriteJSON(c.App.Writer, spec)
-			}
-			text := config.FormatSpec(spec)
-			marked, err := marksExports(c, client)
-			if err != nil {
-				return err
-			}
-			if marked {
-				text = config.MarkSpec(text)
-			}
-			_, err = c.App.Writer.Write(text)
-			return err
-		}),
-	}
-}

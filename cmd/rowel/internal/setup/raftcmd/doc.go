@@ -1,2 +1,2 @@
-// Package raftcmd implements backup and disaster recovery: rowel snapshot and the offline tools of rowel raft.
+// Package raftcmd implements "rowel raft": the offline tools for the data directory of a stopped controller.
 package raftcmd

@@ -1,0 +1,2 @@
+// Package simulatecmd implements "rowel simulate", and the replay that ends "rowel assess".
+package simulatecmd

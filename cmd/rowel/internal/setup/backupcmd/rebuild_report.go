@@ -1,0 +1,122 @@
+package backupcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
+)
+
+const (
+	// nodeSilence is how long the command waits for a further node. An agent tries to connect every few seconds.
+	nodeSilence = 6 * time.Second
+	nodePoll    = 200 * time.Millisecond
+
+	reportTime = time.Second // in which a node that has returned reports the saved attempts that it has lost
+)
+
+// endedAttempt is one that a rebuild has ended.
+type endedAttempt struct {
+	User     string `json:"user"`     // the job's owner
+	Job      string `json:"job"`      // as squeue prints its ID
+	Name     string `json:"name"`     // the job's name
+	Requeued bool   `json:"requeued"` // the job runs again
+}
+
+// keptToken is a reusable join token that a rebuild has kept.
+type keptToken struct {
+	ID    string `json:"id"`    // for rowel token revoke
+	Hosts string `json:"hosts"` // the host list that it enrols
+}
+
+func keptTokens(restored core.Restored) (tokens []keptToken) {
+	for line := range strings.Lines(restored.KeptTokens) {
+		id, hosts, _ := strings.Cut(strings.TrimSpace(line), " ")
+		tokens = append(tokens, keptToken{ID: id, Hosts: hosts})
+	}
+	return tokens
+}
+
+func tokensText(tokens []keptToken) string {
+	if len(tokens) == 0 {
+		return ""
+	}
+	text := `These reusable join tokens stay valid. If one was revoked after the save, repeat "rowel token revoke ID":` + "\n"
+	for _, token := range tokens {
+		text += fmt.Sprintf("  %s for %s\n", token.ID, view.Printable(token.Hosts))
+	}
+	return text
+}
+
+// rebuiltCluster is what findEnded asks of a client.
+type rebuiltCluster interface {
+	Nodes(ctx context.Context, stale bool) ([]*core.Node, error)
+	History(context.Context, client.HistoryFilter) (jobs []*core.Job, truncated bool, _ error)
+}
+
+// findEnded waits while the saved nodes return, since they know of the later attempts. It then notes those that have ended.
+func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error {
+	rebuild := core.Rebuild{ClusterID: r.contents.ClusterID, SavedAt: r.contents.At}
+	for lastReturn := time.Now(); time.Since(lastReturn) < nodeSilence; time.Sleep(nodePoll) {
+		nodes, err := cluster.Nodes(ctx, false)
+		if err != nil {
+			return err
+		}
+		var absent []string
+		for _, node := range nodes {
+			if rebuild.Unheard(node) && !node.Down && !node.Power.Asleep() {
+				absent = append(absent, node.Name)
+			}
+		}
+		if len(absent) != len(r.out.AbsentNodes) {
+			lastReturn = time.Now()
+		}
+		r.out.AbsentNodes = absent
+		if len(absent) == 0 && time.Since(lastReturn) >= reportTime {
+			break
+		}
+	}
+	jobs, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
+	for _, job := range jobs {
+		if job.EndedByRebuild() || job.EndedAt.Equal(rebuild.SavedAt) {
+			r.out.Ended = append(r.out.Ended, endedAttempt{
+				User: job.Spec.User, Job: job.DisplayID(), Name: job.Spec.Name, Requeued: job.QueuedAgain(),
+			})
+		}
+	}
+	slices.SortStableFunc(r.out.Ended, func(a, b endedAttempt) int { return cmp.Compare(a.User, b.User) })
+	return err
+}
+
+// endedText lists the attempts by owner, and says how to see those that end later.
+func (r *restorer) endedText() string {
+	if len(r.out.Ended)+len(r.out.AbsentNodes) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	for i, ended := range r.out.Ended {
+		if i == 0 {
+			b.WriteString("The rebuild has ended these attempts as NODE_FAIL. Tell their owners:\n")
+		}
+		if i == 0 || ended.User != r.out.Ended[i-1].User {
+			fmt.Fprintf(&b, "  %s\n", view.Printable(ended.User))
+		}
+		fate := "must be submitted again"
+		if ended.Requeued {
+			fate = "runs again"
+		}
+		fmt.Fprintf(&b, "    job %s (%s) %s\n", ended.Job, view.Printable(ended.Name), fate)
+	}
+	if len(r.out.AbsentNodes) > 0 {
+		fmt.Fprintf(&b, "These nodes have not reconnected yet: %.1000s\n", core.FoldHosts(r.out.AbsentNodes))
+	}
+	fmt.Fprintf(&b, "To list the ended attempts once every node is back or down:\n  sacct -aXD -s NF -S %s -E now -o User,JobID,JobName,State\n",
+		r.contents.At.Local().Format("2006-01-02T15:04:05"))
+	return b.String()
+}
