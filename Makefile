@@ -38,13 +38,13 @@ override export GOFLAGS := $(or $(GOFLAGS),$(shell go env GOFLAGS)) -trimpath $(
 LITE_ID = $(MODULE)/cmd/rowel/internal/cli/lite/redirect.buildID
 
 # $(call programs,DIR) builds both into DIR.
-programs = test/progress.sh '$(1)/rowel-lite and $(1)/rowel' go list -v -export ./cmd/rowel/rowel-lite ./cmd/rowel && \
+programs = test/scripts/progress.sh '$(1)/rowel-lite and $(1)/rowel' go list -v -export ./cmd/rowel/rowel-lite ./cmd/rowel && \
 	go build -ldflags '$(LINK_FLAGS)' -o $(1)/rowel-lite ./cmd/rowel/rowel-lite && \
 	go build -ldflags "$(LINK_FLAGS) -X $(LITE_ID)=$$(GOOS= GOARCH= go run cmd/buildid $(1)/rowel-lite)" -o $(1)/rowel ./cmd/rowel
 
 # rowel-lite embeds no plugin, so its packages use the cores that the plugins leave idle.
 build: ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix, bin/rowel-pmix (the default target)
-	@test/progress.sh bin/rowel-lite go list -v -export ./cmd/rowel/rowel-lite cmd/buildid & \
+	@test/scripts/progress.sh bin/rowel-lite go list -v -export ./cmd/rowel/rowel-lite cmd/buildid & \
 		$(MAKE) --silent --no-print-directory plugins; made=$$?; wait $$! && exit $$made
 	@$(call programs,bin)
 	@bin/rowel pmix-helper bin >/dev/null 2>&1 || \
@@ -65,7 +65,7 @@ OVERLAP = -p $$(($(CORES) + 1))
 SLOW_TESTS = bin/slow-tests.txt
 
 test: plugins ## run the quick tests; TESTFLAGS=-v passes flags to go test
-	@test/progress.sh 'the tests' go list -v -export -test ./...
+	@test/scripts/progress.sh 'the tests' go list -v -export -test ./...
 	@echo "link and run the quick tests of each package"
 	@: >$(SLOW_TESTS)
 	@ROWEL_SLOW_LOG="$$PWD/$(SLOW_TESTS)" go $(GOTEST) $(OVERLAP) -short ./...

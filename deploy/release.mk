@@ -91,7 +91,7 @@ test-journeys: deb ## the same for long procedures, such as the upgrade from the
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999
 test-release: packages ## inspect the packages, run them on glibc 2.28, and install the RPM; requires Debian on amd64 and root
-	bash -c '. test/tools.sh && install_debian rpm=rpm secilc=secilc gcc=gcc libc6-dev ip=iproute2 busybox-static && install_qemu && "$$@"' - \
+	bash -c '. test/scripts/tools.sh && install_debian rpm=rpm secilc=secilc gcc=gcc libc6-dev ip=iproute2 busybox-static && install_qemu && "$$@"' - \
 		env CI=true go $(GOTEST) $(TAGS),install ./test/install/release -packages "$$PWD/bin/packages"
 	@$(call package,rpm,amd64,bin/packages/amd64,bin/share)
 	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/packages/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.x86_64.rpm

@@ -1,3 +1,2 @@
-// Package test holds the end-to-end tests, which use real processes, real disks and kill -9. They use only
-// the rowel binary and the API client.
+// Package test has no code. The suites and their helpers are in the directories below it: see README.md.
 package test

@@ -5,16 +5,16 @@
 
 # Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
-	@sh test/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 RACED=core \
+	@sh test/scripts/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 RACED=core \
 		test-slow test-race test-kubernetes test-slurm test-chaos test-cluster test-timed
 
 test-cluster: plugins
-	@go $(GOTEST) -skip '^Test(Smoke|Timed|Chaos(Disaster)?$$)' ./test
+	@go $(GOTEST) -skip '^Test(Smoke|Timed|Chaos(Disaster)?$$)' ./test/e2e
 
 CHAOS_SEEDS ?= $(ROWEL_SEEDS)
 
 test-chaos: plugins
-	@ROWEL_SEEDS='$(CHAOS_SEEDS)' go $(GOTEST) -run '^TestChaos(Disaster)?$$' ./test
+	@ROWEL_SEEDS='$(CHAOS_SEEDS)' go $(GOTEST) -run '^TestChaos(Disaster)?$$' ./test/e2e
 
 # The race detector runs the core's packages that start goroutines.
 UNRACED = core core/cluster core/config core/plugin/meter core/scaffold core/scheduler/internal/% core/state \
@@ -58,13 +58,13 @@ test-kubernetes: plugins
 # Data that the earlier stages left unwritten would delay the controllers' fsync.
 test-timed: plugins ## run the tests that assert a duration, one at a time; the machine must be idle
 	@sync --file-system "$${TMPDIR:-/tmp}"
-	@go $(GOTEST) -parallel 1 -run '^TestTimed' ./test
+	@go $(GOTEST) -parallel 1 -run '^TestTimed' ./test/e2e
 
 reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurm/slurmcmd ./cmd/rowel/internal/slurm/slurmrest \
 		./core/controller ./sdk/abi ./test/differential ./test/structure
 
-LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
+LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/scripts/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release node) \
 	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh test/node/run.sh test/node/testdata/guest/usr/local/sbin/* \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
@@ -87,7 +87,7 @@ test-rust: ## lint and test the Rust SDK
 test-short: test
 
 test-packages: plugins
-	@go $(GOTEST) $(filter-out $(MODULE)/test $(MODULE)/test/ecosystem,$(shell go list ./...))
+	@go $(GOTEST) $(filter-out $(MODULE)/test/e2e $(MODULE)/test/ecosystem,$(shell go list ./...))
 
 test-slurm: plugins
 	@go $(GOTEST) ./test/ecosystem
@@ -96,22 +96,22 @@ test-slurm: plugins
 compat: export ROWEL_RELEASES = $(RELEASES)
 compat: plugins ## check compatibility with every release, or with RELEASES="0.4.0 0.5.0"; needs the git history
 	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)' $(TESTFLAGS)
-	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|ReleasedManual|.*OlderAgents)' ./test $(filter-out -update,$(TESTFLAGS))
+	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|ReleasedManual|.*OlderAgents)' ./test/e2e $(filter-out -update,$(TESTFLAGS))
 
 test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
-	go $(GOTEST) -v -run '^TestMutations$$' ./test -mutate
+	go $(GOTEST) -v -run '^TestMutations$$' ./test/e2e -mutate
 
 test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them in both modes; requires root
-	CI=true test/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes -skip '^TestParallelCluster$$'
+	CI=true test/scripts/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes -skip '^TestParallelCluster$$'
 
 test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, the src directory of aws-parallelcluster-node; requires root
-	bash -c '. test/tools.sh && install_python ROWEL_TEST_PYTHON_AWS boto3=1.43.107 retrying=1.4.2 && "$$@"' - \
+	bash -c '. test/scripts/tools.sh && install_python ROWEL_TEST_PYTHON_AWS boto3=1.43.107 retrying=1.4.2 && "$$@"' - \
 		env CI=true PARALLELCLUSTER=$(abspath $(PARALLELCLUSTER)) go $(GOTEST) $(TAGS),ecosystem -run '^TestParallelCluster$$' ./test/ecosystem
 
 SEEDS      ?= 1-300
 RULE_SEEDS ?= 1-147,149-179,181-237,239-300
 
-WITH_SLURM = bash -c '. test/tools.sh && install_slurm && CI=true "$$@"' -
+WITH_SLURM = bash -c '. test/scripts/tools.sh && install_slurm && CI=true "$$@"' -
 
 # Most of a seed's time is spent waiting.
 test-differential: plugins ## unpack Slurm 24.11 and compare its decisions with Rowel's for SEEDS and RULE_SEEDS; requires root
@@ -144,9 +144,9 @@ test-release-candidate: ## run every suite of .ci/run and the long ones, or SUIT
 	FAST= .ci/run $(or $(SUITES),-release)
 
 torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
-	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test
-	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test
-	ROWEL_TORTURE=1 go test -count=1 -timeout 30m -run '^TestHangOn|^TestEachLoopFreezes' ./test
+	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test/e2e
+	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test/e2e
+	ROWEL_TORTURE=1 go test -count=1 -timeout 30m -run '^TestHangOn|^TestEachLoopFreezes' ./test/e2e
 
 FUZZTIME  ?= 1m
 BENCHTIME ?= 1s
@@ -166,8 +166,8 @@ bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 bench-peers: build ## unpack Slurm 24.11 and compare Rowel's commands with its own, as root; for options, PEERSFLAGS=-h
 	$(WITH_SLURM) go run ./test/peers $(PEERSFLAGS)
 
-bench-containers: build ## compare a container's start with unsquashfs and Apptainer; for options, see test/bench-containers.sh
-	test/bench-containers.sh
+bench-containers: build ## compare a container's start with unsquashfs and Apptainer; for options, see test/scripts/bench-containers.sh
+	test/scripts/bench-containers.sh
 
 soak: build ## load three controllers with 10,000 nodes and a million jobs for over an hour, as root; for options, SOAKFLAGS=-h
 	go run ./test/soak $(SOAKFLAGS)

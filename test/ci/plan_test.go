@@ -41,13 +41,13 @@ func TestSomeSuitesAlwaysRun(t *testing.T) {
 
 func TestSuitesRunWhenTheirFilesChange(t *testing.T) {
 	for file, want := range map[string]string{
-		"README.md":                   "",
-		"kubernetes/node/node.go":     "test-kubernetes",
-		"deploy/package/postinst":     "systemd-sample node-sample test-install",
-		"core/consensus/member.go":    "race-consensus",
-		"core/agent/spool/spool.go":   "compat-0.1.0 compat-0.2.0 .*node-sample race-agent",
-		"test/chaos_faults_test.go":   "chaos-1-2",
-		"cmd/rowel/batch/queueing.go": "pairs-sample",
+		"README.md":                     "",
+		"kubernetes/node/node.go":       "test-kubernetes",
+		"deploy/package/postinst":       "systemd-sample node-sample test-install",
+		"core/consensus/member.go":      "race-consensus",
+		"core/agent/spool/spool.go":     "compat-0.1.0 compat-0.2.0 .*node-sample race-agent",
+		"test/e2e/chaos_faults_test.go": "chaos-1-2",
+		"cmd/rowel/batch/queueing.go":   "pairs-sample",
 	} {
 		got := strings.Join(chosen(t, request{change: change{files: []string{"LICENSE", file}}}, file), " ")
 		if !regexp.MustCompile("^" + want + "$").MatchString(got) {

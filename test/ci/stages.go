@@ -15,7 +15,7 @@ var (
 	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemon/daemoncmd/"}
 	formats      = []string{
 		"core/wire/", "core/internal/feature/", "core/state/internal/snapshots/", "core/agent/spool/", "sdk/abi/",
-		"cmd/rowel/internal/cli/abbrev/", "test/compat/", "test/upgrade_test.go", "test/step_upgrade_test.go",
+		"cmd/rowel/internal/cli/abbrev/", "test/compat/", "test/e2e/upgrade_test.go", "test/e2e/step_upgrade_test.go",
 	}
 )
 
@@ -39,7 +39,7 @@ func stages(commit string) []stage {
 
 		{name: "test-chaos", list: "CHAOS_SEEDS", suites: []suite{
 			{name: "chaos-3-4", value: "3-4"}, // they have every scenario
-			{name: "chaos-1-2", value: "1-2", files: []string{"test/chaos_"}},
+			{name: "chaos-1-2", value: "1-2", files: []string{"test/e2e/chaos_"}},
 		}},
 		{name: "test-cluster"},
 		{name: "test-slurm"},

@@ -63,7 +63,7 @@ func (c *cluster) replay() string {
 func recordAssessment(t *testing.T, release testenv.Version, archive string) {
 	testenv.Root(t, "run Slurm in namespaces")
 	c := newCluster(t, release.Binary(t), logStores[0])
-	run(t, sourceTree(t), "bash", "-c", `. test/tools.sh && install_slurm && CI=true "$@"`, "-",
+	run(t, sourceTree(t), "bash", "-c", `. test/scripts/tools.sh && install_slurm && CI=true "$@"`, "-",
 		"go", "test", "-count=1", "-vet=off", "-run=^TestRecordAssessment$", "./test/differential",
 		"-assessor", c.binary, "-assessment", filepath.Join(c.dir, "assessment"))
 	writeFile(t, c.dir, "replay.json", c.replay())

@@ -23,7 +23,7 @@ licenses = "matlab:2"
 `
 
 // TestDataOfTheRelease kills the released controller and agent, and starts the current ones on their directories.
-// The rolling upgrade of a live cluster is in test/upgrade_test.go.
+// The rolling upgrade of a live cluster is in test/e2e/upgrade_test.go.
 func TestDataOfTheRelease(t *testing.T) {
 	t.Parallel()
 	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {

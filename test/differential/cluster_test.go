@@ -29,7 +29,7 @@ func slurmRoot(t testing.TB) string {
 	t.Helper()
 	root := os.Getenv("ROWEL_TEST_SLURM")
 	if root == "" {
-		testenv.Missing(t, "Slurm 24.11 in ROWEL_TEST_SLURM (install_slurm in test/tools.sh)")
+		testenv.Missing(t, "Slurm 24.11 in ROWEL_TEST_SLURM (install_slurm in test/scripts/tools.sh)")
 	}
 	return "ROWEL_TEST_SLURM=" + root
 }

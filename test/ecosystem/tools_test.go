@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// runTool runs a driver with the Python that test/tools.sh exports in a variable.
+// runTool runs a driver with the Python that test/scripts/tools.sh exports in a variable.
 func runTool(t *testing.T, name, variable, want string, more ...string) {
 	t.Helper()
 	t.Parallel()

@@ -4,8 +4,8 @@
 #
 # run.sh -keep boots a guest that stays until it is interrupted. It prints the variable with which later runs use that guest.
 set -euo pipefail
-# shellcheck source=test/tools.sh
-. test/tools.sh
+# shellcheck source=test/scripts/tools.sh
+. test/scripts/tools.sh
 
 here=test/node/testdata
 if ((EUID != 0)); then

@@ -25,7 +25,7 @@ import (
 // isolatedVariable is set in the process that runs inside the namespaces.
 const isolatedVariable = "ROWEL_PEERS_ISOLATED"
 
-// slurmVariable names the directory into which test/tools.sh has unpacked Slurm.
+// slurmVariable names the directory into which test/scripts/tools.sh has unpacked Slurm.
 const slurmVariable = "ROWEL_TEST_SLURM"
 
 // The accounts user0 to user99 exist inside the namespaces.

@@ -12,7 +12,7 @@ import (
 func TestOnlyTestenvSkipsTests(t *testing.T) {
 	skip := regexp.MustCompile(`\b(t|tb|f)\.Skip(f|Now)?\(|\btesting\.Short\(`)
 	for _, file := range goFiles(t) {
-		if !within(file, "test/testenv") && file != "test/main_test.go" && skip.MatchString(read(t, file)) {
+		if !within(file, "test/testenv") && file != "test/e2e/main_test.go" && skip.MatchString(read(t, file)) {
 			t.Errorf("%s skips a test directly: use testenv.Missing or testenv.Slow", file)
 		}
 	}
@@ -24,7 +24,7 @@ func TestOnlyTimedTestsCallTimed(t *testing.T) {
 	named := regexp.MustCompile(`(?m)^func TestTimed[A-Z].*\n(.*\n)`)
 	for _, file := range goFiles(t) {
 		text, tests := read(t, file), 0
-		if path.Dir(file) == "test" {
+		if path.Dir(file) == "test/e2e" {
 			for _, test := range named.FindAllStringSubmatch(text, -1) {
 				tests++
 				if test[1] != call {
@@ -33,7 +33,7 @@ func TestOnlyTimedTestsCallTimed(t *testing.T) {
 			}
 		}
 		if strings.Count(text, call) > tests {
-			t.Errorf("%s: only the tests named TestTimed… in test/ may call testenv.Timed", file)
+			t.Errorf("%s: only the tests named TestTimed… in test/e2e may call testenv.Timed", file)
 		}
 	}
 }

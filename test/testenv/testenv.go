@@ -36,7 +36,7 @@ func Optional(t testing.TB, reason string) {
 	t.Skip("requires " + reason)
 }
 
-// logSkip appends "REASON<tab>PACKAGE TEST" to the file that ROWEL_SKIP_LOG names, for test/list-skips.sh.
+// logSkip appends "REASON<tab>PACKAGE TEST" to the file that ROWEL_SKIP_LOG names, for test/scripts/list-skips.sh.
 func logSkip(t testing.TB, reason string) {
 	oneLine := strings.Join(strings.Fields(reason), " ")
 	appendLine(t, os.Getenv("ROWEL_SKIP_LOG"), fmt.Sprintf("%s\t%s %s", oneLine, PackageDir(), t.Name()))

@@ -3,8 +3,8 @@
 # directory's test. `make test-kubelet` calls it from the repository's root. Requires Debian 12 on amd64, root and
 # micromamba. The guest's packages are unpacked into the tools directory, and never installed on this machine.
 set -euo pipefail
-# shellcheck source=test/tools.sh
-. test/tools.sh
+# shellcheck source=test/scripts/tools.sh
+. test/scripts/tools.sh
 
 image=$1
 here=kubernetes/test/kubelet

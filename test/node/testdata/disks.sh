@@ -2,8 +2,8 @@
 # disks.sh: prints the directory with the guest's kernel, initrd and disks, which it builds once for each version of its files.
 # The guest's packages are unpacked into the tools directory, and never installed on this machine.
 set -euo pipefail
-# shellcheck source=test/tools.sh
-. test/tools.sh
+# shellcheck source=test/scripts/tools.sh
+. test/scripts/tools.sh
 
 here=test/node/testdata
 packages=systemd-sysv,udev,dbus,libpam-systemd,kmod,linux-image-amd64,tiny-initramfs,busybox-static,openssh-server

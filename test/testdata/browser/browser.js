@@ -1,4 +1,4 @@
-// What the scripts share. test/web_browser_test.go starts the daemons and sets the variables.
+// What the scripts share. test/e2e/web_browser_test.go starts the daemons and sets the variables.
 import assert from "node:assert/strict";
 import axe from "axe-core";
 import { chromium } from "playwright-core";

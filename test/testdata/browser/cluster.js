@@ -1,4 +1,4 @@
-// Checks the pages that show the cluster's future. busy.js imports it; test/web_cluster_pages_test.go makes the data.
+// Checks the pages that show the cluster's future. busy.js imports it; test/e2e/web_cluster_pages_test.go makes the data.
 import assert from "node:assert/strict";
 import { inspect, page, press, see } from "./browser.js";
 

@@ -1,4 +1,4 @@
-// Checks the last lines of failed jobs. test/web_user_test.go submits them.
+// Checks the last lines of failed jobs. test/e2e/web_user_test.go submits them.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { finish, inspect, page, see, signIn } from "./browser.js";

@@ -2,8 +2,8 @@
 # debian.sh [slurm]: prints the path of an archive with a minimal Debian, which it builds once. It has no compiler.
 # With "slurm" it is Debian 13, with that release's Slurm 24.11, PostgreSQL and Ansible.
 set -euo pipefail
-# shellcheck source=test/tools.sh
-. test/tools.sh
+# shellcheck source=test/scripts/tools.sh
+. test/scripts/tools.sh
 
 packages=systemd-sysv,dbus,sudo,curl,ca-certificates,jq,openssh-server,iproute2,procps
 sources=()

@@ -1,0 +1,224 @@
+package e2e
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
+	"github.com/rowelhq/rowel/test/testenv"
+	"github.com/rowelhq/rowel/test/testguest"
+)
+
+// cluster is some controllers and agents on this machine.
+type cluster struct {
+	t        testing.TB
+	dir      string
+	replicas []*replica
+	agents   []*process
+	client   *api.Client
+	secure   *authority // nil: insecure = true
+	binary   string     // that the daemons run; empty: the one under test
+
+	variables []string // added to the environment of commands; t.Setenv would keep a test from being parallel
+}
+
+// replica is one controller process with its data.
+type replica struct {
+	*process
+	name                       string
+	api, raft, probes, metrics string
+	data, config               string
+	options                    []api.Option // of clients
+}
+
+// newCluster starts controllers, waits until one leads, and connects a client that
+// knows them all. extra is added to each controller's configuration. Data directories
+// are on the disks, as far as there are any.
+func newCluster(t testing.TB, controllers int, extra string, disks ...*disk) *cluster {
+	t.Helper()
+	return newClusterWith(t, controllers, "", extra, disks...)
+}
+
+// newClusterWith is newCluster with keys for the raft block of each controller.
+func newClusterWith(t testing.TB, controllers int, raft, extra string, disks ...*disk) *cluster {
+	t.Helper()
+	return (&cluster{t: t, dir: t.TempDir()}).form(controllers, raft, extra, disks...)
+}
+
+// form starts the controllers.
+func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *cluster {
+	t := c.t
+	t.Helper()
+	ports := freePorts(t, 4*controllers)
+	var peers []string
+	for i := range controllers {
+		peers = append(peers, ports[4*i+1])
+	}
+	for i := range controllers {
+		r := &replica{
+			name: fmt.Sprintf("ctl-%d", i+1),
+			api:  ports[4*i], raft: ports[4*i+1], probes: ports[4*i+2], metrics: ports[4*i+3],
+			options: c.secure.options(),
+		}
+		r.data = filepath.Join(c.dir, r.name)
+		if i < len(disks) {
+			r.data = filepath.Join(disks[i].path, r.name)
+		}
+		text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\napi { listen = %q }\nprobes { listen = %q }\nmetrics { listen = %q }\n",
+			r.name, r.data, c.secure.settings("controller", r.name), r.api, r.probes, r.metrics)
+		if controllers > 1 {
+			text += fmt.Sprintf("raft {\n  listen = %q\n  stabilization_time = \"300ms\"\n  peers = %s\n%s}\n", r.raft, hclList(peers), raft)
+		} else {
+			text += fmt.Sprintf("raft {\n  listen = %q\n%s}\n", r.raft, raft)
+		}
+		r.config = writeFile(t, c.dir, r.name+".hcl", text+extra, 0o644)
+		lendMachineCode(t, r.data)
+		r.process = startVersion(t, cmp.Or(c.binary, rowel), r.name, "controller", "-config", r.config)
+		c.replicas = append(c.replicas, r)
+	}
+	client, err := api.NewClient(c.addresses(), 30*time.Second, c.secure.options()...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(client.Close)
+	c.client = client
+	for _, r := range c.replicas {
+		eventually(t, hangTimeout, r.name+" is ready", r.ready)
+	}
+	for _, r := range c.replicas { // so that no test races with the change from native code
+		eventually(t, hangTimeout, r.name+" has loaded a policy", func() bool { return strings.Contains(r.log.String(), "policy loaded") })
+	}
+	return c
+}
+
+// lendMachineCode links a data directory to the shared code cache: compiling plugins is most of a first start.
+func lendMachineCode(t testing.TB, data string) {
+	t.Helper()
+	testguest.LinkCodeCache(t, filepath.Join(data, "cache"))
+	compileDefaultPolicy.Do(func() {
+		simulate := exec.CommandContext(t.Context(), rowel, "simulate", "--jobs", "1")
+		simulate.Env = append(os.Environ(), "ROWEL_ADDR=unix:"+filepath.Join(data, "none.sock"), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
+		if out, err := simulate.CombinedOutput(); err != nil {
+			t.Fatalf("compile the default policy: %v\n%s", err, out)
+		}
+	})
+}
+
+// compileDefaultPolicy fills an empty cache before dozens of controllers would do so at once.
+var compileDefaultPolicy sync.Once
+
+func (c *cluster) addresses() []string {
+	var all []string
+	for _, r := range c.replicas {
+		all = append(all, r.api)
+	}
+	return all
+}
+
+// addAgent starts an agent that says it has so many CPUs, with more settings of its block.
+func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
+	c.t.Helper()
+	hasSocket := strings.Contains(strings.Join(settings, "\n"), "socket =")
+	if !hasSocket && !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
+		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
+	}
+	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {
+		settings = append([]string{`kill_wait = "1s"`}, settings...)
+	}
+	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n%s\n}\n",
+		name, filepath.Join(c.dir, name), c.secure.settings("agent", name), hclList(c.addresses()), cpus, strings.Join(settings, "\n"))
+	config := writeFile(c.t, c.dir, name+".hcl", text, 0o644)
+	agent := startVersion(c.t, cmp.Or(c.binary, rowel), name, "agent", "-config", config)
+	c.agents = append(c.agents, agent)
+	eventually(c.t, hangTimeout, "node "+name+" has registered", func() bool {
+		_, err := c.client.Node(c.t.Context(), name, false)
+		return err == nil
+	})
+	return agent
+}
+
+// leader returns the replica that leads.
+func (c *cluster) leader() *replica {
+	c.t.Helper()
+	var found *replica
+	eventually(c.t, hangTimeout, "one controller leads", func() bool {
+		for _, r := range c.replicas {
+			if r.leads() {
+				found = r
+			}
+		}
+		return found != nil
+	})
+	return found
+}
+
+// leads reports whether the replica says that it leads.
+func (r *replica) leads() bool {
+	client, err := api.NewClient([]string{r.api}, time.Second, r.options...)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(r.t.Context(), time.Second)
+	defer cancel()
+	status, err := client.Status(ctx)
+	return err == nil && status.GetRole() == "leader"
+}
+
+// ready reports what a kubelet would see.
+func (r *replica) ready() bool { return probe("http://"+r.probes+"/readyz") == http.StatusOK }
+
+// probe returns the status code of a probe, 0 if nobody answers.
+func probe(url string) int {
+	client := http.Client{Timeout: time.Second}
+	response, err := client.Get(url)
+	if err != nil {
+		return 0
+	}
+	response.Body.Close()
+	return response.StatusCode
+}
+
+// script returns a submission of a shell script that one CPU is enough for.
+func (c *cluster) script(name, body string) core.Submission {
+	return core.Submission{
+		Spec: core.JobSpec{
+			Name: name, User: "tester", UID: uint32(os.Getuid()), GID: uint32(os.Getgid()),
+			Partition: core.DefaultPartition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, WorkDir: c.dir,
+			Output: "/dev/null",
+		},
+		Payload: core.Payload{Script: []byte("#!/bin/sh\n" + body + "\n"), Environment: []string{"PATH=" + os.Getenv("PATH")}},
+	}
+}
+
+// submit queues jobs in one request and returns their IDs.
+func (c *cluster) submit(jobs ...core.Submission) []core.JobID {
+	c.t.Helper()
+	submitted, err := c.client.Submit(c.t.Context(), api.NewRequestKey(), jobs)
+	if err != nil {
+		c.t.Fatalf("submit: %v", err)
+	}
+	return submitted.Jobs
+}
+
+// finish waits for a job to be over and returns its record.
+func (c *cluster) finish(id core.JobID, limit time.Duration) *core.Job {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
+	defer cancel()
+	jobs, err := c.client.Wait(ctx, core.JobRef{ID: id})
+	if err != nil {
+		c.t.Fatalf("wait for job %d: %v", id, err)
+	}
+	return jobs[0]
+}

@@ -1,0 +1,124 @@
+//go:build compat
+
+package e2e
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// intendedDifference is a command that no longer does what it did in a release. docs/upgrading.md must list it.
+type intendedDifference struct {
+	release string
+	shell   int    // allUpgraded or oldCommands
+	command string // a regular expression
+	status  string // the exit status now
+	prints  string // a part of the output now
+	reason  string
+}
+
+var intendedDifferences = []intendedDifference{
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^cat rowel-import/report.txt rowel-import/spec.hcl`,
+		status: "0", prints: "static {",
+		reason: "an import declares the nodes of slurm.conf",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate --trace gone.txt`,
+		status: "0", prints: "never started 0",
+		reason: "the jobs of a partition that slurm.conf lacks are replayed, as in 0.5.0",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate `,
+		status: "0", prints: "Mean waits from eligibility",
+		reason: "a comparison's text begins with its conclusion, and ends with a table of finished and lost work",
+	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel (backup|snapshot) save`,
+		status: "1", prints: "upgrade rowel",
+		reason: "the command would discard a newer state as corrupt, so the cluster refuses it",
+	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel backup (inspect|restore)`,
+		status: "65", prints: "no such file",
+		reason: "the page's backup was refused",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel apply network.hcl`,
+		status: "0", prints: "is from an earlier release and not installed",
+		reason: "the shipped plugins have new versions",
+	},
+	{
+		release: "0.6.0", shell: oldCommands, command: `^rowel status`,
+		status: "0", prints: "outdated shipped plugins",
+		reason: "the command has installed its own version of a shipped plugin",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel plugin activate heal`,
+		status: "0", prints: "cannot run it",
+		reason: "activation warns of a command that the nodes lack",
+	},
+	{
+		release: "0.6.0", shell: allUpgraded, command: `^rowel explain 1`,
+		status: "0", prints: "No node is blamed",
+		reason: "explain states the verdict on every failure",
+	},
+}
+
+func isIntended(release string, shell int, typed string, got commandOutcome) bool {
+	return slices.ContainsFunc(intendedDifferences, func(d intendedDifference) bool {
+		applies := d.release == release && d.shell == shell && regexp.MustCompile(d.command).MatchString(typed)
+		return applies && got.status == d.status && strings.Contains(got.printed, d.prints)
+	})
+}
+
+// compilesGo matches the examples that take minutes with another release's SDK. A page is followed up to the first one;
+// test/compat covers the Go API and released plugins.
+var compilesGo = regexp.MustCompile(`\bgo (build|test)\b`)
+
+// varyingValues matches what differs between two runs, or between any two versions.
+var varyingValues = anyPattern(
+	regexp.QuoteMeta(os.TempDir())+`/[^\s"]+`,
+	`127(\.\d+){3}:\d+`,
+	`\browel_\w{10}_\w+|\btoken \w{10}\b`,
+	`\d{4}-\d\d-\d\d([T ][\d:.]+Z?)?`, // times
+	`\b\d+(:\d\d)+(\.\d+)?`,           // elapsed times
+	`\b([\d.]+(h|m|s|ms|µs|ns))+\b`,   // durations
+	`\b[0-9a-f]{8}[0-9a-f-]*\b`,       // checksums, random IDs and Unix times
+	`\b\d+\.\d+\.\d+(-dev[\w+.-]*)?`,  // versions
+	`\b(entry|index|cycle|term|level) \d+`,
+	`\d+ bytes`,
+)
+
+// varyingLines matches the lines that depend on timing, as when a command has to wait.
+var varyingLines = anyPattern(
+	`^.*job \d+ (queued and waiting for|has been allocated) resources$`,
+	`^.*job \d+ is pending.*`,
+	`^srun: (Job \d+ step creation|Step created) .*`,
+	`^.*: line \d+: +\d+ Killed .*`, // bash reports it during some later command
+	`^(Building the plugin|Waiting for|rowel: simulated \d+%) .*`,
+)
+
+// varyingNumbers matches the commands whose numbers are measurements, or positions in the log. Their words are compared.
+var varyingNumbers = anyPattern(
+	`^rowel (status|member list|node (show|inspect)|events|audit|report|backup|snapshot|plugin (check|history))\b`,
+	`^(sreport|sshare) `,
+	`curl .*/ping"`,
+)
+
+var anyNumber = regexp.MustCompile(`\d[\d.]*`)
+
+// varyingOutput matches the commands of which only the exit status and the page's own text are compared.
+var varyingOutput = anyPattern(
+	`&( +#.*)?$`, // it prints later
+	`^rowel (top|plugin shadow report)\b|maxrss`, // samples
+	`^rowel token list`,                          // random IDs
+	`^rowel simulate --from-history`,             // real run times
+	`^curl .*/jobs"`,                             // a job that may have started
+)
+
+func anyPattern(patterns ...string) *regexp.Regexp {
+	return regexp.MustCompile("(?m)" + strings.Join(patterns, "|"))
+}

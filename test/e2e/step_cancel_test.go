@@ -1,0 +1,104 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// The first node's task ends at once, and with it the step manager. The others take longer than srun waits for that.
+func TestCancelledJobDeliversTheLastOutputOfEveryNode(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	for _, node := range []string{"n1", "n2", "n3"} {
+		c.addAgent(node, 1, `kill_wait = "1m"`)
+	}
+	const task = `trap 'sleep $((SLURM_NODEID * 2)); echo "last $SLURM_NODEID"; exit 3' TERM
+echo up >> up; while :; do sleep 0.05; done`
+	srun := exec.CommandContext(t.Context(), rowel, "run", "-N3", "sh", "-c", task)
+	srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+	var stdout, stderr strings.Builder
+	srun.Stdout, srun.Stderr = &stdout, &stderr
+	if err := srun.Start(); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitFile("up", "up", 3)
+	c.rowel("cancel", "1")
+	_ = srun.Wait() // the exit code is checked
+	got, code := strings.Join(sortedLines(stdout.String()), ", "), srun.ProcessState.ExitCode()
+	if got != "last 0, last 1, last 2" || code != 3 || !strings.Contains(stderr.String(), "job 1 ended as CANCELLED") {
+		t.Errorf("srun printed %q and exited with %d\n%s", got, code, &stderr)
+	}
+}
+
+func TestExitCodeOfACancelledJobWhoseTasksSucceed(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	for _, node := range []string{"n1", "n2"} {
+		c.addAgent(node, 1, `kill_wait = "1m"`)
+	}
+	job := 0
+	for _, mode := range []struct {
+		strict bool
+		want   int
+	}{{false, 1}, {true, 0}} {
+		spec := fmt.Sprintf("partition \"main\" { default = true }\nslurm { strict = %t }\n", mode.strict)
+		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
+		for nodes := 1; nodes <= 2; nodes++ {
+			job++
+			task := fmt.Sprintf(`trap 'exit 0' TERM; echo up >> up%d; while :; do sleep 0.05; done`, job)
+			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "sh", "-c", task)
+			srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+			var stderr strings.Builder
+			srun.Stderr = &stderr
+			if err := srun.Start(); err != nil {
+				t.Fatal(err)
+			}
+			c.awaitFile(fmt.Sprint("up", job), "up", nodes)
+			c.rowel("cancel", fmt.Sprint(job))
+			_ = srun.Wait() // the exit code is checked
+			if code := srun.ProcessState.ExitCode(); code != mode.want {
+				t.Errorf("strict %t, %d nodes: srun exited with %d\n%s", mode.strict, nodes, code, &stderr)
+			}
+		}
+	}
+}
+
+// The node may accept the exit code before it hears of the cancellation.
+func TestAllocationThatIsCancelledAsItsCommandSucceeds(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 1, "")
+	for job := 1; job <= 20; job++ {
+		salloc := exec.CommandContext(t.Context(), rowel, "salloc", "sh", "-c", fmt.Sprint(`trap "" HUP; `, rowel, " cancel ", job))
+		salloc.Dir, salloc.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+		out, _ := salloc.CombinedOutput() // the exit code is checked
+		if code := salloc.ProcessState.ExitCode(); code != 1 || !strings.Contains(string(out), "ended as CANCELLED") {
+			t.Fatalf("salloc of job %d exited with %d\n%s", job, code, out)
+		}
+	}
+}
+
+func TestAllocationEndsWhileItsEpilogRuns(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	epilog := writeFile(t, c.dir, "epilog", fmt.Sprintf("#!/bin/sh\nuntil test -e %s/go$SLURM_JOB_ID; do sleep 0.1; done\n", c.dir), 0o755)
+	c.addAgent("n1", 1, fmt.Sprintf("}\nhooks {\n  epilog = %q", epilog))
+	for want, script := range []string{"true", `trap "" HUP; ` + rowel + " cancel $SLURM_JOB_ID"} {
+		salloc := exec.CommandContext(t.Context(), rowel, "salloc", "sh", "-c", script)
+		salloc.Dir, salloc.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
+		out, _ := salloc.CombinedOutput() // the exit code is checked
+		if code := salloc.ProcessState.ExitCode(); code != want {
+			t.Errorf("%s: salloc exited with %d\n%s", script, code, out)
+		}
+		writeFile(t, c.dir, fmt.Sprint("go", want+1), "", 0o644)
+	}
+}
