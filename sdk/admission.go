@@ -18,7 +18,7 @@ type Admission struct {
 	// required.
 	OnFailure string
 
-	// Judge answers with Accept, Warn, Reject or Amend.
+	// Judge decides on one request. It returns the result of Accept, Warn, Reject or Amend.
 	Judge func(r *abi.AdmissionRequest) abi.AdmissionAnswer
 }
 

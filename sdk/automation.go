@@ -4,7 +4,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Automation is a plugin that reacts to events and to a timer with actions. The leader calls it.
+// Automation is a plugin that responds to events and to a timer with actions. It runs on the leader.
 type Automation struct {
 	Info
 	Configure Configure
@@ -12,11 +12,11 @@ type Automation struct {
 	// Inputs names the events and other inputs that the plugin reads; see abi.AutomationInputs.
 	Inputs []string
 
-	// Grants lists the actions and commands that it needs, such as "action:cancel" or "command:export". It cannot be
-	// activated unless the operator grants them. The operator can grant more.
+	// Grants lists the permissions that the automation needs, such as "action:cancel" or "command:export". The
+	// automation cannot be activated unless the operator grants them. The operator can grant more.
 	Grants []string
 
-	// React adds its actions to the answer. It must keep what it needs later in r.Data, not in variables.
+	// React adds actions to the answer. It must store any state for later calls in r.Data, not in variables.
 	React func(r *abi.AutomationRequest, answer *abi.AutomationAnswer)
 }
 

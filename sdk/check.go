@@ -14,23 +14,23 @@ type Check struct {
 	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi.
 	Inputs []string
 
-	// Grants lists the permissions that the check needs beyond the facts, such as "read:/proc". The check
-	// cannot be activated unless the operator grants them. The operator can grant more.
+	// Grants lists the permissions that the check needs in addition to the node's facts, such as "read:/proc". The
+	// check cannot be activated unless the operator grants them. The operator can grant more.
 	Grants []string
 
 	// OnFailure is the fallback if the check itself fails: abi.OnFailureKeep or abi.OnFailureDrain. It is
 	// required.
 	OnFailure string
 
-	// Judge returns "" unless the node is broken. Otherwise it returns the reason: one sentence, with the measured
-	// values. An automation may evict the jobs of a broken node, and reboot it.
+	// Judge returns the reason why the node is broken, or "" if it is not. The reason is one sentence, with the
+	// measured values. An automation may evict the jobs of a broken node, and reboot it.
 	Judge func(node *abi.CheckRequest) (unfit string)
 
-	// Closes is like Judge for what only closes the node to new jobs, such as anything that a job can cause by ordinary
-	// use. It is called if Judge has found nothing. A check needs at least one of the two.
+	// Closes is like Judge, but for conditions that only close the node to new jobs, such as those that a job can cause
+	// by ordinary use. It is called unless Judge has returned a reason. A check needs at least one of the two.
 	Closes func(node *abi.CheckRequest) (unfit string)
 
-	// Measure, if set, is called after Judge, and publishes numbers about the node and its jobs.
+	// Measure, if set, is called after Judge and Closes, and publishes values for the node and its jobs.
 	Measure func(node *abi.CheckRequest, values *abi.CheckValues)
 }
 
@@ -55,6 +55,8 @@ func (c Check) work(request, out []byte) []byte {
 	return append(out, '}')
 }
 
+// find returns the reason why the node is unhealthy, or "". With a reason, closed reports whether it came from Closes.
+// find panics if the check has neither Judge nor Closes.
 func (c Check) find(node *abi.CheckRequest) (unfit string, closed bool) {
 	if c.Judge != nil || c.Closes == nil {
 		unfit = c.Judge(node)
@@ -65,7 +67,7 @@ func (c Check) find(node *abi.CheckRequest) (unfit string, closed bool) {
 	return c.Closes(node), true
 }
 
-// cut keeps a sentence as short as the host takes it.
+// cut truncates s to the host's limit of abi.MaxSentence bytes, without splitting a UTF-8 character.
 func cut(s string) string {
 	end := min(len(s), abi.MaxSentence)
 	for end > 0 && end < len(s) && s[end]&0xc0 == 0x80 {

@@ -21,7 +21,8 @@ func appendCheckValues(out []byte, v *abi.CheckValues) []byte {
 	return append(out, "}}"...)
 }
 
-// appendValues leaves out NaN and the infinities, which JSON cannot hold.
+// appendValues appends values as a JSON object with sorted keys. It omits NaN and the infinities, which JSON cannot
+// represent.
 func appendValues(out []byte, values map[string]float64) []byte {
 	out = append(out, '{')
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -5,7 +5,8 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// decode reads a request in one pass, with a function of codec.gen.go.
+// decode parses a JSON request in one pass, with a read function from codec.gen.go. It panics if the request is
+// invalid.
 func decode[T any](request []byte, read func(*json.Decoder, *T)) *T {
 	d, r := json.NewDecoder(request), new(T)
 	read(d, r)
@@ -15,7 +16,8 @@ func decode[T any](request []byte, read func(*json.Decoder, *T)) *T {
 	return r
 }
 
-// appendZero adds an element to be filled in where it stands: guests copy slowly.
+// appendZero appends a zero element and returns its address. The caller fills it in place, because copying is slow in
+// WebAssembly.
 func appendZero[T any](list *[]T) *T {
 	if *list == nil {
 		*list = make([]T, 0, 4)
@@ -24,14 +26,16 @@ func appendZero[T any](list *[]T) *T {
 	return &(*list)[len(*list)-1]
 }
 
+// allocate points *p at a new zero value, and returns that pointer.
 func allocate[T any](p **T) *T {
 	*p = new(T)
 	return *p
 }
 
-// separate appends the comma before element i of a list.
+// separate appends the comma that precedes element i of a JSON array, unless that element is the first.
 func separate(out []byte, i int) []byte { return append(out, ","[:min(i, 1)]...) }
 
+// appendTexts appends texts as a JSON array of strings.
 func appendTexts(out []byte, texts []string) []byte {
 	out = append(out, '[')
 	for i, text := range texts {
@@ -40,6 +44,7 @@ func appendTexts(out []byte, texts []string) []byte {
 	return append(out, ']')
 }
 
+// manifest returns the plugin's abi.Manifest as JSON.
 func (i Info) manifest(kind string, inputs, grants []string, onFailure string) []byte {
 	return appendManifest(nil, &abi.Manifest{
 		ABI: abi.Major, Kind: kind, Name: i.Name, Version: i.Version, Description: i.Description, ConfigSchema: i.ConfigSchema,

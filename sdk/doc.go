@@ -1,8 +1,15 @@
 // Package sdk is the Go SDK for Rowel plugins. It is compiled into the plugin, so it depends only on the standard
 // library and avoids encoding/json and other reflection-heavy packages, which increase size and start-up time.
 //
-// A plugin calls [Register] once. The host then calls a [Policy] in each scheduling cycle, a [Check] (health check)
-// periodically on each node, and an [Admission] rule for each submission.
+// A plugin calls [Register] once, with one of these types:
+//
+//   - [Rule] orders and defers jobs, and excludes or prefers nodes. [Gate] is its low-level form.
+//   - [Policy] places jobs on nodes in each scheduling cycle.
+//   - [Admission] accepts, rejects or amends each submission.
+//   - [Check] is a health check, which runs periodically on each node.
+//   - [Automation] reacts to events with actions.
+//
+// This is a complete plugin:
 //
 //	package main
 //

@@ -11,7 +11,7 @@ var ErrNoFeed = errors.New("data feed not found: create it with rowel plugin dat
 
 // FeedCache parses a data feed once for each version. Keep it in a package variable, one for each feed.
 type FeedCache[T any] struct {
-	// Parse must depend only on the content, which it may keep.
+	// Parse decodes the feed. Its result must depend only on content, which it may retain.
 	Parse func(content []byte) (T, error)
 
 	version uint64
@@ -19,7 +19,7 @@ type FeedCache[T any] struct {
 	err     error
 }
 
-// Get returns the result of Parse for the feed's current content, or ErrNoFeed. The caller must not change the value.
+// Get returns the result of Parse for the feed's current content, or ErrNoFeed. The caller must not modify the value.
 func (c *FeedCache[T]) Get(data *abi.Data, name string) (T, error) {
 	var zero T
 	info, found := data.Feed(name)
@@ -27,7 +27,7 @@ func (c *FeedCache[T]) Get(data *abi.Data, name string) (T, error) {
 		return zero, ErrNoFeed
 	}
 	if info.Version != c.version {
-		c.value, c.version = zero, 0 // the collector may free the old value during the parse
+		c.value, c.version = zero, 0 // lets the garbage collector free the old value during Parse
 		c.value, c.err = c.Parse(data.ReadFeed(name))
 		c.version = info.Version
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// Gate is a scheduling rule that judges all jobs in one function. Rule is easier to write.
+// Gate is a scheduling rule that evaluates all jobs in one function. [Rule] is easier to write.
 type Gate struct {
 	Info
 	Configure Configure
@@ -12,10 +12,11 @@ type Gate struct {
 	// Inputs names the optional inputs that the plugin reads; see abi.GateInputs.
 	Inputs []string
 
-	// OnFailure is the fallback for a job for which it fails: abi.OnFailureAllow or abi.OnFailureDeny. It is required.
+	// OnFailure is the fallback for a job if the rule fails for it: abi.OnFailureAllow or abi.OnFailureDeny. It is
+	// required.
 	OnFailure string
 
-	// Judge adds its deferrals and exclusions to the answer. The other jobs pass.
+	// Judge adds deferrals and exclusions to the answer. Jobs that it does not mention pass.
 	Judge func(r *abi.GateRequest, answer *abi.GateAnswer)
 }
 

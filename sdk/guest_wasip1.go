@@ -9,10 +9,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// guest holds what the host was given pointers to, so that the collector keeps it. The
-// host calls one export at a time.
+// guest holds the buffers whose addresses the host has, so that the garbage collector does not free them. It needs no
+// lock, because the host calls one export at a time.
 var guest struct {
-	in  []uint64 // words, because a picture's columns are 8-aligned
+	in  []uint64 // words, because the columns of a scheduling input are 8-byte aligned
 	out []byte
 }
 
@@ -23,7 +23,7 @@ func exportVersion() int32 { return abi.Minor }
 func exportAlloc(size uint32) unsafe.Pointer {
 	words := (int(size) + 7) / 8
 	if words > cap(guest.in) {
-		guest.in = nil // let the collector have it before asking for more
+		guest.in = nil // lets the garbage collector free the old buffer first
 		guest.in = make([]uint64, max(words+words/4, 1))
 	}
 	return unsafe.Pointer(unsafe.SliceData(guest.in))
@@ -40,7 +40,7 @@ func exportConfigure(size uint32) uint64 {
 	return 0
 }
 
-// The host calls the one of these that the manifest's kind names.
+// The host calls only the export for the kind in the plugin's manifest.
 
 //go:wasmexport rowel_policy_cycle
 func exportPolicyCycle(size uint32) uint64 { return work(size) }
@@ -57,29 +57,33 @@ func exportReact(size uint32) uint64 { return work(size) }
 //go:wasmexport rowel_gate
 func exportGate(size uint32) uint64 { return work(size) }
 
+// work passes the request in the input buffer to the plugin, and returns the location of its answer.
 func work(size uint32) uint64 {
 	defer collect(size)
 	return answer(plugin().work(request(size), guest.out))
 }
 
 var (
-	asked     uint64 // bytes of requests since the heap was last looked at
+	asked     uint64 // request bytes since the heap statistics were last read
 	glance    uint64 = minGlance
 	heap      runtime.MemStats
-	collected uint64 // bytes that had been allocated when the heap was last collected
+	collected uint64 // the heap's TotalAlloc at the last collection
 )
 
-// The heap is looked at after glance bytes of requests, when garbageBytes are expected to be reached. Looking takes longer than
-// answering a small request, and empties the allocator's caches.
+// Reading the heap statistics takes longer than answering a small request, and flushes the allocator's caches. So they
+// are read only when garbageBytes are expected to have been allocated, at an interval that is measured in request
+// bytes.
 const (
 	minGlance    = 32 << 10
 	maxGlance    = 256 << 10
 	garbageBytes = 2 << 20
 )
 
-// collect ends what the garbage collector may have begun, which it does after 4 MiB, or at twice what the last time left.
-// It works on goroutines of its own, and those run only while the host calls: after some hundred calls a collection
-// was never over, and memory grew with each that followed.
+// collect runs a full garbage collection once garbageBytes have been allocated since the last one. size is that of the
+// request just answered.
+//
+// The runtime starts its own collection at 4 MiB, or at twice the live heap. That runs on background goroutines, which
+// make progress only during the host's calls. Without collect it may never finish, and memory grows with each call.
 func collect(size uint32) {
 	if asked += 1<<10 + uint64(size); asked < glance {
 		return
@@ -94,6 +98,7 @@ func collect(size uint32) {
 	asked, glance = 0, max(minGlance, min(expected, maxGlance))
 }
 
+// plugin returns the registered plugin, and panics if there is none.
 func plugin() Plugin {
 	if registered == nil {
 		panic("the plugin did not call sdk.Register in an init function")
@@ -101,11 +106,13 @@ func plugin() Plugin {
 	return registered
 }
 
+// request returns the first size bytes of the input buffer, which the host has filled.
 func request(size uint32) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(guest.in))), int(size))
 }
 
-// answer tells the host where out is. The caller's bytes are kept until the next answer.
+// answer returns the address and length of out as an abi.Result, or 0 if out is empty. It keeps out alive until the
+// next answer.
 func answer(out []byte) uint64 {
 	if len(out) == 0 {
 		return 0

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// maxHosts is the most names that a host list can stand for.
+// maxHosts is the maximum number of names in an expanded host list.
 const maxHosts = 1 << 16
 
-// ExpandHosts returns the names of a host list, as a configuration may have it: "n[01-02,7],login" is n01, n02, n7 and
-// login. It does not check that they are valid names.
+// ExpandHosts expands a host list, such as one from a plugin's configuration: "n[01-02,7],login" gives n01, n02, n7 and
+// login. It returns an error for invalid syntax or more than 65536 names. It does not validate the names themselves.
 func ExpandHosts(list string) (names []string, _ error) {
 	depth, begin, valid := 0, 0, true
 	for i, c := range list + "," {
@@ -30,7 +30,8 @@ func ExpandHosts(list string) (names []string, _ error) {
 	return names, nil
 }
 
-// appendHosts appends the names that begin with prefix and continue as pattern says.
+// appendHosts expands pattern and appends each name, preceded by prefix. It returns false if the pattern is invalid or
+// the names exceed maxHosts.
 func appendHosts(names *[]string, prefix, pattern string) (valid bool) {
 	before, rest, bracketed := strings.Cut(pattern, "[")
 	if !bracketed {

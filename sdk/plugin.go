@@ -16,9 +16,8 @@ type Info struct {
 	Version     string // semantic version, without a leading v
 	Description string // one sentence
 
-	// ConfigSchema is the JSON Schema of the plugin's configuration, without "$ref"; use go:embed to keep it
-	// in a file. The host rejects a configuration that does not satisfy it. Empty: the plugin takes no
-	// configuration.
+	// ConfigSchema is the JSON Schema of the plugin's configuration, without "$ref"; use go:embed to keep it in a file.
+	// The host rejects a configuration that does not satisfy it. If it is empty, the plugin takes no configuration.
 	ConfigSchema string
 }
 
@@ -31,12 +30,11 @@ type Configure func(config json.Value) error
 type Plugin interface {
 	describe() []byte
 	configure() Configure
-	// work answers a request, both as they cross the line to the host. It may answer in the memory of out.
+	// work takes an encoded request and returns the encoded answer, for which it may reuse the memory of out.
 	work(request, out []byte) []byte
 }
 
-// registered is what this guest is. Register sets it, before main, and nothing changes it
-// after.
+// registered is the plugin that this module implements. Register sets it once, during initialization.
 var registered Plugin
 
 // Register sets the plugin that this module implements. Call it once, in init; a second call panics.
@@ -63,16 +61,16 @@ func SetUp(p Plugin, config []byte) error {
 	return take(value)
 }
 
-// Work calls the plugin once: a policy with an encoded scheduling input, a health check or an admission rule
-// with its JSON request. It implements the guest's export, and panics where a guest would.
+// Work calls the plugin once and returns its encoded answer. The request is an encoded scheduling input for a policy,
+// and JSON for the other kinds. Work runs the same code as the guest's export, and panics where a guest would.
 func Work(p Plugin, request []byte) []byte { return p.work(request, nil) }
 
 // Log writes one line to the host's log, at one of the log levels of package abi. The host keeps a limited
 // number of lines per call and drops the rest.
 func Log(level int32, line string) { cycle.Log(level, line) }
 
-// nameUndeclared is deferred. It adds to a run-time error the optional inputs that the plugin does not declare, because
-// reading one of them is the usual cause.
+// nameUndeclared adds to a run-time panic the optional inputs that the plugin does not declare, because reading one of
+// them is the usual cause. It calls recover, so the caller must defer it directly.
 func nameUndeclared(declared []string, optional ...string) {
 	optional = slices.DeleteFunc(optional, func(input string) bool { return slices.Contains(declared, input) })
 	cause := recover()

@@ -16,14 +16,15 @@ type Cycle = cycle.Cycle
 // It must keep nothing in memory between calls, and return equal plans for equal inputs.
 type Schedule = func(*Cycle)
 
-// Policy is a scheduling policy, for a site that needs more than a Rule: it orders the queue and chooses nodes. Only Info is required; package
-// backfill supplies the defaults. Jobs and nodes are identified by their rows in the scheduling input.
+// Policy is a scheduling policy: it orders the queue and chooses nodes. Use it where a [Rule] is not enough. Only Info
+// is required; package backfill supplies the defaults. Jobs and nodes are identified by their rows in the scheduling
+// input.
 type Policy struct {
 	Info
 	Configure Configure
 
-	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi. Without
-	// Schedule, those for the kinds of job are implied.
+	// Inputs names the optional inputs that the plugin reads; see the Input constants of package abi. Unless Schedule
+	// is set, abi.InputShares, abi.InputComponents and abi.InputAlternatives are implied.
 	Inputs []string
 
 	// Defer keeps a job pending in this cycle by returning the reason, which users see; "" lets it be scheduled.
@@ -34,7 +35,8 @@ type Policy struct {
 	// input.
 	Priority func(c *Cycle, job uint32) int64
 
-	// BackfillPriority orders the jobs behind the reservation, highest first. By default they keep their order.
+	// BackfillPriority orders the jobs behind the backfill reservation, highest first. By default they keep their
+	// order.
 	BackfillPriority func(c *Cycle, job uint32) int64
 
 	// Estimate returns a job's expected run time in seconds, for backfill. By default it is the time limit.
@@ -57,13 +59,13 @@ type Policy struct {
 	// PeerVictims is Victims for jobs of the same partition. It requires abi.InputPeers.
 	PeerVictims func(c *Cycle, job uint32, search backfill.VictimSearch) (nodes, victims []uint32)
 
-	// GPUScore ranks the GPUs of a node that have room for a job's shards, highest first; gpu is an index into
-	// Cycle.GPUs(node).Free. The default is the fullest GPU. That is also used in a tie, and on a node whose
-	// GPUs are reserved for a pending job.
+	// GPUScore ranks the GPUs of a node that can hold a job's shards, highest first; gpu is an index into
+	// Cycle.GPUs(node).Free. The default prefers the fullest GPU. The default also breaks ties, and applies on a node
+	// whose GPUs are reserved for a pending job.
 	GPUScore func(c *Cycle, job, node uint32, gpu int) int64
 
-	// LicenseVictimScore ranks the running rows that a job may preempt for licenses, highest first. Ties go to the lowest
-	// priority, then to the youngest job.
+	// LicenseVictimScore ranks the running jobs that a job may preempt for licenses, highest first; row is an index
+	// into Cycle.Running. Ties go to the lowest priority, then to the youngest job.
 	LicenseVictimScore func(c *Cycle, job, row uint32) int64
 
 	// Schedule replaces the whole algorithm; the other scheduling functions are then ignored. It can call
@@ -79,6 +81,7 @@ func (p Policy) AllInputs() []string {
 	return withInputs(p.Inputs, abi.InputShares, abi.InputComponents, abi.InputAlternatives)
 }
 
+// withInputs returns inputs plus the implied ones that it lacks. It does not modify the caller's slice.
 func withInputs(inputs []string, implied ...string) []string {
 	for _, input := range implied {
 		if !slices.Contains(inputs, input) {

@@ -17,7 +17,7 @@ type ruleCall struct {
 	answer  *abi.GateAnswer
 }
 
-// try runs f, and returns the error if it panics.
+// try calls f, and converts a panic to a job error. It returns nil if f does not panic.
 func (r *ruleCall) try(f func()) (failure *abi.JobError) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -32,7 +32,8 @@ func (r *ruleCall) try(f func()) (failure *abi.JobError) {
 	return nil
 }
 
-// describePanic must be called by the deferred function, while the stack still has the place of the panic.
+// describePanic formats a panic as "file:line: text". The deferred function must call it directly, while the stack
+// still holds the frame that panicked.
 func (r *ruleCall) describePanic(cause any) string {
 	text := "panic"
 	switch cause := cause.(type) {
@@ -55,7 +56,7 @@ func (r *ruleCall) describePanic(cause any) string {
 	}
 }
 
-// report adds a failure to the answer, unless it is nil.
+// report records that a function failed for the job at index. It does nothing if failure is nil.
 func (r *ruleCall) report(index int, function string, failure *abi.JobError) {
 	if failure != nil {
 		e := *failure
@@ -64,6 +65,7 @@ func (r *ruleCall) report(index int, function string, failure *abi.JobError) {
 	}
 }
 
+// scoreAll answers a request for the scores of pending jobs.
 func (r *ruleCall) scoreAll() {
 	for i := range r.cluster.Jobs {
 		score, failure := r.scoreOf(&r.cluster.Jobs[i])
@@ -72,6 +74,7 @@ func (r *ruleCall) scoreAll() {
 	}
 }
 
+// costAll answers a request for the preemption costs of running jobs. A job costs 0 if PreemptCost fails for it.
 func (r *ruleCall) costAll() {
 	for i := range r.cluster.Jobs {
 		cost := 0.0
@@ -80,7 +83,7 @@ func (r *ruleCall) costAll() {
 	}
 }
 
-// scoreOf returns the job's own priority if Score fails.
+// scoreOf returns a job's score, or its priority if Score is unset or fails.
 func (r *ruleCall) scoreOf(job *Job) (score float64, failure *abi.JobError) {
 	score = job.Priority
 	if r.Score != nil {
@@ -89,6 +92,7 @@ func (r *ruleCall) scoreOf(job *Job) (score float64, failure *abi.JobError) {
 	return finite(score), failure
 }
 
+// judgeAll answers a request for verdicts: deferrals, node exclusions and node preferences.
 func (r *ruleCall) judgeAll() {
 	classes := map[string]nodeVerdict{}
 	for i := range r.cluster.Jobs {
@@ -114,6 +118,7 @@ func (r *ruleCall) judgeAll() {
 	}
 }
 
+// deferral calls Defer, and Until if the job is deferred. The reason is "" for a job that passes.
 func (r *ruleCall) deferral(job *Job) (reason string, until int64, failure *abi.JobError) {
 	if r.Defer == nil {
 		return "", 0, nil
@@ -126,7 +131,7 @@ func (r *ruleCall) deferral(job *Job) (reason string, until int64, failure *abi.
 	return reason, until, failure
 }
 
-// classOf returns false if the job has no class, so that its nodes must be judged for it alone.
+// classOf returns a job's class. If Class is unset or fails, classified is false and the job shares no verdict.
 func (r *ruleCall) classOf(job *Job) (class string, classified bool) {
 	if r.Class == nil {
 		return "", false
@@ -135,14 +140,15 @@ func (r *ruleCall) classOf(job *Job) (class string, classified bool) {
 	return class, failure == nil
 }
 
-// nodeVerdict has the positions in an answer of a job's exclusions, and of its preference or -1.
+// nodeVerdict is the result of Exclude and Prefer for one job. Jobs of the same class share it.
 type nodeVerdict struct {
-	excluded  []int
-	preferred int
+	excluded  []int // indexes in GateAnswer.Excluded
+	preferred int   // index in GateAnswer.Preferred, or -1
 
 	excludeFailure, preferFailure *abi.JobError
 }
 
+// judgeNodes calls Exclude and Prefer for a job on every node. A failure of one does not affect the other.
 func (r *ruleCall) judgeNodes(job *Job) nodeVerdict {
 	verdict := nodeVerdict{preferred: -1}
 	verdict.excludeFailure = r.try(func() { verdict.excluded = r.exclusions(job) })
@@ -150,7 +156,7 @@ func (r *ruleCall) judgeNodes(job *Job) nodeVerdict {
 	return verdict
 }
 
-// assign gives a verdict to the job at an index.
+// assign adds the job at index to the exclusions and the preference of a verdict, and reports the verdict's failures.
 func (r *ruleCall) assign(index int, verdict *nodeVerdict) {
 	id, answer := r.cluster.Jobs[index].ID, r.answer
 	r.report(index, abi.FunctionExclude, verdict.excludeFailure)
@@ -163,7 +169,8 @@ func (r *ruleCall) assign(index int, verdict *nodeVerdict) {
 	}
 }
 
-// exclusions adds to the answer those of a job that it lacks, one for each reason.
+// exclusions groups the nodes that Exclude rejects for a job by reason, and returns the groups' indexes in
+// answer.Excluded. It appends the groups that the answer lacks.
 func (r *ruleCall) exclusions(job *Job) (positions []int) {
 	c, answer := r.cluster, r.answer
 	var reasons []string
@@ -186,7 +193,8 @@ func (r *ruleCall) exclusions(job *Job) (positions []int) {
 	return positions
 }
 
-// preference adds to the answer that of a job, unless it has an equal one or all nodes are alike.
+// preference scores every node for a job, and returns the index of those scores in answer.Preferred. It appends them if
+// the answer lacks them. It returns -1 if Prefer is unset or all nodes have the same score.
 func (r *ruleCall) preference(job *Job) (position int) {
 	c, answer := r.cluster, r.answer
 	var scores []float64
@@ -200,7 +208,7 @@ func (r *ruleCall) preference(job *Job) (position int) {
 	return at
 }
 
-// finite makes a number fit for JSON, and keeps its order.
+// finite maps NaN to 0 and the infinities to the extreme finite values, because JSON cannot represent them.
 func finite(number float64) float64 {
 	if math.IsNaN(number) {
 		return 0

@@ -6,6 +6,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
+// countAll answers a request for the amounts that running jobs add to Cluster.Counts.
 func (r *ruleCall) countAll() {
 	for i := range r.cluster.Jobs {
 		var failure *abi.JobError
@@ -14,7 +15,7 @@ func (r *ruleCall) countAll() {
 	}
 }
 
-// appendCounts adds the amounts of the job at an index, or none if Count fails.
+// appendCounts appends the amounts of the job at index. If Count fails, it appends none.
 func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) (_ []abi.JobAmount, failure *abi.JobError) {
 	before := len(counts)
 	failure = r.try(func() {
@@ -28,13 +29,14 @@ func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) (_ []abi.JobA
 	return counts, nil
 }
 
-// reviewStarts judges each planned start as if those before it were running.
+// reviewStarts evaluates each planned start as if the earlier ones were already running. It stops at the first that the
+// rule refuses.
 func (r *ruleCall) reviewStarts() {
 	c, review := r.cluster, &abi.StartReview{}
 	r.answer.Review = review
 	scores := make([]float64, len(c.Jobs))
 	for i := range c.Jobs {
-		scores[i], _ = r.scoreOf(&c.Jobs[i]) // a request for scores reports the failure
+		scores[i], _ = r.scoreOf(&c.Jobs[i]) // scoreAll reports a failure
 	}
 	nodes := make(map[string]*Node, len(c.Nodes))
 	for i := range c.Nodes {
@@ -52,14 +54,14 @@ func (r *ruleCall) reviewStarts() {
 			review.Lowered = append(review.Lowered, uint32(i))
 		}
 		review.Allowed++
-		counts, _ := r.appendCounts(nil, i) // reported once the job runs
+		counts, _ := r.appendCounts(nil, i) // countAll reports a failure once the job runs
 		for _, count := range counts {
 			c.Counts[count.Key] += count.Amount
 		}
 	}
 }
 
-// refusal returns why the job at an index may not start on its nodes now, or "".
+// refusal returns the reason why the job at index cannot start on its planned nodes now, or "" if it can.
 func (r *ruleCall) refusal(index int, nodes map[string]*Node) (reason string) {
 	job := &r.cluster.Jobs[index]
 	reason, _, failure := r.deferral(job)
@@ -67,7 +69,7 @@ func (r *ruleCall) refusal(index int, nodes map[string]*Node) (reason string) {
 	if reason != "" || r.Exclude == nil {
 		return reason
 	}
-	r.classOf(job) // it precedes the calls for a job's nodes
+	r.classOf(job) // Class is called before Exclude, as in judgeAll
 	r.report(index, abi.FunctionExclude, r.try(func() {
 		for _, name := range job.Nodes {
 			if node := nodes[name]; node != nil && reason == "" {

@@ -11,7 +11,7 @@ import "embed"
 //go:embed parts/*.go parts/*/*.go parts/internal/*/*.go
 var Source embed.FS
 
-// RustSource is the Rust SDK, in the directory rust.
+// RustSource holds the source of the Rust SDK, below the directory rust.
 //
 //go:embed rust/*.toml rust/src rust/examples
 var RustSource embed.FS
