@@ -47,10 +47,12 @@ func Amend(set abi.Amendment, note string) abi.AdmissionAnswer {
 func (a Admission) describe() []byte {
 	return a.manifest(abi.KindAdmission, a.Inputs, nil, a.OnFailure)
 }
+
 func (a Admission) configure() Configure { return a.Configure }
 
 func (a Admission) work(request, out []byte) []byte {
 	answer := a.Judge(decode(request, readAdmissionRequest))
-	answer.Message = strings.ToValidUTF8(answer.Message[:min(len(answer.Message), abi.MaxMessage)], "")
+	end := min(len(answer.Message), abi.MaxMessage)
+	answer.Message = strings.ToValidUTF8(answer.Message[:end], "")
 	return appendAdmissionAnswer(out[:0], &answer)
 }

@@ -1,6 +1,8 @@
 package sdk
 
 import (
+	"unicode/utf8"
+
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/json"
 )
@@ -38,11 +40,16 @@ func (c Check) describe() []byte     { return c.manifest(abi.KindCheck, c.Inputs
 func (c Check) configure() Configure { return c.Configure }
 
 func (c Check) work(request, out []byte) []byte {
-	out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"fit"`...)
 	node := decode(request, readCheckRequest)
-	if unfit, closed := c.find(node); unfit != "" {
-		out = append(json.AppendField(append(out[:0], '{'), "verdict"), `"unfit"`...)
-		out = json.AppendString(json.AppendField(out, "reason"), cut(unfit))
+	reason, closed := c.find(node)
+
+	out = append(out[:0], '{')
+	out = json.AppendField(out, "verdict")
+	if reason == "" {
+		out = append(out, `"fit"`...)
+	} else {
+		out = append(out, `"unfit"`...)
+		out = json.AppendString(json.AppendField(out, "reason"), cut(reason))
 		if closed {
 			out = append(json.AppendField(out, "closed"), "true"...)
 		}
@@ -57,20 +64,25 @@ func (c Check) work(request, out []byte) []byte {
 
 // find returns the reason why the node is unhealthy, or "". With a reason, closed reports whether it came from Closes.
 // find panics if the check has neither Judge nor Closes.
-func (c Check) find(node *abi.CheckRequest) (unfit string, closed bool) {
-	if c.Judge != nil || c.Closes == nil {
-		unfit = c.Judge(node)
+func (c Check) find(node *abi.CheckRequest) (reason string, closed bool) {
+	if c.Closes == nil {
+		return c.Judge(node), false
 	}
-	if unfit != "" || c.Closes == nil {
-		return unfit, false
+	if c.Judge != nil {
+		if broken := c.Judge(node); broken != "" {
+			return broken, false
+		}
 	}
 	return c.Closes(node), true
 }
 
 // cut truncates s to the host's limit of abi.MaxSentence bytes, without splitting a UTF-8 character.
 func cut(s string) string {
-	end := min(len(s), abi.MaxSentence)
-	for end > 0 && end < len(s) && s[end]&0xc0 == 0x80 {
+	if len(s) <= abi.MaxSentence {
+		return s
+	}
+	end := abi.MaxSentence
+	for end > 0 && !utf8.RuneStart(s[end]) {
 		end--
 	}
 	return s[:end]

@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 
@@ -14,9 +15,12 @@ func appendCheckValues(out []byte, v *abi.CheckValues) []byte {
 	if len(v.Node)+len(v.Jobs) == 0 {
 		return out
 	}
-	out = append(appendValues(append(out, `,"values":{"node":`...), v.Node), `,"jobs":{`...)
+	out = append(out, `,"values":{"node":`...)
+	out = appendValues(out, v.Node)
+	out = append(out, `,"jobs":{`...)
 	for _, job := range slices.Sorted(maps.Keys(v.Jobs)) {
-		out = appendValues(json.AppendField(out, strconv.FormatUint(job, 10)), v.Jobs[job])
+		out = json.AppendField(out, strconv.FormatUint(job, 10))
+		out = appendValues(out, v.Jobs[job])
 	}
 	return append(out, "}}"...)
 }
@@ -26,9 +30,12 @@ func appendCheckValues(out []byte, v *abi.CheckValues) []byte {
 func appendValues(out []byte, values map[string]float64) []byte {
 	out = append(out, '{')
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if value := values[name]; value-value == 0 {
-			out = strconv.AppendFloat(json.AppendField(out, name), value, 'g', -1, 64)
+		value := values[name]
+		if math.IsNaN(value) || math.IsInf(value, 0) {
+			continue
 		}
+		out = json.AppendField(out, name)
+		out = strconv.AppendFloat(out, value, 'g', -1, 64)
 	}
 	return append(out, '}')
 }

@@ -8,7 +8,8 @@ import (
 // decode parses a JSON request in one pass, with a read function from codec.gen.go. It panics if the request is
 // invalid.
 func decode[T any](request []byte, read func(*json.Decoder, *T)) *T {
-	d, r := json.NewDecoder(request), new(T)
+	d := json.NewDecoder(request)
+	r := new(T)
 	read(d, r)
 	if err := d.End(); err != nil {
 		panic("read the request: " + err.Error())
@@ -33,7 +34,12 @@ func allocate[T any](p **T) *T {
 }
 
 // separate appends the comma that precedes element i of a JSON array, unless that element is the first.
-func separate(out []byte, i int) []byte { return append(out, ","[:min(i, 1)]...) }
+func separate(out []byte, i int) []byte {
+	if i == 0 {
+		return out
+	}
+	return append(out, ',')
+}
 
 // appendTexts appends texts as a JSON array of strings.
 func appendTexts(out []byte, texts []string) []byte {
@@ -47,7 +53,14 @@ func appendTexts(out []byte, texts []string) []byte {
 // manifest returns the plugin's abi.Manifest as JSON.
 func (i Info) manifest(kind string, inputs, grants []string, onFailure string) []byte {
 	return appendManifest(nil, &abi.Manifest{
-		ABI: abi.Major, Kind: kind, Name: i.Name, Version: i.Version, Description: i.Description, ConfigSchema: i.ConfigSchema,
-		Inputs: inputs, Grants: grants, OnFailure: onFailure,
+		ABI:          abi.Major,
+		Kind:         kind,
+		Name:         i.Name,
+		Version:      i.Version,
+		Description:  i.Description,
+		ConfigSchema: i.ConfigSchema,
+		Inputs:       inputs,
+		Grants:       grants,
+		OnFailure:    onFailure,
 	})
 }

@@ -27,7 +27,8 @@ func (c *FeedCache[T]) Get(data *abi.Data, name string) (T, error) {
 		return zero, ErrNoFeed
 	}
 	if info.Version != c.version {
-		c.value, c.version = zero, 0 // lets the garbage collector free the old value during Parse
+		c.value = zero // lets the garbage collector free the old value during Parse
+		c.version = 0  // keeps the cache invalid if Parse panics
 		c.value, c.err = c.Parse(data.ReadFeed(name))
 		c.version = info.Version
 	}

@@ -63,20 +63,22 @@ func work(size uint32) uint64 {
 	return answer(plugin().work(request(size), guest.out))
 }
 
+// The state of collect.
 var (
-	asked     uint64 // request bytes since the heap statistics were last read
-	glance    uint64 = minGlance
-	heap      runtime.MemStats
-	collected uint64 // the heap's TotalAlloc at the last collection
+	requestBytes   uint64                     // request bytes since the heap statistics were last read
+	sampleInterval uint64 = minSampleInterval // the requestBytes at which they are read again
+	heap           runtime.MemStats
+	collected      uint64 // the heap's TotalAlloc at the last collection
 )
 
 // Reading the heap statistics takes longer than answering a small request, and flushes the allocator's caches. So they
 // are read only when garbageBytes are expected to have been allocated, at an interval that is measured in request
 // bytes.
 const (
-	minGlance    = 32 << 10
-	maxGlance    = 256 << 10
-	garbageBytes = 2 << 20
+	minSampleInterval = 32 << 10
+	maxSampleInterval = 256 << 10
+	requestOverhead   = 1 << 10 // added to each request's size, so that small requests count too
+	garbageBytes      = 2 << 20
 )
 
 // collect runs a full garbage collection once garbageBytes have been allocated since the last one. size is that of the
@@ -85,17 +87,25 @@ const (
 // The runtime starts its own collection at 4 MiB, or at twice the live heap. That runs on background goroutines, which
 // make progress only during the host's calls. Without collect it may never finish, and memory grows with each call.
 func collect(size uint32) {
-	if asked += 1<<10 + uint64(size); asked < glance {
+	requestBytes += requestOverhead + uint64(size)
+	if requestBytes < sampleInterval {
 		return
 	}
+
+	// Sample the heap, and collect if enough has been allocated.
 	before := heap.TotalAlloc
 	runtime.ReadMemStats(&heap)
 	if heap.TotalAlloc-collected >= garbageBytes {
 		runtime.GC()
 		collected = heap.TotalAlloc
 	}
-	expected := asked * (collected + garbageBytes - heap.TotalAlloc) / max(heap.TotalAlloc-before, 1)
-	asked, glance = 0, max(minGlance, min(expected, maxGlance))
+
+	// Schedule the next sample for when the current allocation rate reaches garbageBytes.
+	allocated := max(heap.TotalAlloc-before, 1)
+	remaining := collected + garbageBytes - heap.TotalAlloc
+	expected := requestBytes * remaining / allocated
+	sampleInterval = max(minSampleInterval, min(expected, maxSampleInterval))
+	requestBytes = 0
 }
 
 // plugin returns the registered plugin, and panics if there is none.
@@ -118,5 +128,6 @@ func answer(out []byte) uint64 {
 		return 0
 	}
 	guest.out = out[:len(out):cap(out)]
-	return uint64(abi.NewResult(uint32(uintptr(unsafe.Pointer(unsafe.SliceData(out)))), uint32(len(out))))
+	address := uint32(uintptr(unsafe.Pointer(unsafe.SliceData(out))))
+	return uint64(abi.NewResult(address, uint32(len(out))))
 }

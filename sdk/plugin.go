@@ -50,15 +50,15 @@ func Describe(p Plugin) []byte { return p.describe() }
 
 // SetUp configures a plugin, as the host does after validating the configuration against the schema.
 func SetUp(p Plugin, config []byte) error {
-	take := p.configure()
-	if take == nil {
+	configure := p.configure()
+	if configure == nil {
 		return errors.New("this plugin takes no configuration")
 	}
 	value, err := json.Parse(config)
 	if err != nil {
 		return err
 	}
-	return take(value)
+	return configure(value)
 }
 
 // Work calls the plugin once and returns its encoded answer. The request is an encoded scheduling input for a policy,
@@ -72,11 +72,13 @@ func Log(level int32, line string) { cycle.Log(level, line) }
 // nameUndeclared adds to a run-time panic the optional inputs that the plugin does not declare, because reading one of
 // them is the usual cause. It calls recover, so the caller must defer it directly.
 func nameUndeclared(declared []string, optional ...string) {
-	optional = slices.DeleteFunc(optional, func(input string) bool { return slices.Contains(declared, input) })
 	cause := recover()
-	if err, isRuntime := cause.(runtime.Error); isRuntime && len(optional) > 0 {
-		panic(err.Error() + " (undeclared inputs: " + strings.Join(optional, ", ") + ")")
-	} else if cause != nil {
-		panic(cause)
+	if cause == nil {
+		return
 	}
+	undeclared := slices.DeleteFunc(optional, func(input string) bool { return slices.Contains(declared, input) })
+	if err, isRuntime := cause.(runtime.Error); isRuntime && len(undeclared) > 0 {
+		panic(err.Error() + " (undeclared inputs: " + strings.Join(undeclared, ", ") + ")")
+	}
+	panic(cause)
 }

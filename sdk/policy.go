@@ -100,9 +100,17 @@ func (p Policy) Run(picture *abi.Picture) *abi.Plan {
 	}
 	return Run(func(c *Cycle) {
 		backfill.Schedule(c, backfill.Options{
-			Defer: p.Defer, Priority: p.Priority, Filter: p.Filter, Score: p.Score, Victims: p.Victims,
-			BackfillPriority: p.BackfillPriority, Estimate: p.Estimate, Select: p.Select, PeerVictims: p.PeerVictims,
-			GPUScore: p.GPUScore, LicenseVictimScore: p.LicenseVictimScore,
+			Defer:              p.Defer,
+			Priority:           p.Priority,
+			BackfillPriority:   p.BackfillPriority,
+			Estimate:           p.Estimate,
+			Filter:             p.Filter,
+			Score:              p.Score,
+			Select:             p.Select,
+			Victims:            p.Victims,
+			PeerVictims:        p.PeerVictims,
+			GPUScore:           p.GPUScore,
+			LicenseVictimScore: p.LicenseVictimScore,
 		})
 	}, picture)
 }

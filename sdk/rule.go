@@ -64,7 +64,13 @@ type Rule struct {
 // Gate converts the rule to a [Gate], and adds the inputs that its functions imply. It panics if the rule has none of
 // Score, Defer, Exclude, Prefer and PreemptCost.
 func (r Rule) Gate() Gate {
-	g := Gate{Info: r.Info, Configure: r.Configure, Inputs: r.Inputs, OnFailure: cmp.Or(r.OnFailure, abi.OnFailureAllow), Judge: r.judge}
+	g := Gate{
+		Info:      r.Info,
+		Configure: r.Configure,
+		Inputs:    r.Inputs,
+		OnFailure: cmp.Or(r.OnFailure, abi.OnFailureAllow),
+		Judge:     r.judge,
+	}
 	if r.Score != nil {
 		g.Inputs = withInputs(g.Inputs, abi.InputScoring)
 	}

@@ -20,13 +20,15 @@ type ruleCall struct {
 // try calls f, and converts a panic to a job error. It returns nil if f does not panic.
 func (r *ruleCall) try(f func()) (failure *abi.JobError) {
 	defer func() {
-		if cause := recover(); cause != nil {
-			given, isError := cause.(abi.JobError)
-			if !isError {
-				given.Reason = r.describePanic(cause)
-			}
-			failure = &given
+		cause := recover()
+		if cause == nil {
+			return
 		}
+		jobError, isJobError := cause.(abi.JobError)
+		if !isJobError {
+			jobError.Reason = r.describePanic(cause)
+		}
+		failure = &jobError
 	}()
 	f()
 	return nil
@@ -45,24 +47,29 @@ func (r *ruleCall) describePanic(cause any) string {
 	if _, isRuntime := cause.(runtime.Error); isRuntime && !slices.Contains(r.Inputs, abi.InputRequests) {
 		text += " (undeclared inputs: " + abi.InputRequests + ")"
 	}
+
+	// Find the first frame outside the Go runtime. Frames 0 and 1 are describePanic and the deferred function.
 	for depth := 2; ; depth++ {
 		_, file, line, found := runtime.Caller(depth)
 		if !found {
 			return text
 		}
 		if !strings.Contains("/"+file, "/runtime/") {
-			return file[strings.LastIndexByte(file, '/')+1:] + ":" + strconv.Itoa(line) + ": " + text
+			base := file[strings.LastIndexByte(file, '/')+1:]
+			return base + ":" + strconv.Itoa(line) + ": " + text
 		}
 	}
 }
 
 // report records that a function failed for the job at index. It does nothing if failure is nil.
 func (r *ruleCall) report(index int, function string, failure *abi.JobError) {
-	if failure != nil {
-		e := *failure
-		e.Index, e.Function = uint32(index), function
-		r.answer.Errors = append(r.answer.Errors, e)
+	if failure == nil {
+		return
 	}
+	entry := *failure // a copy, because the jobs of a class share one failure
+	entry.Index = uint32(index)
+	entry.Function = function
+	r.answer.Errors = append(r.answer.Errors, entry)
 }
 
 // scoreAll answers a request for the scores of pending jobs.
@@ -78,7 +85,8 @@ func (r *ruleCall) scoreAll() {
 func (r *ruleCall) costAll() {
 	for i := range r.cluster.Jobs {
 		cost := 0.0
-		r.report(i, abi.FunctionPreemptCost, r.try(func() { cost = r.PreemptCost(&r.cluster.Jobs[i], r.cluster) }))
+		failure := r.try(func() { cost = r.PreemptCost(&r.cluster.Jobs[i], r.cluster) })
+		r.report(i, abi.FunctionPreemptCost, failure)
 		r.answer.Costs = append(r.answer.Costs, finite(cost))
 	}
 }
@@ -97,6 +105,8 @@ func (r *ruleCall) judgeAll() {
 	classes := map[string]nodeVerdict{}
 	for i := range r.cluster.Jobs {
 		job := &r.cluster.Jobs[i]
+
+		// A deferred job needs no verdict on nodes.
 		reason, until, failure := r.deferral(job)
 		r.report(i, abi.FunctionDefer, failure)
 		if reason != "" {
@@ -106,6 +116,8 @@ func (r *ruleCall) judgeAll() {
 		if r.Exclude == nil && r.Prefer == nil {
 			continue
 		}
+
+		// Evaluate the nodes once for each class.
 		class, classified := r.classOf(job)
 		verdict, known := classes[class]
 		if !known || !classified {
@@ -124,7 +136,8 @@ func (r *ruleCall) deferral(job *Job) (reason string, until int64, failure *abi.
 		return "", 0, nil
 	}
 	failure = r.try(func() {
-		if reason = r.Defer(job, r.cluster); reason != "" && r.Until != nil {
+		reason = r.Defer(job, r.cluster)
+		if reason != "" && r.Until != nil {
 			until = r.Until(job, r.cluster)
 		}
 	})
@@ -158,7 +171,8 @@ func (r *ruleCall) judgeNodes(job *Job) nodeVerdict {
 
 // assign adds the job at index to the exclusions and the preference of a verdict, and reports the verdict's failures.
 func (r *ruleCall) assign(index int, verdict *nodeVerdict) {
-	id, answer := r.cluster.Jobs[index].ID, r.answer
+	id := r.cluster.Jobs[index].ID
+	answer := r.answer
 	r.report(index, abi.FunctionExclude, verdict.excludeFailure)
 	r.report(index, abi.FunctionPrefer, verdict.preferFailure)
 	for _, at := range verdict.excluded {
@@ -172,21 +186,32 @@ func (r *ruleCall) assign(index int, verdict *nodeVerdict) {
 // exclusions groups the nodes that Exclude rejects for a job by reason, and returns the groups' indexes in
 // answer.Excluded. It appends the groups that the answer lacks.
 func (r *ruleCall) exclusions(job *Job) (positions []int) {
-	c, answer := r.cluster, r.answer
+	if r.Exclude == nil {
+		return nil
+	}
+
+	// Group the excluded nodes by reason. The slice keeps the order deterministic.
 	var reasons []string
 	nodes := map[string][]string{}
-	for i := 0; r.Exclude != nil && i < len(c.Nodes); i++ {
-		if reason := r.Exclude(job, &c.Nodes[i], c); reason != "" {
-			if nodes[reason] == nil {
-				reasons = append(reasons, reason)
-			}
-			nodes[reason] = append(nodes[reason], c.Nodes[i].Name)
+	for i := range r.cluster.Nodes {
+		reason := r.Exclude(job, &r.cluster.Nodes[i], r.cluster)
+		if reason == "" {
+			continue
 		}
+		if nodes[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		nodes[reason] = append(nodes[reason], r.cluster.Nodes[i].Name)
 	}
+
+	// Find or add each group in the answer.
 	for _, reason := range reasons {
-		at := slices.IndexFunc(answer.Excluded, func(e abi.Exclusion) bool { return e.Reason == reason && slices.Equal(e.Nodes, nodes[reason]) })
+		at := slices.IndexFunc(r.answer.Excluded, func(e abi.Exclusion) bool {
+			return e.Reason == reason && slices.Equal(e.Nodes, nodes[reason])
+		})
 		if at < 0 {
-			at, answer.Excluded = len(answer.Excluded), append(answer.Excluded, abi.Exclusion{Nodes: nodes[reason], Reason: reason})
+			at = len(r.answer.Excluded)
+			r.answer.Excluded = append(r.answer.Excluded, abi.Exclusion{Nodes: nodes[reason], Reason: reason})
 		}
 		positions = append(positions, at)
 	}
@@ -196,16 +221,24 @@ func (r *ruleCall) exclusions(job *Job) (positions []int) {
 // preference scores every node for a job, and returns the index of those scores in answer.Preferred. It appends them if
 // the answer lacks them. It returns -1 if Prefer is unset or all nodes have the same score.
 func (r *ruleCall) preference(job *Job) (position int) {
-	c, answer := r.cluster, r.answer
+	if r.Prefer == nil {
+		return -1
+	}
 	var scores []float64
-	for i := 0; r.Prefer != nil && i < len(c.Nodes); i++ {
-		scores = append(scores, finite(r.Prefer(job, &c.Nodes[i], c)))
+	for i := range r.cluster.Nodes {
+		score := r.Prefer(job, &r.cluster.Nodes[i], r.cluster)
+		scores = append(scores, finite(score))
 	}
-	at := slices.IndexFunc(answer.Preferred, func(p abi.Preference) bool { return slices.Equal(p.Scores, scores) })
-	if at < 0 && slices.ContainsFunc(scores, func(score float64) bool { return score != scores[0] }) {
-		at, answer.Preferred = len(answer.Preferred), append(answer.Preferred, abi.Preference{Scores: scores})
+	at := slices.IndexFunc(r.answer.Preferred, func(p abi.Preference) bool { return slices.Equal(p.Scores, scores) })
+	if at >= 0 {
+		return at
 	}
-	return at
+	scoresDiffer := slices.ContainsFunc(scores, func(score float64) bool { return score != scores[0] })
+	if !scoresDiffer {
+		return -1
+	}
+	r.answer.Preferred = append(r.answer.Preferred, abi.Preference{Scores: scores})
+	return len(r.answer.Preferred) - 1
 }
 
 // finite maps NaN to 0 and the infinities to the extreme finite values, because JSON cannot represent them.

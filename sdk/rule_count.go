@@ -16,9 +16,9 @@ func (r *ruleCall) countAll() {
 }
 
 // appendCounts appends the amounts of the job at index. If Count fails, it appends none.
-func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) (_ []abi.JobAmount, failure *abi.JobError) {
+func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) ([]abi.JobAmount, *abi.JobError) {
 	before := len(counts)
-	failure = r.try(func() {
+	failure := r.try(func() {
 		r.Count(&r.cluster.Jobs[index], r.cluster, func(key string, amount float64) {
 			counts = append(counts, abi.JobAmount{Index: uint32(index), Key: key, Amount: finite(amount)})
 		})
@@ -32,8 +32,11 @@ func (r *ruleCall) appendCounts(counts []abi.JobAmount, index int) (_ []abi.JobA
 // reviewStarts evaluates each planned start as if the earlier ones were already running. It stops at the first that the
 // rule refuses.
 func (r *ruleCall) reviewStarts() {
-	c, review := r.cluster, &abi.StartReview{}
+	c := r.cluster
+	review := &abi.StartReview{}
 	r.answer.Review = review
+
+	// Record the scores before any start is counted, and index the nodes.
 	scores := make([]float64, len(c.Jobs))
 	for i := range c.Jobs {
 		scores[i], _ = r.scoreOf(&c.Jobs[i]) // scoreAll reports a failure
@@ -42,12 +45,17 @@ func (r *ruleCall) reviewStarts() {
 	for i := range c.Nodes {
 		nodes[c.Nodes[i].Name] = &c.Nodes[i]
 	}
-	given := c.Counts
-	defer func() { c.Counts = given }()
+
+	// Count the starts in a copy, so that the request is unchanged afterwards.
+	original := c.Counts
+	defer func() { c.Counts = original }()
 	c.Counts = map[string]float64{}
-	maps.Copy(c.Counts, given)
+	maps.Copy(c.Counts, original)
+
+	// Evaluate each start, then add its amounts for the later ones.
 	for i := range c.Jobs {
-		if review.Reason = r.refusal(i, nodes); review.Reason != "" {
+		review.Reason = r.refusal(i, nodes)
+		if review.Reason != "" {
 			return
 		}
 		if score, _ := r.scoreOf(&c.Jobs[i]); score < scores[i] {
@@ -70,12 +78,13 @@ func (r *ruleCall) refusal(index int, nodes map[string]*Node) (reason string) {
 		return reason
 	}
 	r.classOf(job) // Class is called before Exclude, as in judgeAll
-	r.report(index, abi.FunctionExclude, r.try(func() {
+	failure = r.try(func() {
 		for _, name := range job.Nodes {
 			if node := nodes[name]; node != nil && reason == "" {
 				reason = r.Exclude(job, node, r.cluster)
 			}
 		}
-	}))
+	})
+	r.report(index, abi.FunctionExclude, failure)
 	return reason
 }
