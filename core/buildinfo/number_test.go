@@ -49,6 +49,6 @@ func TestNumberFollowsTheReleasesAndHeadsTheChangelog(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(want, sections); diff != "" {
-		t.Errorf("see \"Making a release\" in CONTRIBUTING.md (-version.txt and Releases +CHANGELOG.md):\n%s", diff)
+		t.Errorf("see \"Making a release\" in docs/development.md (-version.txt and Releases +CHANGELOG.md):\n%s", diff)
 	}
 }

@@ -61,7 +61,7 @@ func checkTexts(t *testing.T, dir string, current int, found texts, rewrite bool
 		_, err := os.Stat(filepath.Join(dir, fmt.Sprintf("core/wire/levels/%d.txt", level)))
 		released := err == nil
 		missing := fmt.Sprintf("restore it: controllers at level %d store it", level)
-		added := fmt.Sprintf("level %d is released. See \"Refusals and stored texts\" in CONTRIBUTING.md", level)
+		added := fmt.Sprintf("level %d is released. See \"Refusals and stored texts\" in docs/development.md", level)
 		if !released {
 			added = fmt.Sprintf("check that it is stored only from level %d on, then run: go test ./test/structure -update", level)
 			missing = "run: go test ./test/structure -update"
