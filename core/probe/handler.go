@@ -5,9 +5,8 @@ import (
 	"strconv"
 )
 
-// Handler serves /livez and /readyz, for the probe's own port and to be mounted on
-// another one. GET and HEAD answer 200 or 503 with one word as plain text; ?verbose
-// answers with a line for each check.
+// Handler serves /livez and /readyz, on the probes' own port or mounted on another. GET and HEAD return 200 or 503 with
+// one word of plain text. With ?verbose, the body has a line for each check.
 func (p *Probe) Handler() http.Handler { return handler(p.current) }
 
 func handler(answers func() *report) http.Handler {
@@ -32,7 +31,7 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	body := string(a.word)
-	if _, asked := r.URL.Query()["verbose"]; asked {
+	if r.URL.Query().Has("verbose") {
 		body = a.verbose
 	}
 	header.Set("Content-Length", strconv.Itoa(len(body)))
@@ -40,7 +39,7 @@ func (a answer) write(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}
 	if r.Method == http.MethodGet {
-		// Who asked may have gone: there is nobody left to tell.
+		// A failed write means that the client has disconnected.
 		_, _ = w.Write([]byte(body))
 	}
 }

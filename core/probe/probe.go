@@ -10,24 +10,24 @@ import (
 	"github.com/rowelhq/rowel/core/internal/chans"
 )
 
-// Word is an answer: OK, or the one reason why not.
+// Word is the body of a probe's response: OK, or the reason for a failure.
 type Word string
 
-// The words. Dead alone fails /livez; every word but OK fails /readyz.
+// Only Dead fails /livez. Every word except OK fails /readyz.
 const (
 	OK         Word = "ok"
-	Dead       Word = "dead"        // the Raft core is dead; the process is on its way out
-	NoLeader   Word = "no-leader"   // nobody can take a write
+	Dead       Word = "dead"        // the Raft core is dead; the process is exiting
+	NoLeader   Word = "no-leader"   // no controller can accept a write
 	Joining    Word = "joining"     // not a member of the cluster yet
 	CatchingUp Word = "catching-up" // the state machine lags behind the commit index
 	Restoring  Word = "restoring"   // a snapshot is being installed
-	Stalled    Word = "stalled"     // a disk or a loop does not answer, or no entry commits
+	Stalled    Word = "stalled"     // a disk or a loop hangs, or no entry commits
 	Removed    Word = "removed"     // no longer a member of the cluster
-	Stopping   Word = "stopping"    // asked to stop
+	Stopping   Word = "stopping"    // shutting down
 	SplitBrain Word = "split-brain" // out of service: it formed a second cluster by accident
 
-	Unreachable        Word = "unreachable"         // it cannot forward requests, or its own API cannot be reached
-	InvalidCertificate Word = "invalid-certificate" // its own is expired, not yet valid, or revoked
+	Unreachable        Word = "unreachable"         // cannot forward requests, or its own API is unreachable
+	InvalidCertificate Word = "invalid-certificate" // its certificate is expired, not yet valid, or revoked
 )
 
 // Words returns every word, OK first.
@@ -38,69 +38,65 @@ func Words() []Word {
 	}
 }
 
-// Endpoint is one of the two questions.
+// Endpoint is the liveness or the readiness probe.
 type Endpoint string
 
-// The endpoints, as they are named in logs and metrics; their paths are these with a
-// slash before.
+// The endpoints' names in logs and metrics. Their paths add a leading slash.
 const (
 	Livez  Endpoint = "livez"
 	Readyz Endpoint = "readyz"
 )
 
-// Probe holds the checks and the answers that follow from them. Its methods may be
-// called from any goroutine.
+// Probe holds the checks and the responses computed from them. It is safe for concurrent use.
 type Probe struct {
 	changed func(endpoint Endpoint, from, to Word)
-	news    chan struct{} // has one after a change that is not reported yet
+	changes chan struct{} // signals a change that Report has not sent yet
 
 	mu      sync.Mutex
-	checks  []fact                 // guarded by mu
-	answers atomic.Pointer[report] // replaced under mu, read by anybody
+	checks  []checkState           // guarded by mu
+	answers atomic.Pointer[report] // replaced under mu, read without it
 	source  atomic.Pointer[source] // see Check.Follow; nil: none
 }
 
-// Check is one named fact that readiness needs. Checks made first weigh most: of several
-// that fail, the first gives the answer its word.
+// Check is one named condition of readiness. If several fail, the one that was added first decides the response.
 type Check struct {
 	probe *Probe
 	index int // in probe.checks
 }
 
-// source is a check whose word is read at every answer.
+// source is a check whose word is read for every request.
 type source struct {
 	index int // in the checks
 	word  func() Word
 }
 
-// fact is a check's name and word.
-type fact struct {
+// checkState is a check's name and current word.
+type checkState struct {
 	Name string
 	Word Word
 }
 
-// New makes a probe that is live and not ready: Joining, until it has checks and all of
-// them are OK. changed is called once for each change of an endpoint's word, in order;
-// it must not block nor call the probe. It may be nil.
+// New returns a probe that is live but not ready: it reports Joining until it has a check. changed is called once for
+// each change of an endpoint's word, in order. It must not block or call the probe, and may be nil.
 func New(changed func(endpoint Endpoint, from, to Word)) *Probe {
 	if changed == nil {
 		changed = func(Endpoint, Word, Word) {}
 	}
-	p := &Probe{changed: changed, news: make(chan struct{}, 1)}
+	p := &Probe{changed: changed, changes: make(chan struct{}, 1)}
 	p.answers.Store(answersFor(nil))
 	return p
 }
 
-// Check adds a named check with its first word.
+// Check adds a named check with its initial word.
 func (p *Probe) Check(name string, word Word) *Check {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.checks = append(p.checks, fact{name, word})
+	p.checks = append(p.checks, checkState{Name: name, Word: word})
 	p.update()
 	return &Check{probe: p, index: len(p.checks) - 1}
 }
 
-// Set changes the check's word. Dead is final: what is set after it is ignored.
+// Set changes the check's word. Dead is final: later calls are ignored.
 func (c *Check) Set(word Word) {
 	c.probe.mu.Lock()
 	defer c.probe.mu.Unlock()
@@ -112,8 +108,8 @@ func (c *Check) Set(word Word) {
 	c.probe.update()
 }
 
-// Follow makes every answer call word while the check is OK, so that an OK cannot outlast a goroutine that hangs
-// before it has called Set. word must not block. One check of a probe can do this.
+// Follow makes every request call word while the check is OK, so that the check also fails if its goroutine hangs
+// before calling Set. word must not block. At most one check of a probe can use Follow.
 func (c *Check) Follow(word func() Word) { c.probe.source.Store(&source{index: c.index, word: word}) }
 
 // Live returns the word of /livez: OK or Dead.
@@ -122,7 +118,7 @@ func (p *Probe) Live() Word { return p.current().live.word }
 // Ready returns the word of /readyz.
 func (p *Probe) Ready() Word { return p.current().ready.word }
 
-// current returns the answers of this moment. It takes no lock.
+// current returns the current responses. It takes no lock.
 func (p *Probe) current() *report {
 	source := p.source.Load()
 	stored := p.answers.Load()
@@ -138,12 +134,12 @@ func (p *Probe) current() *report {
 	return answersFor(checks)
 }
 
-// update publishes the answers that follow from the checks. The caller holds mu, so that
-// changed hears of transitions in the order in which they happen.
+// update recomputes and publishes the responses. The caller holds mu, so that changed sees the transitions in order.
 func (p *Probe) update() {
-	before, after := p.answers.Load(), answersFor(slices.Clone(p.checks))
+	before := p.answers.Load()
+	after := answersFor(slices.Clone(p.checks))
 	p.answers.Store(after)
-	chans.Notify(p.news)
+	chans.Notify(p.changes)
 	if before.live.word != after.live.word {
 		p.changed(Livez, before.live.word, after.live.word)
 	}
@@ -152,19 +148,20 @@ func (p *Probe) update() {
 	}
 }
 
-// report is both answers, made from the checks of one moment.
+// report holds both endpoints' responses, computed from the same checks. It is immutable.
 type report struct {
-	checks      []fact
+	checks      []checkState
 	live, ready answer
 }
 
-// answer is what one endpoint says, ready to be written.
+// answer is one endpoint's response.
 type answer struct {
 	word    Word
 	verbose string // a line for each check
 }
 
-func answersFor(checks []fact) *report {
+// answersFor computes both responses. The report keeps checks, so the caller must not change them.
+func answersFor(checks []checkState) *report {
 	live, ready := OK, OK
 	if len(checks) == 0 {
 		ready = Joining
@@ -178,16 +175,17 @@ func answersFor(checks []fact) *report {
 			ready = c.Word
 		}
 	}
+	isLive := func(w Word) bool { return w != Dead }
+	isReady := func(w Word) bool { return w == OK }
 	return &report{
 		checks: checks,
-
-		live:  answer{live, verbose(Livez, live, checks, func(w Word) bool { return w != Dead })},
-		ready: answer{ready, verbose(Readyz, ready, checks, func(w Word) bool { return w == OK })},
+		live:   answer{word: live, verbose: verbose(Livez, live, checks, isLive)},
+		ready:  answer{word: ready, verbose: verbose(Readyz, ready, checks, isReady)},
 	}
 }
 
-// verbose writes a line for each check in the form of the Kubernetes API server.
-func verbose(endpoint Endpoint, word Word, checks []fact, passes func(Word) bool) string {
+// verbose returns a line for each check, in the format of the Kubernetes API server.
+func verbose(endpoint Endpoint, word Word, checks []checkState, passes func(Word) bool) string {
 	var b strings.Builder
 	for _, c := range checks {
 		if passes(c.Word) {

@@ -14,13 +14,12 @@ import (
 )
 
 const (
-	beatEvery    = 250 * time.Millisecond
-	stalledAfter = time.Second // of silence
-	deadAfter    = 5 * time.Second
+	reportInterval = 250 * time.Millisecond
+	stalledAfter   = time.Second     // without a report
+	deadAfter      = 5 * time.Second // likewise
 )
 
-// Report writes the checks for a Relay, at each change and now and then to say that this
-// process runs, until ctx is done.
+// Report sends the checks to a Relay until ctx is done: after each change, and periodically as a heartbeat.
 func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 	reports := json.NewEncoder(to)
 	for {
@@ -28,67 +27,69 @@ func (p *Probe) Report(ctx context.Context, to io.Writer) error {
 			return fmt.Errorf("report to the probe server: %w", err)
 		}
 		select {
-		case <-p.news:
-		case <-time.After(retry.UntilTick(beatEvery)):
+		case <-p.changes:
+		case <-time.After(retry.UntilTick(reportInterval)):
 		case <-ctx.Done():
 			return nil
 		}
 	}
 }
 
-// Relay answers for a Probe in another process, from what that one reports. Go looks at
-// its sockets only every 10 ms while all its threads have work, and a process that has
-// none answers at once.
+// Relay serves the probes of another process from its reports. While all threads of a Go process are busy, it polls its
+// sockets only every 10 ms; an idle process responds at once.
 type Relay struct {
-	heard         atomic.Pointer[heard]
+	last          atomic.Pointer[received]
 	stalled, dead time.Duration // see Tolerate
 }
 
-// heard is the last report.
-type heard struct {
+// received is a report with its time of arrival.
+type received struct {
 	*report
-	at time.Time // zero: silence means nothing, before the first and after the last one
+	at time.Time // zero before the first report and after the last, when no timeout applies
 }
 
-// NewRelay makes a relay that is neither live nor ready until it hears more, so that
-// whoever watches a start sees one that hangs.
+// NewRelay returns a relay that is neither live nor ready until the first report, so that a startup probe detects a
+// start that hangs.
 func NewRelay() *Relay {
 	first := answersFor(nil)
-	first.live = answer{Joining, verbose(Livez, Joining, nil, nil)}
+	first.live = answer{word: Joining, verbose: verbose(Livez, Joining, nil, nil)}
 	r := &Relay{}
-	r.heard.Store(&heard{report: first})
+	r.last.Store(&received{report: first})
 	return r
 }
 
-// Tolerate raises the silences after which the other process counts as stalled, by default a second, and as dead, by
-// default five. Clients get twice the first to send a request, since a kubelet that is short of CPU takes a closed
-// connection for a failed probe. Call it before Serve.
-func (r *Relay) Tolerate(stalled, dead time.Duration) { r.stalled, r.dead = min(stalled, dead/2), dead }
+// Tolerate raises the times without a report after which the other process counts as stalled (default 1 s) and as dead
+// (default 5 s). Clients get twice the first to send a request, because a kubelet that is short of CPU counts a closed
+// connection as a failed probe. Call it before Serve.
+func (r *Relay) Tolerate(stalled, dead time.Duration) {
+	r.stalled = min(stalled, dead/2)
+	r.dead = dead
+}
 
-// Follow takes reports until they end. Then the other process has ended, and is dead.
+// Follow reads reports until the stream ends. The other process has then exited, and the relay reports Dead.
 func (r *Relay) Follow(from io.Reader) {
 	reports := json.NewDecoder(from)
 	for {
-		var facts []fact
-		if err := reports.Decode(&facts); err != nil {
-			r.heard.Store(&heard{report: reportOf(Dead)})
+		var checks []checkState
+		if err := reports.Decode(&checks); err != nil {
+			r.last.Store(&received{report: reportOf(Dead)})
 			return
 		}
-		r.heard.Store(&heard{report: answersFor(facts), at: time.Now()})
+		r.last.Store(&received{report: answersFor(checks), at: time.Now()})
 	}
 }
 
-// Serve answers on the listener as Probe's does.
+// Serve is like [Probe.Serve].
 func (r *Relay) Serve(ctx context.Context, listener net.Listener) error {
 	return serve(ctx, listener, r.Handler(), max(ioTimeout, 2*r.stalled))
 }
 
-// Handler answers as Probe's does.
+// Handler is like [Probe.Handler].
 func (r *Relay) Handler() http.Handler { return handler(r.answers) }
 
-// answers returns the last report, or what its age says.
+// answers returns the last report, or Stalled or Dead if it is too old.
 func (r *Relay) answers() *report {
-	last := r.heard.Load()
+	last := r.last.Load()
 	silence := time.Since(last.at)
 	switch {
 	case last.at.IsZero() || silence < max(stalledAfter, r.stalled):
@@ -100,5 +101,5 @@ func (r *Relay) answers() *report {
 	}
 }
 
-// reportOf is what a process is said to be that says nothing itself.
-func reportOf(word Word) *report { return answersFor([]fact{{"process", word}}) }
+// reportOf returns the responses for a process that has stopped reporting.
+func reportOf(word Word) *report { return answersFor([]checkState{{Name: "process", Word: word}}) }

@@ -15,30 +15,30 @@ import (
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
-// The port may face anybody, so everything about a connection is bounded.
+// The port is unauthenticated, so each connection is limited in size and time.
 const (
 	maxHeaderBytes = 8 << 10
 	ioTimeout      = 2 * time.Second // for the request, and for the response
 )
 
-// silent drops what net/http would log of broken clients: the port faces anybody, and
-// what they send wrong is none of the operator's business.
-var silent = log.New(io.Discard, "", 0)
+// discardLog drops net/http's messages about malformed requests, with which any client could fill the log.
+var discardLog = log.New(io.Discard, "", 0)
 
-// Listen opens the probes' port. The key is the one that sets the address in the
-// configuration; the error, of kind Unavailable, names both.
+// Listen opens the probes' port. key is the configuration key that sets the address. An error has the kind Unavailable,
+// and names both.
 func Listen(ctx context.Context, key, address string) (net.Listener, error) {
 	listener, err := lobby.Bind(ctx, address)
 	if err != nil {
-		return nil, core.Errorf(core.Unavailable, "listen on %s for probes: %w; set another address in %s, or switch it off there", address, err, key)
+		return nil, core.Errorf(core.Unavailable,
+			"listen on %s for probes: %w; set another address in %s, or switch it off there", address, err, key)
 	}
 	return listener, nil
 }
 
-// Serve answers on the listener until ctx is done, then closes it and returns nil. Any
-// other end is an error. One request is served on a connection, as kubelets ask, and
-// beyond a bound the oldest connection makes room for the newest: idle strangers cannot
-// keep a kubelet out.
+// Serve serves the probes until ctx is done, and then closes the listener and returns nil. Any other end is an error.
+//
+// Each connection serves one request. At the connection limit, the oldest connection is closed for the newest, so that
+// idle clients cannot lock out a kubelet.
 func (p *Probe) Serve(ctx context.Context, listener net.Listener) error {
 	return serve(ctx, listener, p.Handler(), ioTimeout)
 }
@@ -49,7 +49,7 @@ func serve(ctx context.Context, listener net.Listener, answers http.Handler, tim
 		ReadTimeout:    timeout,
 		WriteTimeout:   timeout,
 		MaxHeaderBytes: maxHeaderBytes,
-		ErrorLog:       silent,
+		ErrorLog:       discardLog,
 	}
 	server.SetKeepAlivesEnabled(false)
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })

@@ -39,7 +39,7 @@ var mutations = []mutation{
 	{"stall-notice", "core/consensus/internal/failstop/stall_watchdog.go", "(w *StallWatchdog) IsStalled(", "return false", "TestTimedStalledDisk", "no 503"},
 	{"stall-timeout", "core/consensus/internal/failstop/stall_watchdog.go", "(w *StallWatchdog) Check(", "w.noticePause(time.Now()); return", "TestTimedStalledDisk", "no exit 70"},
 	{"guard-exit", "core/supervisor/farewell.go", "overdue(", "return nil", "TestTimedStalledDisk", "no exit 70"},
-	{"guard-silence", "core/probe/relay.go", "(r *Relay) answers(", "return r.heard.Load().report", "TestTimedPausedControllerIsNotReady", "no 503"},
+	{"guard-silence", "core/probe/relay.go", "(r *Relay) answers(", "return r.last.Load().report", "TestTimedPausedControllerIsNotReady", "no 503"},
 	{"leader-loss", "core/consensus/internal/health/monitor.go", "(mon *Monitor) hasLeader(", "if mon.caughtUp { return true }", "TestTimedLostQuorum", "no 503"},
 	{"leader-grace", "core/consensus/internal/health/monitor.go", "(mon *Monitor) hasLeader(", "if !l.Leading && time.Since(r.LastContact()) > mon.HeartbeatTimeout/2 { return false }", "TestTimedSomeControllerStaysReady/SIGSTOP", "no controller was ready"},
 	{"path-probes", "core/consensus/internal/health/paths.go", "(p *Paths) probe(", "return", "TestTimedReachability/both_ports", "still leads"},
