@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// A headline is cut to this; the whole text is on the child's standard error.
+// maxHeadlineBytes limits the logged reason of a crash. The full text is on the child's standard error.
 const maxHeadlineBytes = 1 << 10
 
-// crashWait is how long the parent waits for the crash text after the child has ended,
-// should somebody else hold the pipe open.
+// crashWait is how long the parent waits for the crash text after the child has exited, in case another process holds
+// the pipe open.
 const crashWait = time.Second
 
-// crashReader takes what a child writes while it crashes, so that it never blocks on the
-// pipe, and keeps the first paragraph: in Go that is the reason.
+// crashReader drains a child's crash output, so that the child never blocks on the pipe. It keeps the first paragraph,
+// in which Go prints the reason.
 type crashReader struct {
 	pipe  *os.File
 	first chan string // receives the first paragraph when the pipe ends
@@ -34,8 +34,7 @@ func readCrash(pipe *os.File) *crashReader {
 	return r
 }
 
-// headline returns the reason of the crash in one line, "" if there was none. Call it
-// when the child has ended.
+// headline returns the reason for the crash as one line, or "" if there was none. Call it after the child has exited.
 func (r *crashReader) headline() string {
 	select {
 	case line := <-r.first:
@@ -51,7 +50,8 @@ func firstParagraph(text *bufio.Reader) string {
 	var lines []string
 	for size := 0; size < maxHeadlineBytes; {
 		line, isPrefix, err := text.ReadLine()
-		if err != nil || len(line) == 0 && size > 0 {
+		endsParagraph := len(line) == 0 && size > 0
+		if err != nil || endsParagraph {
 			break
 		}
 		if len(line) > 0 {
@@ -62,14 +62,15 @@ func firstParagraph(text *bufio.Reader) string {
 			break
 		}
 	}
-	headline := strings.Join(nameReason(lines), "; ")
-	return strings.ToValidUTF8(headline[:min(len(headline), maxHeadlineBytes)], "?")
+	headline := strings.Join(withReason(lines), "; ")
+	end := min(len(headline), maxHeadlineBytes)
+	return strings.ToValidUTF8(headline[:end], "?")
 }
 
-// nameReason says in words what the crash text lacks: the runtime writes the reason of a
-// panic and of a signal to the crash output, but the first line of a fatal error (a
-// deadlock, memory that ran out, racing map writes) only to standard error.
-func nameReason(lines []string) []string {
+// withReason adds a reason if the crash text has none. The runtime writes the reason for a panic or a signal to the
+// crash output. For a fatal error (a deadlock, out of memory, concurrent map writes) it writes the reason only to
+// standard error.
+func withReason(lines []string) []string {
 	if len(lines) == 0 {
 		return nil
 	}

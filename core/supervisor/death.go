@@ -7,53 +7,50 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// What a dying process may take for each step; together they stay below one second.
+// The time limits for the steps of an exit after a fatal error. Together they stay below one second.
 const (
-	calloutTime = 200 * time.Millisecond
-	logTime     = 300 * time.Millisecond
+	callbackTime = 200 * time.Millisecond
+	logTime      = 300 * time.Millisecond
 )
 
-// deathMessage is the one line that is logged when a process ends because of its core,
-// by the process itself or by its Guard.
+// deathMessage is logged once when a process exits because its core has failed, by the process or by its guard.
 const deathMessage = "the core has failed"
 
-// Death says why the core can never work again in this process.
+// Death is a fatal error: the core cannot work again in this process.
 type Death struct {
 	Kind  string    // one word, such as "log-store" or "state-machine"
-	Cause error     // what was seen first
-	Since time.Time // when it happened, as well as that is known
+	Cause error     // the first error
+	Since time.Time // when it happened, if that is known
 }
 
-// DeathWatch ends the process when its core dies. Every function may be nil, except
-// Exit; each runs bounded in a goroutine of its own, so that one that hangs or panics
-// holds up nothing.
+// DeathWatch exits the process when its core fails. Every function except Exit may be nil. Each of those runs in its
+// own goroutine with a time limit, so that a hang or a panic in it cannot delay the exit.
 type DeathWatch struct {
 	Logger hclog.Logger
 
 	// FailProbes makes /livez and /readyz answer 503. It is called first.
 	FailProbes func(Death)
-	// RefuseRequests makes the API answer Unavailable with the reason, and closes the
-	// streams of agents so that they go elsewhere. It is called second.
+	// RefuseRequests makes the API return Unavailable with the reason, and closes the agents' streams so that they
+	// connect to another controller. It is called second.
 	RefuseRequests func(Death)
-	// Facts gives pairs for the log line: last applied and commit index, term.
+	// Facts returns key-value pairs for the log line: the applied index, the commit index and the term.
 	Facts func() []any
 
-	// Code is the exit code and Exit is os.Exit, or what stands for it in a test.
+	// Code is the exit code. Exit is os.Exit, or a test's replacement.
 	Code int
 	Exit func(code int)
 }
 
-// Run waits for a death and calls Exit within one second of it. It returns when ctx is
-// done or the channel is closed first, or when Exit returns.
+// Run waits for a fatal error, and calls Exit within one second of it. It returns when ctx is done, when the channel is
+// closed, or when Exit returns.
 //
-// It does not stop parts: what a dead core has not acknowledged is not for this process
-// to save, and a stop might hang. So it is no part itself: run it in a goroutine beside
-// Supervisor.Run, and let no part fail only because the core has died, or the process
-// might end with another code first.
+// It stops no parts: a stop might hang, and a failed core has nothing left to save. So run it in a goroutine beside
+// [Supervisor.Run], not as a part. No part may fail only because the core has failed, or the process might exit with
+// another code first.
 func (w DeathWatch) Run(ctx context.Context, died <-chan Death) {
 	select {
 	case <-ctx.Done():
-		// A core may die of being stopped; a death that came first still counts.
+		// A shutdown can itself make the core fail. Only a failure that came before it counts.
 		select {
 		case death, open := <-died:
 			if open {
@@ -68,14 +65,14 @@ func (w DeathWatch) Run(ctx context.Context, died <-chan Death) {
 	}
 }
 
-// end does what a death asks for, in order, and then exits whatever came of it.
+// end fails the probes, refuses requests and logs the failure. It then exits, even if one of those steps failed.
 func (w DeathWatch) end(death Death) {
 	noticed := time.Now()
 	if w.FailProbes != nil {
-		bounded(calloutTime, func() { w.FailProbes(death) })
+		bounded(callbackTime, func() { w.FailProbes(death) })
 	}
 	if w.RefuseRequests != nil {
-		bounded(calloutTime, func() { w.RefuseRequests(death) })
+		bounded(callbackTime, func() { w.RefuseRequests(death) })
 	}
 	facts := []any{"kind", death.Kind, "error", death.Cause}
 	if !death.Since.IsZero() {
@@ -83,7 +80,7 @@ func (w DeathWatch) end(death Death) {
 	}
 	if w.Facts != nil {
 		found := make(chan []any, 1)
-		bounded(calloutTime, func() { found <- w.Facts() })
+		bounded(callbackTime, func() { found <- w.Facts() })
 		select {
 		case more := <-found:
 			facts = append(facts, more...)
@@ -91,13 +88,13 @@ func (w DeathWatch) end(death Death) {
 			facts = append(facts, "facts", "not available in time")
 		}
 	}
-	// Standard error may be a pipe that nobody reads.
+	// Standard error may be a blocked pipe.
 	bounded(logTime, func() { w.Logger.Error(deathMessage, facts...) })
 	w.Exit(w.Code)
 }
 
-// bounded runs f and waits for it, but no longer than limit. A panic ends f alone: the
-// process is ending already, with a better reason.
+// bounded runs f, and waits for it for at most limit. It ignores a panic in f, because the process is already exiting
+// for a more important reason.
 func bounded(limit time.Duration, f func()) {
 	done := make(chan struct{})
 	go func() {

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// frozenEvery is how often a guard looks at a child that has stopped reporting.
+// frozenEvery is how often a guard checks a child that has stopped reporting.
 const frozenEvery = time.Second
 
-// reportTimer notes when a child's reports were last read.
+// reportTimer records when a child's last report was read.
 type reportTimer struct {
 	io.Reader
 	last atomic.Pointer[time.Time] // nil before the first
@@ -35,8 +35,8 @@ func (r *reportTimer) silence() time.Duration {
 	return 0
 }
 
-// freezeDetector finds a child in which no goroutine runs any more, so that its own watchdogs cannot end it. Go freezes
-// so when it stops all goroutines while one waits for a mapped file, or prints a crash to a blocked descriptor.
+// freezeDetector detects a child in which no goroutine runs, so that its own watchdogs cannot end it. That happens when
+// Go stops the world while a goroutine waits for a mapped file, or prints a crash to a blocked descriptor.
 type freezeDetector struct {
 	pid     int
 	limit   time.Duration
@@ -46,8 +46,8 @@ type freezeDetector struct {
 	frozen    time.Duration // since the last report
 }
 
-// due returns a channel for the next check, or nil without a limit. Checks are rare while the child reports: each would
-// cost an idle guard as much as the reports of a second.
+// due returns a timer for the next check, or nil if there is no limit. Checks are rare while the child reports, because
+// each costs an idle guard as much CPU time as a second of reports.
 func (d *freezeDetector) due() <-chan time.Time {
 	switch {
 	case d.limit == 0:
@@ -58,10 +58,11 @@ func (d *freezeDetector) due() <-chan time.Time {
 	return time.After(frozenEvery)
 }
 
-// check describes the freeze once that has lasted for the limit, or returns "". Only the time counts after which the
-// child was neither stopped by a signal nor waiting for a CPU.
+// check returns a description of the freeze once it has lasted for the limit, or else "". Time does not count if the
+// child is stopped by a signal or is waiting for a CPU.
 func (d *freezeDetector) check() string {
-	silence, period := d.reports.silence(), time.Since(d.checkedAt)
+	silence := d.reports.silence()
+	period := time.Since(d.checkedAt)
 	d.checkedAt = time.Now()
 	if silence < period {
 		d.frozen = 0
@@ -76,10 +77,12 @@ func (d *freezeDetector) check() string {
 	if d.frozen < d.limit {
 		return ""
 	}
-	return strings.Join(append([]string{fmt.Sprintf("no goroutine has run for %v", d.frozen.Round(time.Second))}, waits...), "; ")
+	summary := fmt.Sprintf("no goroutine has run for %v", d.frozen.Round(time.Second))
+	return strings.Join(append([]string{summary}, waits...), "; ")
 }
 
-// blockedThreads reports whether all threads of a process sleep, and where those do that cannot be interrupted.
+// blockedThreads reports whether all threads of a process sleep. waits names the kernel function of each thread in
+// uninterruptible sleep.
 func blockedThreads(pid int) (waits []string, blocked bool) {
 	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", pid)) // the pattern is well formed
 	for _, thread := range threads {
@@ -88,10 +91,11 @@ func blockedThreads(pid int) (waits []string, blocked bool) {
 			continue // it has ended
 		}
 		afterName := string(stat[strings.LastIndexByte(string(stat), ')')+1:])
-		switch state, _, _ := strings.Cut(strings.TrimSpace(afterName), " "); state {
-		case "R", "T", "t":
+		state, _, _ := strings.Cut(strings.TrimSpace(afterName), " ")
+		switch state {
+		case "R", "T", "t": // running, stopped or traced
 			return nil, false
-		case "D":
+		case "D": // uninterruptible
 			function, _ := os.ReadFile(filepath.Join(thread, "wchan")) // a kernel may hide it
 			waits = append(waits, "a thread waits in the kernel's "+string(function))
 		}

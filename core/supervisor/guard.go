@@ -17,68 +17,62 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// guardEnv tells a process that it is a guarded child and that descriptor crashFD takes
-// the text of its crash. It is gone from the environment before anything else can see it.
+// guardEnv tells a process that it is a guarded child with these descriptors. The child removes it from its environment
+// before other code runs.
 const (
 	guardEnv   = "ROWEL_GUARDED"
-	crashFD    = 3 // the first of exec.Cmd.ExtraFiles
-	farewellFD = 4 // takes one byte: the code with which the child ends
-	reportsFD  = 5 // takes what the child says of itself while it runs
+	crashFD    = 3 // receives the runtime's crash output; the first of exec.Cmd.ExtraFiles
+	farewellFD = 4 // receives one byte: the child's exit code
+	reportsFD  = 5 // receives the child's status reports
 	logFD      = 6 // the parent's standard error
 )
 
-// Guarded is what Guard made of a process.
+// Guarded is the result of Guard, in the parent or in the child.
 type Guarded struct {
 	IsParent bool
 	Code     int            // the parent's exit code
-	Stopped  bool           // the parent has got SIGTERM or SIGINT, which the child may have missed
-	Exit     func(code int) // how the child ends itself, in place of os.Exit
-	Reports  io.Writer      // takes what the child says of itself to the parent
+	Stopped  bool           // the parent has received SIGTERM or SIGINT, which the child may have missed
+	Exit     func(code int) // for the child: replaces os.Exit
+	Reports  io.Writer      // for the child: sends status reports to the parent
 	Log      io.Writer      // for the child: the parent's standard error
 
-	// Farewell tells the parent with which code the child is about to end by itself, and has Exit's effect there. Like Exit, it
-	// closes the child's sockets.
+	// Farewell tells the parent the code with which the child is about to exit. It is Exit without the call of os.Exit,
+	// so it also closes the child's sockets.
 	Farewell func(code int)
 }
 
-// GuardOptions are the arguments of Guard, and further ones.
+// GuardOptions has the arguments of Guard, and optional settings.
 type GuardOptions struct {
 	Logger    hclog.Logger
 	CrashCode int
 	Prepare   func(reports io.Reader) error
 
-	// Stderr, if it is set, gets the child's standard error line by line, and must not block. The runtime writes a
-	// crash there, and could otherwise never end the child while the log is blocked.
+	// Stderr, if set, receives the child's standard error line by line, and must not block. The runtime writes a crash
+	// there, so without it a blocked log would keep a crashed child from exiting.
 	Stderr io.Writer
-	// FrozenAfter, if it is set, is the silence in its reports after which a blocked child is killed as if it had crashed.
+	// FrozenAfter, if set, is the time without a report after which a blocked child is killed and counted as crashed.
 	FrozenAfter time.Duration
 }
 
-// Guard makes a tiny parent of this process, which runs the same command again as its
-// child and waits for it. The parent returns with the exit code to use; the child goes
-// on.
+// Guard turns this process into a small parent, which runs the same command as its child and waits for it. In the
+// parent it returns the exit code to use. In the child it returns at once. Call it on the main goroutine, at the start
+// of main.
 //
-// The reason: Go lets nobody recover a panic in a goroutine of the Raft library, nor a
-// fatal error of the runtime. The parent sees such a crash from outside, logs the line
-// that every death of the core ends in, and returns crashCode. Otherwise it returns what
-// the child returned, or 128 + n if signal n killed it.
+// Go cannot recover from a panic in a goroutine of the Raft library, or from a fatal error of the runtime. The parent
+// sees such a crash, logs the same line as for any other failure of the core, and returns crashCode. Otherwise it
+// returns the child's exit code, or 128 + n if signal n killed the child.
 //
-// The child keeps standard input, output and error, the working directory, the
-// environment and the process group. SIGTERM, SIGINT, SIGHUP and SIGQUIT are forwarded;
-// the child may see one twice, when it goes to the whole group or control group, and
-// must not take a repetition for urgency. When the parent dies the kernel kills the
-// child, so that there is never one that nobody watches.
+// The child inherits standard input, output and error, the working directory, the environment and the process group.
+// The parent forwards SIGTERM, SIGINT, SIGHUP and SIGQUIT. A signal to the whole process group or cgroup therefore
+// arrives twice, so the child must not treat a repeated signal as more urgent. If the parent dies, the kernel kills the
+// child.
 //
-// A child that calls Exit and is still there a second later, because the kernel cannot
-// let go of a thread that waits for its disk, is left to the kernel.
+// If the child calls Exit and still exists a second later, because a thread waits for a hung disk, the parent returns
+// without it.
 //
-// The parent goes before other processes where the system lets it: what prepare leaves
-// running there answers at once, however busy the child is.
-//
-// prepare is called in the parent before there is a child. It gets what the child will
-// report, which ends with the child, and its error means that none is started.
-//
-// Call it on the main goroutine, first thing in main.
+// prepare is called in the parent before the child starts, with the stream of the child's reports. If it returns an
+// error, no child starts. The parent raises its own scheduling priority where that is permitted, so a server that
+// prepare starts responds at once, however busy the child is.
 func Guard(logger hclog.Logger, crashCode int, prepare func(reports io.Reader) error) (Guarded, error) {
 	return GuardWith(GuardOptions{Logger: logger, CrashCode: crashCode, Prepare: prepare})
 }
@@ -88,17 +82,19 @@ func GuardWith(o GuardOptions) (Guarded, error) {
 	if os.Getenv(guardEnv) != "" {
 		return becomeChild()
 	}
-	// The kernel's death signal follows the thread that made the child, not the process.
+	// The parent-death signal is tied to the thread that started the child, not to the process.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
 	var stopping bool
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
-	code, err := watchOver(o, signals, &stopping)
+	code, err := superviseChild(o, signals, &stopping)
 	signal.Stop(signals)
 	for len(signals) > 0 {
-		stopping = isStop(<-signals) || stopping
+		if isStop(<-signals) {
+			stopping = true
+		}
 	}
 	return Guarded{IsParent: true, Code: code, Stopped: stopping}, err
 }
@@ -107,8 +103,10 @@ func isStop(s os.Signal) bool {
 	return s == syscall.SIGTERM || s == syscall.SIGINT
 }
 
-// watchOver starts the child and returns the parent's exit code. It sets stopping when it passes on such a signal.
-func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, error) {
+// superviseChild starts the child and returns the parent's exit code. It sets stopping when it forwards SIGTERM or
+// SIGINT.
+func superviseChild(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, error) {
+	// Start the child.
 	reports, reporter, err := os.Pipe()
 	if err != nil {
 		return 0, err
@@ -126,13 +124,14 @@ func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, e
 	}
 	child, crash, late, err := startChild(reporter, stderr)
 	if stderr != os.Stderr {
-		stderr.Close() // the child alone holds it now
+		stderr.Close() // only the child needs it
 	}
 	if err != nil {
 		return 0, fmt.Errorf("start the supervised process: %w", err)
 	}
-	takePrecedence() // after the child was made, which shall have none
+	raisePriority() // only now, so that the child does not inherit it
 
+	// Forward signals until the child exits, is overdue or freezes.
 	ended := make(chan error, 1)
 	go func() { ended <- child.Wait() }()
 	freeze := freezeDetector{pid: child.Process.Pid, limit: o.FrozenAfter, reports: timed}
@@ -140,8 +139,10 @@ func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, e
 	for running := true; running; {
 		select {
 		case s := <-signals:
-			*stopping = *stopping || isStop(s)
-			_ = child.Process.Signal(s) // it has ended: Wait tells
+			if isStop(s) {
+				*stopping = true
+			}
+			_ = child.Process.Signal(s) // fails only if the child has exited, which Wait reports
 		case code := <-late:
 			return code, nil
 		case <-freeze.due():
@@ -153,6 +154,7 @@ func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, e
 		}
 	}
 
+	// Tell a crash from an ordinary exit.
 	awaitStderr()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		return 0, fmt.Errorf("wait for the supervised process: %w", err)
@@ -165,10 +167,10 @@ func watchOver(o GuardOptions, signals <-chan os.Signal, stopping *bool) (int, e
 	return code, nil
 }
 
-// endFrozen kills a child that is frozen, and returns the parent's exit code. It does not wait for the child, which the
-// kernel may keep.
+// endFrozen kills a frozen child, and returns the parent's exit code. It does not wait for the child, which may be
+// unable to exit.
 func (o GuardOptions) endFrozen(child *os.Process, reason string, stopping bool) int {
-	_ = child.Kill() // it has just ended
+	_ = child.Kill() // fails only if the child has just exited
 	if stopping {
 		bounded(logTime, func() { o.Logger.Warn("stopping without waiting for the controller", "reason", reason) })
 		return 0
@@ -177,8 +179,7 @@ func (o GuardOptions) endFrozen(child *os.Process, reason string, stopping bool)
 	return o.CrashCode
 }
 
-// relayStderr returns the standard error for a child, and a function that waits until what the child has written there
-// is passed on.
+// relayStderr returns the standard error for a child, and a function that waits until all its output is forwarded.
 func relayStderr(to io.Writer) (stderr *os.File, await func(), err error) {
 	if to == nil {
 		return os.Stderr, func() {}, nil
@@ -232,12 +233,14 @@ func becomeChild() (Guarded, error) {
 		os.Exit(code)
 	}
 	return Guarded{
-		Exit: exit, Farewell: farewell, Reports: os.NewFile(reportsFD, "reports"), Log: os.NewFile(logFD, "standard error"),
+		Exit:     exit,
+		Farewell: farewell,
+		Reports:  os.NewFile(reportsFD, "reports"),
+		Log:      os.NewFile(logFD, "standard error"),
 	}, nil
 }
 
-// startChild runs this very executable again, even if its file has been replaced. It
-// takes reporter over: the child alone holds it then.
+// startChild runs this executable again, even if its file has been replaced. It closes the parent's copy of reporter.
 func startChild(reporter, stderr *os.File) (*exec.Cmd, *crashReader, <-chan int, error) {
 	defer reporter.Close()
 	reader, writer, err := os.Pipe()
@@ -269,8 +272,8 @@ func startChild(reporter, stderr *os.File) (*exec.Cmd, *crashReader, <-chan int,
 	return child, readCrash(reader), overdue(farewell), nil
 }
 
-// judge maps the end of a child to an exit code and, if it was a crash of the Go
-// runtime, the reason. Exit code 2 without a crash text is the program's own.
+// judge returns the exit code for a child's status and, if the Go runtime crashed, the reason. Exit code 2 without a
+// crash text is the program's own.
 func judge(status syscall.WaitStatus, headline string) (code int, crash string) {
 	const runtimeCrashed = 2
 	if !status.Signaled() {

@@ -12,13 +12,13 @@ import (
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
-// Restarts of a failing leader task wait between these, doubling, with jitter.
+// The bounds of the exponential backoff between restarts of a failing leader task.
 const (
 	minRestartWait = 100 * time.Millisecond
 	maxRestartWait = 10 * time.Second
 )
 
-// LeaderTasks runs a set of tasks while this replica leads, and only then.
+// LeaderTasks runs a set of tasks only while this controller is the leader.
 type LeaderTasks struct {
 	// Loops supervises the tasks that are added afterwards. It may be nil.
 	Loops *watchdog.Watchdog
@@ -33,21 +33,20 @@ type leaderTask struct {
 	loop *watchdog.Loop
 }
 
-// NewLeaderTasks makes an empty set.
+// NewLeaderTasks returns an empty set.
 func NewLeaderTasks(logger hclog.Logger) *LeaderTasks {
 	return &LeaderTasks{logger: logger}
 }
 
-// Add adds a task, before Run. Its ctx ends with the leadership, and it must return soon
-// after: it is not started again before that, while the other tasks are. A task that returns an
-// error is started again after a wait; one that returns nil is done until the next leadership.
+// Add adds a task; call it before Run. The task's ctx is cancelled when leadership is lost, and the task must then
+// return promptly: a slow one delays its own next start, though not that of the others. A task that returns an error is
+// restarted after a backoff. One that returns nil is not run again until the next term as leader.
 func (l *LeaderTasks) Add(name string, run func(ctx context.Context) error) {
 	l.tasks = append(l.tasks, leaderTask{name: name, run: run, loop: l.Loops.Loop(name, watchdog.Leading)})
 }
 
-// Run follows the leadership channel until ctx is done or the channel is closed; true
-// means that this replica leads. It returns when no task runs any more. It never stops
-// receiving, also while tasks take long to end, so that it cannot hold up the sender.
+// Run starts and stops the tasks as the leadership channel says, until ctx is done or the channel is closed. It returns
+// after all tasks have. It keeps receiving while tasks are slow to stop, so it never blocks the sender.
 func (l *LeaderTasks) Run(ctx context.Context, leadership <-chan bool) error {
 	// Each task has one goroutine, which takes the newest term from its channel whenever the task is not running.
 	var running sync.WaitGroup
@@ -79,7 +78,7 @@ func (l *LeaderTasks) Run(ctx context.Context, leadership <-chan bool) error {
 	return nil
 }
 
-// beginTerm offers every task a new term, in place of one that it has not taken yet.
+// beginTerm sends each task the context of a new term, replacing one that the task has not received yet.
 func beginTerm(ctx context.Context, terms []chan context.Context) (end context.CancelFunc) {
 	term, end := context.WithCancel(ctx)
 	for _, next := range terms {
@@ -106,7 +105,8 @@ func (l *LeaderTasks) keepRunning(ctx context.Context, task leaderTask) {
 			attempt = 1
 		}
 		pause := backoff.Next()
-		l.logger.Warn("leader task failed, restarting", "task", task.name, "attempt", attempt, "after", pause, "error", err)
+		l.logger.Warn("leader task failed, restarting",
+			"task", task.name, "attempt", attempt, "after", pause, "error", err)
 		if !retry.Sleep(ctx, pause) {
 			return
 		}

@@ -14,33 +14,33 @@ import (
 const (
 	maxQueuedBytes = 1 << 20
 
-	// A line that is written within promptWrite costs its caller nothing. Longer waits are paid from an allowance of
-	// maxAllowance, which grows back by one part in allowanceShare of the time.
+	// A caller always waits up to promptWrite for its line. Longer waits use up an allowance of maxAllowance, which
+	// refills by 1/allowanceShare of the elapsed time.
 	promptWrite    = time.Millisecond
 	maxAllowance   = 100 * time.Millisecond
 	allowanceShare = 50
 )
 
-// LogQueue stands between a daemon and its log, which may be a pipe that is not read, or a file on a disk that hangs or
-// is full. Such a log costs lines, and their number is logged once it takes lines again.
+// LogQueue keeps a blocked log from blocking a daemon. The log may be an unread pipe, or a file on a hung or full disk.
+// The queue then drops lines, and logs their number when the log recovers.
 //
-// While the log is prompt, Write returns after the line is written, so that a crash loses none. Once a line is late,
-// Write returns at once until the queue is empty again. One goroutine writes, and exists only while there are lines.
+// While the log is fast, Write returns after the line is written, so that a crash loses no line. Once a line is late,
+// Write returns at once until the queue is empty again. One goroutine writes, and runs only while lines are queued.
 type LogQueue struct {
 	to io.Writer
 	// torn is set while the log ends within a line, as after a full disk. Only the writing goroutine uses it.
 	torn bool
 
-	mu        sync.Mutex
-	lines     []queuedLine        // guarded by mu; the oldest is being written
-	size      int                 // guarded by mu; of those
-	late      bool                // guarded by mu; a caller has stopped waiting since the queue was last empty
-	allowance time.Duration       // guarded by mu
-	grownAt   time.Time           // guarded by mu; when allowance was right
-	untold    uint64              // guarded by mu; dropped lines that the log does not mention yet
-	dropped   uint64              // guarded by mu; in all
-	options   hclog.LoggerOptions // guarded by mu; for the line that mentions them
-	drained   chan struct{}       // guarded by mu; closed when the writing goroutine ends; nil: there is none
+	mu         sync.Mutex
+	lines      []queuedLine        // guarded by mu; the oldest is being written
+	size       int                 // guarded by mu; bytes in lines
+	late       bool                // guarded by mu; a caller has stopped waiting since the queue was last empty
+	allowance  time.Duration       // guarded by mu
+	grownAt    time.Time           // guarded by mu; when allowance was last refilled
+	unreported uint64              // guarded by mu; dropped lines that the log does not mention yet
+	dropped    uint64              // guarded by mu; all dropped lines
+	options    hclog.LoggerOptions // guarded by mu; for the line that reports dropped lines
+	drained    chan struct{}       // guarded by mu; closed when the writing goroutine ends; nil: there is none
 }
 
 type queuedLine struct {
@@ -70,12 +70,12 @@ func (q *LogQueue) Logger(options hclog.LoggerOptions) hclog.Logger {
 
 // Write queues one line, or drops it if the queue is full. It never fails.
 func (q *LogQueue) Write(text []byte) (int, error) {
-	written, patience := q.add(text)
-	if patience == 0 {
+	written, timeLimit := q.add(text)
+	if timeLimit == 0 {
 		return len(text), nil
 	}
 	began := time.Now()
-	timeout := time.NewTimer(patience)
+	timeout := time.NewTimer(timeLimit)
 	defer timeout.Stop()
 	isLate := false
 	select {
@@ -86,15 +86,16 @@ func (q *LogQueue) Write(text []byte) (int, error) {
 
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.allowance -= min(q.allowance, max(0, time.Since(began)-promptWrite))
+	used := max(0, time.Since(began)-promptWrite)
+	q.allowance -= min(q.allowance, used)
 	if isLate && q.drained != nil {
 		q.late = true
 	}
 	return len(text), nil
 }
 
-// add returns how long the caller should wait for the line to be written.
-func (q *LogQueue) add(text []byte) (written <-chan struct{}, patience time.Duration) {
+// add queues a line, or drops it. It returns how long the caller should wait for written to be closed.
+func (q *LogQueue) add(text []byte) (written <-chan struct{}, timeLimit time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.lines) > 0 && q.size+len(text) > maxQueuedBytes {
@@ -117,19 +118,24 @@ func (q *LogQueue) add(text []byte) (written <-chan struct{}, patience time.Dura
 	return line.written, promptWrite + q.allowance
 }
 
-// drop requires mu.
+// drop counts a dropped line. The caller holds mu.
 func (q *LogQueue) drop() {
-	q.untold++
+	q.unreported++
 	q.dropped++
 }
 
+// drain is the writing goroutine. It returns when the queue is empty.
 func (q *LogQueue) drain() {
-	for line, more := q.oldest(); more; line, more = q.oldest() {
+	for {
+		line, found := q.oldest()
+		if !found {
+			return
+		}
 		err := q.writeLine(line.text)
-		untold := q.remove(err)
+		unreported := q.remove(err)
 		close(line.written)
-		if untold > 0 {
-			q.tell(untold)
+		if unreported > 0 {
+			q.reportDropped(unreported)
 		}
 	}
 }
@@ -146,7 +152,7 @@ func (q *LogQueue) writeLine(text []byte) error {
 	return err
 }
 
-// oldest returns the line to write next. Without one, it notes that the writing goroutine ends.
+// oldest returns the next line to write. If there is none, it records that the writing goroutine ends.
 func (q *LogQueue) oldest() (_ queuedLine, found bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -160,8 +166,8 @@ func (q *LogQueue) oldest() (_ queuedLine, found bool) {
 	return queuedLine{}, false
 }
 
-// remove takes the oldest line out of the queue, and returns the number of dropped lines if it is time to log it.
-func (q *LogQueue) remove(writeErr error) (untold uint64) {
+// remove dequeues the oldest line. If that empties the queue, it returns the number of dropped lines to report.
+func (q *LogQueue) remove(writeErr error) (unreported uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.size -= len(q.lines[0].text)
@@ -174,11 +180,11 @@ func (q *LogQueue) remove(writeErr error) (untold uint64) {
 	if len(q.lines) > 0 {
 		return 0
 	}
-	return q.untold
+	return q.unreported
 }
 
-// tell logs a number of dropped lines, whatever the log's level is.
-func (q *LogQueue) tell(lines uint64) {
+// reportDropped logs a number of dropped lines, at any log level.
+func (q *LogQueue) reportDropped(lines uint64) {
 	var text bytes.Buffer
 	q.mu.Lock()
 	options := q.options
@@ -189,15 +195,15 @@ func (q *LogQueue) tell(lines uint64) {
 	if err := q.writeLine(text.Bytes()); err == nil {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		q.untold -= lines
+		q.unreported -= lines
 	}
 }
 
 // Dropped returns the number of lines that were dropped so far, and how many of them the log does not mention yet.
-func (q *LogQueue) Dropped() (total, untold uint64) {
+func (q *LogQueue) Dropped() (total, unreported uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.dropped, q.untold
+	return q.dropped, q.unreported
 }
 
 // Flush waits until the queued lines are written, but for at most limit.

@@ -89,15 +89,15 @@ func TestBlockedLogCostsOnlyLinesAndTheyAreCounted(t *testing.T) {
 		}
 		began = time.Now()
 		queue.Flush(time.Second)
-		total, untold := queue.Dropped()
-		if time.Since(began) != time.Second || total == 0 || untold != total {
-			t.Errorf("a flush took %v, with %d of %d dropped lines untold", time.Since(began), untold, total)
+		total, unreported := queue.Dropped()
+		if time.Since(began) != time.Second || total == 0 || unreported != total {
+			t.Errorf("a flush took %v, with %d of %d dropped lines untold", time.Since(began), unreported, total)
 		}
 
 		close(read)
 		queue.Flush(time.Second)
 		written, dropped := to.counts()
-		if _, untold := queue.Dropped(); written+dropped != lines || uint64(dropped) != total || untold != 0 {
+		if _, unreported := queue.Dropped(); written+dropped != lines || uint64(dropped) != total || unreported != 0 {
 			t.Errorf("%d lines were written and %d reported, of %d dropped", written, dropped, total)
 		}
 	})

@@ -11,15 +11,14 @@ import (
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
-// defaultStopTimeout is how long a part may take to stop before it is left behind.
+// defaultStopTimeout is how long a part may take to stop before it is abandoned.
 const defaultStopTimeout = 10 * time.Second
 
-// Part is something that has to be started before the parts added after it, and stopped
-// after them.
+// Part is a component of a process. It starts before the parts that are added after it, and stops after them.
 //
-// Start returns when the part serves. Its ctx ends when the start is given up and, later,
-// after Stop has returned: what Start leaves running may use it. Stop returns when all of
-// that has ended; its ctx bounds the wait. Stop is not called if Start failed.
+// Start returns once the part is serving. Its ctx is cancelled if the start is aborted, and otherwise after Stop has
+// returned, so goroutines that Start creates may keep it. Stop returns once those have ended, or when its own ctx is
+// done. Stop is not called if Start failed.
 type Part interface {
 	Start(ctx context.Context) error
 	Stop(ctx context.Context) error
@@ -30,9 +29,9 @@ type Part interface {
 type Supervisor struct {
 	// StopTimeout bounds the stop of each part. New sets 10 s.
 	StopTimeout time.Duration
-	// TaskGrace, if it is set, replaces StopTimeout for tasks, in a process that ends after Run. A task that takes longer
-	// is left behind with a warning and no error, and the remaining ones get a tenth of the time: they often hang on
-	// the same thing.
+	// TaskGrace, if set, replaces StopTimeout for tasks; use it in a process that exits after Run. A slower task is
+	// abandoned with a warning instead of an error. The remaining tasks then get a tenth of the time, because they
+	// often hang for the same reason.
 	TaskGrace time.Duration
 	// Loops supervises the tasks that are added afterwards. It may be nil.
 	Loops *watchdog.Watchdog
@@ -41,36 +40,33 @@ type Supervisor struct {
 	entries []entry
 }
 
-// entry is a part with its name, and while it runs the end of its context.
+// entry is a part with its name.
 type entry struct {
 	name   string
 	part   Part
-	cancel context.CancelFunc // only Run
+	cancel context.CancelFunc // cancels the part's context; used only by Run
 }
 
-// New makes a supervisor without parts.
+// New returns a supervisor without parts.
 func New(logger hclog.Logger) *Supervisor {
 	return &Supervisor{StopTimeout: defaultStopTimeout, logger: logger}
 }
 
-// Add appends a part to the order of start. The name is for logs and errors.
+// Add appends a part to the start order. The name appears in logs and errors.
 func (s *Supervisor) Add(name string, part Part) {
 	s.entries = append(s.entries, entry{name: name, part: part})
 }
 
-// AddTask appends a function that runs until its ctx ends, as a part: it is started
-// without waiting, stopped by ending its ctx, and its early return, even without an
-// error, ends the process: a loop that is gone while the process lives on is the worst
-// of both.
+// AddTask appends a function that runs until its ctx is cancelled. It is started without waiting. If it returns
+// earlier, even without an error, Run fails: a process must not go on without one of its loops.
 func (s *Supervisor) AddTask(name string, run func(ctx context.Context) error) {
 	loop := s.Loops.Loop(name, watchdog.Background)
 	s.Add(name, &task{run: func(ctx context.Context) error { return loop.Run(ctx, run) }})
 }
 
-// Run starts the parts and blocks until ctx is done or a part fails, then stops what it
-// started in reverse order. It returns nil after an orderly stop; otherwise what failed
-// first, joined with what failed while stopping. A part that does not stop in time is
-// left behind and reported.
+// Run starts the parts, and blocks until ctx is done or a part fails. It then stops the started parts in reverse order.
+// It returns nil after a clean shutdown, and otherwise the first failure joined with the errors from stopping. A part
+// that does not stop in time is abandoned and reported.
 func (s *Supervisor) Run(ctx context.Context) error {
 	failed := make(chan error, len(s.entries))
 	started, err := s.start(ctx, failed)
@@ -84,8 +80,8 @@ func (s *Supervisor) Run(ctx context.Context) error {
 	return errors.Join(err, s.stop(ctx, started))
 }
 
-// start starts parts until one fails or ctx is done, and returns how many it started. A
-// stop that is asked for meanwhile is not an error, also when a start gives up over it.
+// start starts parts until one fails or ctx is done, and returns how many it started. A shutdown during the start is
+// not an error, even if it aborts a part's Start.
 func (s *Supervisor) start(ctx context.Context, failed chan<- error) (started int, err error) {
 	for i := range s.entries {
 		if ctx.Err() != nil {
@@ -96,13 +92,13 @@ func (s *Supervisor) start(ctx context.Context, failed chan<- error) (started in
 		if t, ok := e.part.(*task); ok {
 			t.failed = func(err error) { failed <- fmt.Errorf("%s: %w", e.name, err) }
 		}
-		giveUp := context.AfterFunc(ctx, cancel)
+		stopWatching := context.AfterFunc(ctx, cancel)
 		err := e.part.Start(partCtx)
-		stillWanted := giveUp()
+		aborted := !stopWatching()
 		e.cancel = cancel
 		if err != nil {
 			cancel()
-			if !stillWanted && errors.Is(err, context.Canceled) {
+			if aborted && errors.Is(err, context.Canceled) {
 				return i, nil
 			}
 			return i, fmt.Errorf("start %s: %w", e.name, err)
@@ -112,7 +108,7 @@ func (s *Supervisor) start(ctx context.Context, failed chan<- error) (started in
 	return len(s.entries), nil
 }
 
-// stop stops the first started parts, last first.
+// stop stops the started parts in reverse order.
 func (s *Supervisor) stop(ctx context.Context, started int) error {
 	var problems []error
 	grace := s.TaskGrace
@@ -124,7 +120,8 @@ func (s *Supervisor) stop(ctx context.Context, started int) error {
 		if mayAbandon {
 			limit = grace
 		}
-		switch err := stopOne(context.WithoutCancel(ctx), e, limit); {
+		err := stopOne(context.WithoutCancel(ctx), e, limit)
+		switch {
 		case mayAbandon && errors.Is(err, errStillRunning):
 			s.logger.Warn("stopping without waiting for a task", "task", e.name, "duration", limit)
 			grace = s.TaskGrace / 10
@@ -137,7 +134,7 @@ func (s *Supervisor) stop(ctx context.Context, started int) error {
 	return errors.Join(problems...)
 }
 
-// stopOne gives up on a Stop that ignores its ctx.
+// stopOne stops a part, and abandons it if its Stop ignores the time limit.
 func stopOne(ctx context.Context, e entry, limit time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -148,7 +145,7 @@ func stopOne(ctx context.Context, e entry, limit time.Duration) error {
 		return err
 	case <-ctx.Done():
 	}
-	// Whoever heeds its ctx has an answer now, and it is better than ours.
+	// A Stop that honours its ctx returns now, and its error says more than a timeout.
 	select {
 	case err := <-stopped:
 		return err
@@ -162,12 +159,12 @@ var (
 	errStillRunning = errors.New("still running")
 )
 
-// task makes a Part of a function.
+// task adapts a function to Part.
 type task struct {
 	run    func(ctx context.Context) error
-	failed func(error) // takes the reason of an early end; set before Start
+	failed func(error) // receives the reason for an early return; set before Start
 	cancel context.CancelFunc
-	ended  chan error // receives once: what went wrong while stopping, or nil
+	ended  chan error // receives once: the error from stopping, or nil
 }
 
 // Start starts the function in a goroutine, which Stop waits for.
@@ -181,17 +178,17 @@ func (t *task) Start(ctx context.Context) error {
 				err = errEndedEarly
 			}
 			t.failed(err)
-			err = nil // it is reported
+			err = nil // already reported
 		}
 		if errors.Is(err, context.Canceled) {
-			err = nil // it did as it was told
+			err = nil // a normal stop
 		}
 		t.ended <- err
 	}()
 	return nil
 }
 
-// Stop ends the function's ctx and waits for its return.
+// Stop cancels the function's ctx, and waits for it to return.
 func (t *task) Stop(ctx context.Context) error {
 	t.cancel()
 	select {

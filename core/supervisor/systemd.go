@@ -12,22 +12,22 @@ import (
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
 
-// managerEvery is how often the words for the service manager are looked at.
-const managerEvery = 250 * time.Millisecond
+// notifyInterval is how often TellManager reads the probes.
+const notifyInterval = 250 * time.Millisecond
 
-// TellManager tells systemd how this process does until ctx is done: that it is ready once
-// ready says "ok", in its status why it is not, and, while live says "ok", what the watchdog
-// waits for. Started by anything else it only waits. It is a task; its error is nil.
+// TellManager reports this process's state to systemd until ctx is done, and then returns nil. It sends READY once
+// ready returns "ok", and ready's word as the unit's status. It feeds systemd's watchdog while live returns "ok".
+// Without systemd it only waits.
 //
-// The process may be a guarded child: its unit needs NotifyAccess=all.
+// The process may be a guarded child, so its unit needs NotifyAccess=all.
 func TellManager(ctx context.Context, live, ready func() string) error {
-	patience := watchdogPatience()
-	every := min(managerEvery, cmp.Or(patience/4, managerEvery))
-	var said string
+	timeLimit := watchdogTimeout()
+	every := min(notifyInterval, cmp.Or(timeLimit/4, notifyInterval))
+	var reported string
 	var fed time.Time
 	for {
-		if word := ready(); word != said {
-			said = word
+		if word := ready(); word != reported {
+			reported = word
 			state := "STATUS=readyz: " + word
 			switch word {
 			case "ok":
@@ -35,11 +35,12 @@ func TellManager(ctx context.Context, live, ready func() string) error {
 			case "stopping":
 				state += "\n" + daemon.SdNotifyStopping
 			}
-			tell(state)
+			notify(state)
 		}
-		if patience > 0 && time.Since(fed) >= patience/4 && live() == "ok" {
+		watchdogDue := timeLimit > 0 && time.Since(fed) >= timeLimit/4
+		if watchdogDue && live() == "ok" {
 			fed = time.Now()
-			tell(daemon.SdNotifyWatchdog)
+			notify(daemon.SdNotifyWatchdog)
 		}
 		if !retry.Tick(ctx, every) {
 			return nil
@@ -47,12 +48,11 @@ func TellManager(ctx context.Context, live, ready func() string) error {
 	}
 }
 
-// tell sends to the manager if there is one. One that does not listen will act by itself.
-func tell(state string) { _, _ = daemon.SdNotify(false, state) }
+// notify sends a state to systemd, if present. It ignores errors: systemd applies its own timeouts.
+func notify(state string) { _, _ = daemon.SdNotify(false, state) }
 
-// watchdogPatience returns after which silence the manager ends the process; 0: never. The
-// variable that goes with this one names the main process, which is our parent.
-func watchdogPatience() time.Duration {
+// watchdogTimeout returns the unit's WatchdogSec, or 0 if it has none. It ignores WATCHDOG_PID, which names the guard.
+func watchdogTimeout() time.Duration {
 	microseconds, err := strconv.ParseUint(os.Getenv("WATCHDOG_USEC"), 10, 62)
 	if err != nil {
 		return 0
