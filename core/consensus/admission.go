@@ -12,28 +12,35 @@ import (
 func (m *Member) newStream() *transport.Stream {
 	cfg := m.cfg
 	return transport.New(transport.Config{
-		Listener: cfg.Listener, Dial: cfg.Dial, PeerName: cfg.PeerName, Advertise: cfg.Advertise,
-		Logger: failstop.RaftLogger{Logger: cfg.Logger.Named("transport"), Failure: m.server.Failure}, Timeout: cfg.Timing.Transport,
+		Listener:        cfg.Listener,
+		Dial:            cfg.Dial,
+		PeerName:        cfg.PeerName,
+		Advertise:       cfg.Advertise,
+		Logger:          failstop.RaftLogger{Logger: cfg.Logger.Named("transport"), Failure: m.server.Failure},
+		Timeout:         cfg.Timing.Transport,
 		SnapshotTimeout: min(cfg.Timing.Transport, cfg.Timing.Stall/2), // before the main loop counts as stalled
-		Greet:           m.client.RaftHello, Admit: m.admit, OnReply: m.removal.ObserveReply,
-		OnFailure: func(err error) { m.server.Failure.Fail(DeathTransport, err, time.Now()) },
+		Greet:           m.client.RaftHello,
+		Admit:           m.admit,
+		OnReply:         m.removal.ObserveReply,
+		OnFailure:       func(err error) { m.server.Failure.Fail(DeathTransport, err, time.Now()) },
 	})
 }
 
-// admit answers a handshake.
+// admit returns the reply to a peer's handshake.
 func (m *Member) admit(p transport.Purpose, h transport.Hello) transport.Reply {
 	err := m.serve(p, h)
-	a := m.client.Reply()
-	if err != nil {
-		a.Refusal = err.Error()
-	} else if p == transport.PurposeCompare {
-		if held, found := m.checkpoints.At(h.Checkpoint.Index); found {
-			a.Checkpoint = &held
+	reply := m.client.Reply()
+	switch {
+	case err != nil:
+		reply.Refusal = err.Error()
+	case p == transport.PurposeCompare:
+		if checkpoint, found := m.checkpoints.At(h.Checkpoint.Index); found {
+			reply.Checkpoint = &checkpoint
 		}
-	} else {
-		m.paths.Answer(h, &a)
+	default:
+		m.paths.Answer(h, &reply)
 	}
-	return a
+	return reply
 }
 
 // serve routes a handshake to the package that handles its purpose. An error refuses it.

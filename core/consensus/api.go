@@ -43,8 +43,8 @@ func (m *Member) TransferLeadership(ctx context.Context, ref string) error {
 // CanMakeRoom reports whether MakeRoom would find a voter. It reads memory only.
 func (m *Member) CanMakeRoom() bool { return m.elections.CanMakeRoom() }
 
-// MakeRoom transfers leadership to a voter that is better off; see Config.Short and Config.Condition. Conflict: there
-// is none.
+// MakeRoom transfers leadership to a healthier voter; see Config.Short and Config.Condition. It returns Conflict if
+// there is none.
 func (m *Member) MakeRoom(ctx context.Context) error { return m.elections.MakeRoom(ctx) }
 
 // PromoteServer makes a non-voter a voter without waiting for it to be stable. It must accept log entries and lack at
@@ -79,25 +79,25 @@ func (m *Member) AddServer(ctx context.Context, address string) (Server, error) 
 // stays closed if the server is added again.
 func (m *Member) Removed() <-chan struct{} { return m.removal.Done }
 
-// Death is the fatal error of a member: its Kind, its Cause, and Since when the fault existed. The process must restart.
+// Death is a member's fatal error: its Kind, its Cause, and when the fault began (Since). The process must restart.
 type Death = failstop.Death
 
 // The kinds of Death. Package internal/failstop explains how each is detected.
 const (
-	DeathStateMachine        = failstop.DeathStateMachine        // it panicked, refused an entry, or could not be restored
+	DeathStateMachine        = failstop.DeathStateMachine        // it panicked, or refused an entry or a snapshot
 	DeathLogStore            = failstop.DeathLogStore            // reading or writing the log failed
 	DeathStableStore         = failstop.DeathStableStore         // reading or writing term and vote failed
 	DeathSnapshotStore       = failstop.DeathSnapshotStore       // reading or writing a snapshot failed
 	DeathStoreGone           = failstop.DeathStoreGone           // the store's file was removed or replaced
 	DeathStalledStore        = failstop.DeathStalledStore        // a read or write does not return
 	DeathStalledStateMachine = failstop.DeathStalledStateMachine // applying an entry does not return
-	DeathStalledMainLoop     = failstop.DeathStalledMainLoop     // Raft's main loop does not answer
-	DeathStalledMonitor      = failstop.DeathStalledMonitor      // the goroutine that watches those hangs itself
-	DeathStalledCommit       = failstop.DeathStalledCommit       // this leader commits nothing, and no other voter is the cause
+	DeathStalledMainLoop     = failstop.DeathStalledMainLoop     // Raft's main loop hangs
+	DeathStalledMonitor      = failstop.DeathStalledMonitor      // the monitor of those three hangs
+	DeathStalledCommit       = failstop.DeathStalledCommit       // this leader commits nothing, by its own fault
 	DeathRaftStopped         = failstop.DeathRaftStopped         // Raft shut down by itself
 	DeathTransport           = failstop.DeathTransport           // the listener failed
 	DeathStart               = failstop.DeathStart               // Raft could not start after the cluster had formed
-	DeathDiverged            = failstop.DeathDiverged            // the state is not that of most voters; the store is quarantined
+	DeathDiverged            = failstop.DeathDiverged            // state divergence; the store is quarantined
 )
 
 // Died delivers the member's fatal error once, to the supervisor, and is then closed. Close is not a fatal error.
@@ -108,7 +108,7 @@ func (m *Member) Death() (Death, bool) { return m.server.Failure.Death() }
 
 // The most important operations that Config.Timed reports.
 const (
-	OperationAppend   = failstop.OperationAppend // with its flush to the disk
+	OperationAppend   = failstop.OperationAppend // including its fsync
 	OperationApply    = failstop.OperationApply
 	OperationSnapshot = failstop.OperationSnapshot
 )

@@ -21,62 +21,66 @@ import (
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 )
 
-// Config is what a member needs to know. Zero values of the fields that say "default"
-// are replaced by Open.
+// Config configures a member. Open replaces zero values by the stated defaults.
 type Config struct {
 	Name    string // of this server; unique in the cluster, letters, digits, ".", "_" and "-"
-	Cluster string // the human name; servers that form a cluster must agree on it
+	Cluster string // the cluster's name; servers that form a cluster must agree on it
 	DataDir string // created if missing; one process at a time
 
 	LogStore string // how a new DataDir keeps the log: LogBolt, the default, or LogRaftWAL
 
-	Listener        net.Listener                                                // for Raft; the member closes it. Mutual TLS goes underneath
-	Dial            func(ctx context.Context, address string) (net.Conn, error) // default: TCP
-	PeerName        func(conn net.Conn) string                                  // whom a connection of Listener or Dial is proven to be with, once both have spoken; default: "", nobody
-	Advertise       string                                                      // host:port that others reach Listener at; default: its address
-	Peers           []string                                                    // seeds, host:port: where to look for the cluster, or for who forms it; may name this server or not
-	BootstrapExpect int                                                         // servers that form the cluster; default: Peers and this one
-	JoinOnly        bool                                                        // never forms a cluster: waits to join one, through Peers or by invitation
+	// Listener accepts Raft connections. The caller adds mutual TLS, and the member closes it.
+	Listener net.Listener
+	// Dial connects to another member. The default is plain TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// PeerName returns the authenticated name of a connection's peer, once both sides have sent data. The default
+	// returns "", for an unauthenticated peer.
+	PeerName func(conn net.Conn) string
 
-	// FoundingDelay is how long an empty server without peers listens for an existing cluster of its name before
-	// it forms a new one. Members call a missing one every Timing.Poll. 0: it does not wait.
+	Advertise       string   // host:port at which the others reach Listener; default: its address
+	Peers           []string // host:port of the members or the initial servers; may include this one
+	BootstrapExpect int      // servers that form the cluster; default: Peers and this one
+	JoinOnly        bool     // never bootstraps a cluster; joins one through Peers or by invitation
+
+	// FoundingDelay is how long an empty server without peers waits to be contacted by an existing cluster of its name,
+	// before it bootstraps a new one. Members contact a missing server every Timing.Poll. With 0 it does not wait.
 	FoundingDelay time.Duration
-	// PeersFile is where a server without peers records the other members, to rejoin them after losing DataDir.
-	// It belongs outside DataDir. "": nowhere.
+	// PeersFile is where a server without peers records the other members, to rejoin them after losing DataDir. It
+	// belongs outside DataDir. With "" they are not recorded.
 	PeersFile string
 
 	APIAddress string // announced to the other servers
 	Version    string // announced to the other servers
 
-	StabilizationTime time.Duration // a new server answers without a gap for that long before it gets a vote; default 10 s
-	CleanupDeadAfter  time.Duration // a server that is silent for that long is removed while quorum permits; 0: never
+	StabilizationTime time.Duration // how long a new server must stay reachable to become a voter; default 10 s
+	CleanupDeadAfter  time.Duration // removes a server unreachable for this long, if quorum permits; 0: never
 
 	Timing Timing
 	Log    Compaction
 
-	Level uint32 // the feature level that this version knows; default 1
+	Level uint32 // the highest feature level that this version supports; default 1
 
-	// Short says whether this server lacks the room to lead well: a leader that does looks for one that has it, see
-	// MakeRoom. nil: it never does.
+	// Short reports whether this server is low on disk space. Such a leader hands over to a voter that is not; see
+	// MakeRoom. It may be nil.
 	Short func() bool
-	// HistoryFails says whether this server cannot write its job history. Like Short, it makes the leader warn and the
-	// voters prefer another leader. nil: it never does.
+	// HistoryFails reports whether this server cannot write its job history. Like Short, it makes the leader warn and
+	// the voters prefer another leader. It may be nil.
 	HistoryFails func() bool
-	// Condition returns this server's further faults, which the others learn and weigh likewise. These three functions
-	// must only read stored values. nil: it has none.
+	// Condition returns this server's other faults, which count in the same way. It may be nil. Short, HistoryFails and
+	// Condition must only read stored values.
 	Condition func() reach.Condition
-	// Loops supervises the monitor, whose hang is then fatal, and finds out where Raft hangs. It may be nil.
+	// Loops supervises the monitor, whose hang is then fatal, and locates a hang in Raft. It may be nil.
 	Loops *watchdog.Watchdog
 
-	// Encode returns what Machine.Apply gets for a command in a cluster at a feature level. It refuses
-	// a command that takes a higher one.
+	// Encode returns the bytes that Machine.Apply receives for a command, at the cluster's feature level. It returns an
+	// error for a command that requires a higher level.
 	Encode func(command core.Command, level uint32) ([]byte, error)
-	// Restores says which commands replace the whole state: to apply one may take as long
-	// as to restore a snapshot does, and is no stall. nil: none does.
+	// Restores reports whether a command replaces the whole state. Applying it may take as long as restoring a
+	// snapshot, and does not count as a stall. It may be nil.
 	Restores func(core.Command) bool
 	Now      func() time.Time // stamps entries; default time.Now
-	// Timed is told how long each operation on the disk and on the state machine took, by its
-	// name: see OperationAppend. It must not block. nil: nobody is told.
+	// Timed receives the name and duration of each operation on the disk or the state machine; see OperationAppend. It
+	// must not block, and may be nil.
 	Timed  func(operation string, took time.Duration)
 	Logger hclog.Logger // default: none
 
@@ -84,24 +88,24 @@ type Config struct {
 	inject injection
 }
 
-// Timing holds the member's durations. Heartbeats go through Raft's main loop here and
-// so wait for its fsyncs: raise Heartbeat and Election on disks slower than 100 ms.
+// Timing holds the member's timeouts and intervals. Heartbeats pass through Raft's main loop, and so wait for its
+// fsyncs: raise Heartbeat and Election if an fsync takes over 100 ms.
 type Timing struct {
-	Heartbeat   time.Duration // silence after which a follower looks for a new leader; default 500 ms
+	Heartbeat   time.Duration // a follower starts an election after this long without contact; default 500 ms
 	Election    time.Duration // how long a candidate waits, at least Heartbeat; default Heartbeat
-	LeaderLease time.Duration // silence of a leader after which a follower may vote for another; default Heartbeat/2
+	LeaderLease time.Duration // a follower grants votes after this long without contact; default Heartbeat/2
 	LeaderGrace time.Duration // how long a follower stays ready without a leader; default 6 Heartbeat
 	Transport   time.Duration // limit of one RPC and of one handshake; default 3 s, or 2 Heartbeat if that is longer
-	Stall       time.Duration // an operation that takes longer kills the member; default 5 s
+	Stall       time.Duration // an operation that takes longer is a fatal error; default 5 s
 	Enqueue     time.Duration // how long a batch waits for the main loop; default Stall
-	Poll        time.Duration // between looks at the other servers while the cluster forms; default 500 ms
+	Poll        time.Duration // between polls of the other servers during bootstrap; default 500 ms
 }
 
-// injection is how tests put faults under a member or run it in memory.
+// injection lets tests inject faults into a member, or run it in memory.
 type injection struct {
 	transport  raft.Transport         // instead of Listener
 	parts      func() (*parts, error) // instead of the stores in DataDir
-	wrap       func(parts *parts)     // puts faults under the watch
+	wrap       func(parts *parts)     // wraps the stores, below the stall detection
 	tick       time.Duration          // of the monitor; default 20 ms
 	idleAppend time.Duration          // raft's CommitTimeout: the interval of empty replication requests
 
@@ -113,10 +117,11 @@ var validName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 })
 
-// withDefaults returns the configuration completed, or an error of kind Invalid.
+// withDefaults validates the configuration and fills in its defaults. An error has the kind Invalid.
 func (c Config) withDefaults() (Config, error) {
 	if !validName().MatchString(c.Name) {
-		return c, core.Errorf(core.Invalid, `invalid controller name %q: use 1 to 63 letters, digits, ".", "_" or "-"`, c.Name)
+		return c, core.Errorf(core.Invalid,
+			`invalid controller name %q: use 1 to 63 letters, digits, ".", "_" or "-"`, c.Name)
 	}
 	if c.Encode == nil {
 		return c, core.Errorf(core.Invalid, "controller %q has no command encoder", c.Name)
@@ -124,6 +129,8 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Listener == nil && c.inject.transport == nil {
 		return c, core.Errorf(core.Invalid, "controller %q has no Raft listener", c.Name)
 	}
+
+	// Determine this server's address and the initial servers.
 	if c.Advertise == "" && c.Listener != nil {
 		c.Advertise = c.Listener.Addr().String()
 	}
@@ -137,14 +144,23 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	c.Peers = slices.Compact(slices.Sorted(slices.Values(c.Peers)))
 	if c.BootstrapExpect < 0 || (c.JoinOnly && c.BootstrapExpect != 0) {
-		return c, core.Errorf(core.Invalid, "invalid bootstrap_expect %d: use the number of controllers, or 0 to join only", c.BootstrapExpect)
+		return c, core.Errorf(core.Invalid,
+			"invalid bootstrap_expect %d: use the number of controllers, or 0 to join only", c.BootstrapExpect)
 	}
-	setDefault(&c.BootstrapExpect, len(bootstrap.Including(c.Peers, c.Advertise)))
-	if founders := len(bootstrap.Including(c.Peers, c.Advertise)); c.BootstrapExpect > founders && !c.JoinOnly {
+	founders := len(bootstrap.Including(c.Peers, c.Advertise))
+	setDefault(&c.BootstrapExpect, founders)
+	if c.BootstrapExpect > founders && !c.JoinOnly {
 		return c, core.Errorf(core.Invalid,
 			"bootstrap_expect is %d, but the peers and this controller make %d: list each initial controller once",
 			c.BootstrapExpect, founders)
 	}
+
+	setOptionalDefaults(&c)
+	return c, nil
+}
+
+// setOptionalDefaults fills in the fields that need no validation.
+func setOptionalDefaults(c *Config) {
 	setDefault(&c.StabilizationTime, 10*time.Second)
 	if c.Dial == nil {
 		c.Dial = nameservice.Dial
@@ -175,10 +191,9 @@ func (c Config) withDefaults() (Config, error) {
 	c.Timing = c.Timing.withDefaults()
 	c.Log = c.Log.withDefaults()
 	setDefault(&c.inject.tick, 20*time.Millisecond)
-	return c, nil
 }
 
-// single reports whether this server is to form a cluster by itself.
+// single reports whether this server bootstraps a cluster by itself.
 func (c Config) single() bool {
 	return !c.JoinOnly && len(bootstrap.Including(c.Peers, c.Advertise)) == 1
 }
@@ -201,8 +216,8 @@ func (t Timing) notice() time.Duration {
 	return min(max(750*time.Millisecond, t.Heartbeat*3/2), t.Stall/2)
 }
 
-// lease is how long a member stays ready without a further check by its monitor. A process that is short of CPU checks
-// late, so this is twice the silence that its guard tolerates.
+// lease is how long a member stays ready without another check by its monitor. A process that is short of CPU checks
+// late, so this is twice the time without a report that its guard tolerates.
 func (t Timing) lease() time.Duration { return 2 * max(time.Second, t.notice()) }
 
 // commitTimeout is the time without a commit after which a member is not ready. It grows with Heartbeat, so that an
@@ -215,8 +230,8 @@ func (t Timing) commitTimeout() time.Duration {
 // time for which a failing leadership transfer blocks proposals.
 func (t Timing) commitGrace() time.Duration { return max(t.Stall, 2*t.Election+t.Transport) }
 
-// discoveryPause is the time between two searches for the other servers. A cluster that is configured for slow heartbeats
-// needs its CPU for the election.
+// discoveryPause is the time between two searches for the other servers. A cluster that is configured for slow
+// heartbeats needs its CPU for the election.
 func (t Timing) discoveryPause() time.Duration { return max(t.Poll, t.Heartbeat-time.Second) }
 
 // unreachable is how long a port of another member may fail its probes before it counts as unreachable. Like notice, it
@@ -230,14 +245,16 @@ func setDefault[T comparable](field *T, value T) {
 	}
 }
 
-// checkAdvertise refuses an address that nobody else could dial.
+// checkAdvertise rejects an address that other servers cannot dial.
 func checkAdvertise(address string) error {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return core.Errorf(core.Invalid, "raft advertise address %q: %w", address, err)
 	}
-	if ip := net.ParseIP(host); host == "" || port == "0" || (ip != nil && ip.IsUnspecified()) {
-		return core.Errorf(core.Invalid, "raft advertise address %q cannot be reached: set raft.advertise to host:port", address)
+	isWildcard := host == "" || net.ParseIP(host).IsUnspecified()
+	if isWildcard || port == "0" {
+		return core.Errorf(core.Invalid,
+			"raft advertise address %q cannot be reached: set raft.advertise to host:port", address)
 	}
 	return nil
 }
@@ -258,20 +275,21 @@ func (c Config) raftConfig(id raft.ServerID) *raft.Config {
 	conf.TrailingLogs = c.Log.TrailingLogs
 	conf.ShutdownOnRemove = false
 	conf.NoLegacyTelemetry = true
-	// Commands are batched before Raft sees them. An unbuffered apply channel makes
-	// "not enqueued in time" mean "not done", and loses no future at shutdown; few
-	// entries in one append keep its worst case, all of them full, sendable.
+	// Commands are batched before Raft sees them. With an unbuffered apply channel, a command that was not enqueued in
+	// time is certainly not applied, and no future is lost at shutdown. The limit on entries keeps an append small
+	// enough to send even if each has the maximum size.
 	conf.BatchApplyCh = false
 	conf.MaxAppendEntries = 64
 	// RestoreCommittedLogs stays off: it deadlocks past 8,192 entries in v1.8.0.
 	return conf
 }
 
-// Compaction says when the log is replaced by a snapshot and what of it stays. A
-// snapshot is taken when any of three is true: the log has grown by SnapshotThreshold
-// entries and the last snapshot is SnapshotInterval old; it has grown by SnapshotSize
-// bytes; or the state has changed since the last snapshot, and for ten times
-// SnapshotInterval nothing but commit probes has been appended.
+// Compaction configures when a snapshot replaces the log, and how much of the log is kept. A snapshot is taken if:
+//
+//   - the log has grown by SnapshotThreshold entries, and the last snapshot is SnapshotInterval old;
+//   - the log has grown by SnapshotSize bytes; or
+//   - the state has changed since the last snapshot, and only commit probes have been appended for ten times
+//     SnapshotInterval.
 type Compaction struct {
 	SnapshotThreshold uint64        // entries; default 8192
 	SnapshotInterval  time.Duration // jittered up to twice, so that replicas take turns; default 30 s

@@ -23,8 +23,8 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/transport"
 )
 
-// Member is one server of the cluster. Its methods may be called at any time, also
-// before the cluster has formed and after the member died or was closed.
+// Member is one server of the cluster. Its methods are safe for concurrent use at any time: also before the cluster has
+// formed, after a fatal error and after Close.
 type Member struct {
 	cfg   Config
 	parts *parts
@@ -60,7 +60,7 @@ type Member struct {
 	bootstrap    *bootstrap.Manager
 
 	raftTransport *replication.Transport // guarded by the lock of server.Identity
-	starting      atomic.Bool            // raft is being built: its panics are the caller's errors
+	starting      atomic.Bool            // set during raft.NewRaft, whose panics become errors
 	cancel        context.CancelFunc
 }
 
@@ -110,99 +110,7 @@ func refuseOrphanedLog(cfg Config, p *parts) error {
 	return fmt.Errorf("%s: %w: it has a log but belongs to no cluster", cfg.DataDir, ErrCorrupt)
 }
 
-// newMember creates the shared state and the components, and starts nothing.
-func newMember(cfg Config, parts *parts, machine Machine) *Member {
-	ctx, cancel := context.WithCancel(context.Background())
-	m := &Member{cfg: cfg, parts: parts, cancel: cancel, progress: raftstate.NewProgress(), level: fsm.NewLevel(cfg.Level)}
-	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
-	m.contacts.Heartbeats.Silence = cfg.Timing.Heartbeat / 5 // as raft's longest pause between heartbeats
-	m.server = local.NewServer(ctx, local.NewIdentity(parts.identity), failstop.NewLatch(m.isolate), m.progress)
-	m.client = &local.Client{
-		Server: m.server, Committed: &m.committed, Name: cfg.Name, ClusterName: cfg.Cluster, Advertise: cfg.Advertise,
-		APIAddress: cfg.APIAddress, Version: cfg.Version, Level: cfg.Level, Peers: cfg.Peers, BootstrapsAlone: cfg.single(), Short: cfg.Short,
-	}
-	m.ops = failstop.NewOperations(m.server.Failure, cfg.Timed, machine)
-	machine.Reach(m.level.Cluster())
-	m.fsm = &fsm.FSM{
-		Machine: machine, Ops: m.ops, Progress: m.progress, Committed: &m.committed, Checkpoints: &m.checkpoints,
-		Level: m.level, Clock: &fsm.Clock{Now: cfg.Now}, ClusterID: m.server.ClusterID,
-		Header: SnapshotHeader{Cluster: cfg.Cluster, Version: cfg.Version},
-	}
-	m.wire(cfg)
-	return m
-}
-
-// wire creates the components. Each receives the shared state that it uses, and single functions of the others.
-func (m *Member) wire(cfg Config) {
-	m.removal = &membership.Removal{
-		Server: m.server, Committed: &m.committed, Logger: cfg.Logger, HeartbeatTimeout: cfg.Timing.Heartbeat, Done: make(chan struct{}),
-	}
-	if cfg.inject.transport == nil {
-		m.stream = m.newStream()
-		m.client.Stream = m.stream
-	}
-	m.paths = &health.Paths{Client: m.client, UnreachableAfter: cfg.Timing.unreachable(), Faults: m.faults}
-	m.elections = &election.Manager{
-		Server: m.server, Client: m.client, Committed: &m.committed, Contacts: m.contacts, Logger: cfg.Logger,
-		HeartbeatTimeout: cfg.Timing.Heartbeat, ElectionTimeout: cfg.Timing.Election,
-		LeaderLease: cfg.Timing.LeaderLease, UnreachableAfter: cfg.Timing.unreachable(),
-		Dial: cfg.Dial, Matrix: m.paths.Matrix, Faults: m.faults, Transport: m.transport,
-	}
-	m.stalls = &failstop.StallWatchdog{
-		Ops: m.ops, Timeout: cfg.Timing.Stall, Notice: cfg.Timing.notice(), Tick: cfg.inject.tick, Stopping: m.server.Stopping.Load,
-	}
-	m.commits = failstop.NewCommitWatchdog(failstop.CommitConfig{
-		ServerID: m.ServerID(), Stalls: m.stalls, Progress: m.progress, Contacts: m.contacts, Logger: cfg.Logger,
-		MinTimeout: cfg.Timing.commitTimeout(), Grace: cfg.Timing.commitGrace(),
-		IsRepairing: m.parts.keeper.IsRepairing, ForceElection: m.elections.ForceElection,
-		SendsProbes: func(id string) bool { return m.stream == nil || m.stream.Peers.Profile(id).Probes },
-	})
-	m.proposer = proposal.New(proposal.Config{
-		Server: m.server, Clock: m.fsm.Clock, Level: m.level, Commits: m.commits,
-		EnqueueTimeout: cfg.Timing.Enqueue, Encode: cfg.Encode, Restores: cfg.Restores,
-	})
-	m.compactor = &snapshot.Compactor{
-		Server: m.server, Progress: m.progress, Committed: &m.committed, Contacts: m.contacts, Newest: &m.snapshots, Log: m.parts.log,
-		Logger: cfg.Logger, Limits: snapshot.Limits(cfg.Log), Tick: cfg.inject.tick, IsCorrupt: m.parts.keeper.IsTruncated,
-	}
-	m.divergence = &divergence.Checker{
-		Server: m.server, Client: m.client, Committed: &m.committed, Checkpoints: &m.checkpoints, Logger: cfg.Logger,
-		DataDir: cfg.DataDir, Now: cfg.Now, Commit: m.proposer.Commit, Call: cfg.inject.ask,
-	}
-	if m.stream != nil {
-		m.divergence.Call = m.stream.Call
-	}
-	m.reader = &proposal.Reader{
-		Server: m.server, Progress: m.progress, Committed: &m.committed, Contacts: m.contacts, Freshness: &m.freshness,
-	}
-	m.monitor = health.NewMonitor(health.Config{
-		Server: m.server, Progress: m.progress, Stalls: m.stalls, Commits: m.commits, Logger: cfg.Logger,
-		HeartbeatTimeout: cfg.Timing.Heartbeat, LeaderGrace: cfg.Timing.LeaderGrace, Lease: cfg.Timing.lease(),
-		CheckRemoval: m.removal.Check, IsRemoved: m.removal.IsRemoved, SyncedAt: m.reader.SyncedAt, Transfer: m.elections.Transfer,
-	})
-	m.reachability = &health.Reachability{
-		Server: m.server, Paths: m.paths, Contacts: m.contacts, Logger: cfg.Logger,
-		TransferTimeout: 2*cfg.Timing.Election + cfg.Timing.Transport, Leadership: m.monitor.Leadership,
-		IsRemoved: m.removal.IsRemoved, TransferTo: m.elections.TransferTo, Campaign: m.elections.Campaign,
-	}
-	m.membership = membership.New(membership.Config{
-		Server: m.server, Client: m.client, Committed: &m.committed, Contacts: m.contacts, Progress: m.progress, Level: m.level,
-		Logger: cfg.Logger, ElectionTimeout: cfg.Timing.Election, EnqueueTimeout: cfg.Timing.Enqueue, StallTimeout: cfg.Timing.Stall,
-		TransportTimeout: cfg.Timing.Transport, PollInterval: cfg.Timing.Poll, CleanupDeadAfter: cfg.CleanupDeadAfter,
-		ProbeRaft: m.paths.ProbeRaft, RaftFails: m.paths.RaftFails, Transfer: m.elections.Transfer, Commit: m.proposer.Commit,
-	})
-	m.discovery = &membership.Discovery{
-		Server: m.server, Client: m.client, Removal: m.removal, Logger: cfg.Logger, PollInterval: cfg.Timing.Poll, Pause: cfg.Timing.discoveryPause(),
-	}
-	m.bootstrap = bootstrap.New(bootstrap.Config{
-		Server: m.server, Client: m.client, Committed: &m.committed, Logger: cfg.Logger,
-		DataDir: cfg.DataDir, PeersFile: cfg.PeersFile, BootstrapExpect: cfg.BootstrapExpect, JoinOnly: cfg.JoinOnly,
-		FoundingDelay: cfg.FoundingDelay, PollInterval: cfg.Timing.Poll, Tick: cfg.inject.tick, Now: cfg.Now,
-		StartRaft: m.startRaft, IsRemoved: m.removal.IsRemoved, ObserveMembers: m.removal.Observe,
-	})
-}
-
-// begin starts the member's goroutines and, if the store has a cluster, raft.
+// begin starts the member's goroutines and, if the store belongs to a cluster, Raft.
 func (m *Member) begin() error {
 	id := m.server.Identity.Get()
 	m.cfg.Logger.Info("opened store", "server", id.ServerID(), "cluster_id", id.Cluster)
@@ -244,26 +152,37 @@ func (m *Member) startRaft() (err error) {
 	if err := m.level.CheckLog(m.parts.log); err != nil {
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
-	trans, receiving := m.cfg.inject.transport, new(atomic.Bool)
+
+	// Create Raft on a transport that records its progress.
+	trans := m.cfg.inject.transport
+	receiving := new(atomic.Bool)
 	if trans == nil {
-		trans, receiving = m.stream.NewRaftTransport(), &m.stream.ReceivingSnapshot
+		trans = m.stream.NewRaftTransport()
+		receiving = &m.stream.ReceivingSnapshot
 	}
 	wrapped := replication.New(trans, replication.Config{
-		Server: m.server, Progress: m.progress, Contacts: m.contacts, Freshness: &m.freshness,
-		Tick: m.cfg.inject.tick, Filter: m.elections.FilterVotes, Receiving: receiving,
+		Server:    m.server,
+		Progress:  m.progress,
+		Contacts:  m.contacts,
+		Freshness: &m.freshness,
+		Tick:      m.cfg.inject.tick,
+		Filter:    m.elections.FilterVotes,
+		Receiving: receiving,
 	})
 	r, err := m.newRaft(wrapped)
-	if err == nil && m.server.Failure.Failed() { // raft passes over a snapshot that cannot be restored
+	if err == nil && m.server.Failure.Failed() { // Raft itself skips a snapshot that it cannot restore
 		_ = r.Shutdown()
 		err = failstop.ErrFailed
 	}
 	if err != nil {
-		m.server.Tasks.Go(func() { _ = wrapped.Close() }) // waits for handshakes, one of which may have called
+		m.server.Tasks.Go(func() { _ = wrapped.Close() }) // Close waits for handshakes, and one may be our caller
 		if death, dead := m.Death(); dead {
 			err = death.Cause
 		}
 		return fmt.Errorf("start raft on %s: %w", m.cfg.DataDir, err)
 	}
+
+	// Publish it, and start its watchdogs.
 	m.raftTransport = wrapped
 	m.server.Raft.Store(r)
 	m.monitor.Attach(r)
@@ -291,16 +210,26 @@ func (m *Member) newRaft(trans raft.Transport) (r *raft.Raft, err error) {
 	conf := m.cfg.raftConfig(raft.ServerID(m.server.ID))
 	conf.Logger = failstop.RaftLogger{Logger: m.cfg.Logger.Named("raft"), Failure: m.server.Failure}
 	return raft.NewRaft(conf, m.fsm,
-		&failstop.LogStore{LogStore: m.parts.log, Ops: m.ops, Progress: m.progress, Started: started, Appended: m.proposer.Stored},
+		&failstop.LogStore{
+			LogStore: m.parts.log,
+			Ops:      m.ops,
+			Progress: m.progress,
+			Started:  started,
+			Appended: m.proposer.Stored,
+		},
 		&failstop.StableStore{StableStore: m.parts.stable, Ops: m.ops, Started: started},
 		&failstop.SnapshotStore{
-			SnapshotStore: m.parts.snapshots, Ops: m.ops, Committed: &m.committed, Newest: &m.snapshots,
-			Started: started, Stopping: m.server.Stopping.Load,
-			Record: func(index uint64) error { return snapshot.Record(m.server.Identity, index) },
+			SnapshotStore: m.parts.snapshots,
+			Ops:           m.ops,
+			Committed:     &m.committed,
+			Newest:        &m.snapshots,
+			Started:       started,
+			Stopping:      m.server.Stopping.Load,
+			Record:        func(index uint64) error { return snapshot.Record(m.server.Identity, index) },
 		}, trans)
 }
 
-// transport returns raft's transport, nil until raft runs.
+// transport returns Raft's transport, or nil until Raft runs.
 func (m *Member) transport() *replication.Transport {
 	m.server.Identity.Lock()
 	defer m.server.Identity.Unlock()
@@ -320,10 +249,9 @@ func (m *Member) isolate() {
 	}
 }
 
-// Close stops the member: proposals are refused, those under way get their answer or
-// Unknown, Raft stops, the store is closed and the directory released. It returns
-// ctx's error, and leaves behind what hangs, if that takes longer than ctx allows. It
-// does not hand leadership over; see TransferLeadership.
+// Close stops the member. It refuses new proposals, gives those in progress their result or Unknown, stops Raft, closes
+// the store and unlocks the directory. If ctx ends first, it returns ctx's error and abandons the rest. It does not
+// transfer leadership; see TransferLeadership.
 func (m *Member) Close(ctx context.Context) error {
 	m.server.Stopping.Store(true)
 	m.proposer.Drain(ctx)
@@ -338,17 +266,18 @@ func (m *Member) Close(ctx context.Context) error {
 	}
 }
 
-// shutDown may block for as long as a disk does.
+// shutDown stops Raft and closes the store. It blocks for as long as the disk hangs.
 func (m *Member) shutDown() error {
-	m.server.Identity.Lock() // a start that is under way finishes first
-	r, trans := m.server.Raft.Load(), m.raftTransport
+	m.server.Identity.Lock() // waits for a start in progress
+	r := m.server.Raft.Load()
+	trans := m.raftTransport
 	m.server.Identity.Unlock()
 	var stopped raft.Future
 	if r != nil {
 		stopped = r.Shutdown()
 	}
-	// Closing also ends RPCs that raft would wait for. A raft that has stopped by itself
-	// closes nothing the second time.
+	// Closing the transport also ends the RPCs that Raft would wait for. Shutdown does not close it if Raft has already
+	// stopped by itself.
 	if trans != nil {
 		_ = trans.Close()
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 )
 
-// parts is what a member stands on: the disk, or in tests something in its place.
+// parts are a member's stores: on disk, or a test's replacements.
 type parts struct {
 	log       raft.LogStore
 	stable    raft.StableStore
 	snapshots raft.SnapshotStore
 	keeper    *snapfile.Store // nil without a disk
 	identity  local.IdentityStore
-	empty     func() (bool, error) // never part of a cluster
-	replaced  func() error         // an error once the store's file is gone
+	empty     func() (bool, error) // reports whether the store has no Raft state
+	replaced  func() error         // fails once the store's file is removed or replaced
 	close     func() error
 }
 
@@ -37,7 +37,11 @@ func openParts(cfg Config) (*parts, error) {
 		return nil, err
 	}
 	p := &parts{
-		log: s, stable: s, identity: s, empty: s.IsEmpty, replaced: s.CheckFiles,
+		log:      s,
+		stable:   s,
+		identity: s,
+		empty:    s.IsEmpty,
+		replaced: s.CheckFiles,
 		close: func() error {
 			defer release()
 			return s.Close()
@@ -47,7 +51,8 @@ func openParts(cfg Config) (*parts, error) {
 		return nil, errors.Join(err, p.close())
 	}
 	closeStore := p.close
-	p.snapshots, p.close = p.keeper, func() error { return errors.Join(p.keeper.Close(), closeStore()) }
+	p.snapshots = p.keeper
+	p.close = func() error { return errors.Join(p.keeper.Close(), closeStore()) }
 	if err := snapshot.CheckContinuity(cfg.DataDir, s, p.snapshots, cfg.Logger); err != nil {
 		return nil, errors.Join(err, p.close())
 	}

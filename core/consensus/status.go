@@ -3,7 +3,6 @@ package consensus
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -17,13 +16,13 @@ import (
 	"github.com/rowelhq/rowel/core/internal/reach"
 )
 
-// Status is the member in figures, for people and for metrics.
+// Status is a member's current state, for status commands and metrics.
 type Status struct {
 	ServerID  string // name#incarnation
 	ClusterID string // "" before the store belongs to a cluster
 	State     string // "Follower", "Candidate", "Leader", "Shutdown"; "Joining" before Raft runs
 	Ready     string // the word of Ready
-	WaitsFor  string // what the forming or joining of the cluster waits for, "" for nothing
+	WaitsFor  string // why the bootstrap or the join has not finished, or ""
 
 	Warnings []string // problems that an operator should correct, each with its remedy
 
@@ -34,11 +33,11 @@ type Status struct {
 	SnapshotIndex uint64
 	SnapshotBytes int64 // of the newest snapshot on disk, 0 for none
 
-	LeaderContact time.Time // when this follower last heard its leader; zero for never, or for the leader itself
+	LeaderContact time.Time // this follower's last contact with a leader; zero if none, and on the leader
 
-	CheckpointIndex uint64 // the last entry at which this server noted its state for comparison; 0 for none since it started
-	AgreedIndex     uint64 // the last one at which most voters held the same; 0 if this member does not lead
-	Dissenters      int    // servers that held something else then; likewise
+	CheckpointIndex uint64 // the last entry at which this server recorded a state digest; 0 if none since its start
+	AgreedIndex     uint64 // the last checkpoint on which a quorum agreed; only on the leader
+	Dissenters      int    // servers whose state had diverged at that checkpoint; only on the leader
 
 	Leadership Leadership
 	Servers    []Server // the newest configuration, the leader first, then by name
@@ -48,25 +47,29 @@ type Status struct {
 // LastContact, Lag and Health.
 type Server = raftstate.Server
 
-// The words for a server's health.
+// The values of Server.Health.
 const (
 	HealthOK          = "ok"
-	HealthCatchingUp  = "catching-up" // it lacks more than 250 entries, or answers heartbeats but receives no entries
-	HealthUnreachable = "unreachable" // it does not answer
-	HealthUnstable    = "unstable"    // it answers again, but not for long
+	HealthCatchingUp  = "catching-up" // it lags by over 250 entries, or receives only heartbeats
+	HealthUnreachable = "unreachable" // it does not respond
+	HealthUnstable    = "unstable"    // it has only recently become reachable
 	HealthLowDisk     = "low-disk"    // see Server.LowSpace
 	HealthNoHistory   = "no-history"  // see Server.NoHistory
 	HealthUnknown     = "unknown"     // this member does not lead
 )
 
-// Status returns the member's figures. It reads memory only.
+// Status returns the member's current state. It reads memory only.
 func (m *Member) Status() Status {
 	id := m.server.Identity.Get()
 	word, _ := m.Ready()
 	leadership, _ := m.Leadership()
 	s := Status{
-		ServerID: id.ServerID(), ClusterID: id.Cluster, State: "Joining",
-		Ready: word, WaitsFor: *m.server.WaitsFor.Load(), Leadership: leadership,
+		ServerID:   id.ServerID(),
+		ClusterID:  id.Cluster,
+		State:      "Joining",
+		Ready:      word,
+		WaitsFor:   *m.server.WaitsFor.Load(),
+		Leadership: leadership,
 	}
 	r := m.server.Raft.Load()
 	if r == nil {
@@ -77,7 +80,8 @@ func (m *Member) Status() Status {
 	s.Term = r.CurrentTerm()
 	s.CheckpointIndex = m.checkpoints.Last()
 	if s.Leadership.Leading {
-		s.AgreedIndex, s.Dissenters = m.divergence.Agreed.Load(), int(m.divergence.Dissenters.Load())
+		s.AgreedIndex = m.divergence.Agreed.Load()
+		s.Dissenters = int(m.divergence.Dissenters.Load())
 	}
 	s.LastIndex = r.LastIndex()
 	s.CommitIndex = r.CommitIndex()
@@ -90,16 +94,19 @@ func (m *Member) Status() Status {
 	for _, server := range raftstate.Latest(r).Servers {
 		s.Servers = append(s.Servers, m.describeServer(r, server))
 	}
-	slices.SortFunc(s.Servers, func(a, b Server) int {
-		switch {
-		case a.Leader != b.Leader && a.Leader:
-			return -1
-		case a.Leader != b.Leader:
-			return 1
-		}
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortFunc(s.Servers, compareServers)
 	return s
+}
+
+// compareServers puts the leader first, and the others in order of name.
+func compareServers(a, b Server) int {
+	switch {
+	case a.Leader && !b.Leader:
+		return -1
+	case b.Leader && !a.Leader:
+		return 1
+	}
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 }
 
 // SnapshotBytes returns the size of the newest snapshot on disk, or 0. It reads memory only.
@@ -116,8 +123,10 @@ func (m *Member) warnings(r *raft.Raft) []string {
 	}
 	for _, s := range raftstate.Latest(r).Servers {
 		id := string(s.ID)
-		if m.contacts.IsAnswering(id) && !m.contacts.IsReplicating(id) && time.Since(m.contacts.Get(id).Since) > m.contacts.ReplicationGap {
-			warnings = append(warnings, "controller "+identity.NameOf(id)+" answers heartbeats but receives no log entries: check its log and the leader's")
+		onlyHeartbeats := m.contacts.IsAnswering(id) && !m.contacts.IsReplicating(id)
+		if onlyHeartbeats && time.Since(m.contacts.Get(id).Since) > m.contacts.ReplicationGap {
+			const problem = " answers heartbeats but receives no log entries: check its log and the leader's"
+			warnings = append(warnings, "controller "+identity.NameOf(id)+problem)
 		}
 	}
 	return warnings
@@ -127,25 +136,34 @@ func (m *Member) warnings(r *raft.Raft) []string {
 func (m *Member) describeServer(r *raft.Raft, server raft.Server) Server {
 	_, leader := r.LeaderWithID()
 	s := raftstate.Describe(server)
-	s.Leader, s.Health = server.ID == leader, HealthUnknown
+	s.Leader = server.ID == leader
+	s.Health = HealthUnknown
 	self := s.ID == m.ServerID()
 	if self {
-		s.APIAddress, s.Version = m.cfg.APIAddress, m.cfg.Version
+		s.APIAddress = m.cfg.APIAddress
+		s.Version = m.cfg.Version
 	} else {
-		p := m.client.Profile(s.ID)
-		s.APIAddress, s.Version = p.APIAddress, p.Version
+		profile := m.client.Profile(s.ID)
+		s.APIAddress = profile.APIAddress
+		s.Version = profile.Version
 	}
 	if r.State() != raft.Leader {
 		return s
 	}
+
+	// Only the leader knows a server's progress and health.
 	storage := m.faults()
-	s.LastContact, s.MatchIndex = time.Now(), r.LastIndex()
+	s.LastContact = time.Now()
+	s.MatchIndex = r.LastIndex()
 	if !self {
-		c := m.contacts.Get(s.ID)
-		s.LastContact, s.MatchIndex, s.Lag = c.At, c.Match, m.contacts.Lag(r, s.ID)
+		contact := m.contacts.Get(s.ID)
+		s.LastContact = contact.At
+		s.MatchIndex = contact.Match
+		s.Lag = m.contacts.Lag(r, s.ID)
 		storage = m.paths.Matrix(raftstate.Configuration{}).Reports[s.ID]
 	}
-	s.LowSpace, s.NoHistory = storage.LowSpace, storage.NoHistory
+	s.LowSpace = storage.LowSpace
+	s.NoHistory = storage.NoHistory
 	switch {
 	case !self && !m.contacts.IsAnswering(s.ID):
 		s.Health = HealthUnreachable
@@ -175,11 +193,11 @@ const (
 	ReadyOK         = local.ReadyOK
 	ReadyDead       = local.ReadyDead       // see Death
 	ReadyStopping   = local.ReadyStopping   // Close was called
-	ReadyJoining    = local.ReadyJoining    // the store belongs to no cluster yet, or has not got the entry that makes it a member
-	ReadyRemoved    = local.ReadyRemoved    // the cluster's configuration does not have this server any more
-	ReadyRestoring  = local.ReadyRestoring  // the state machine takes on a snapshot
-	ReadyStalled    = local.ReadyStalled    // the store, the state machine or Raft's main loop hangs, or no entry commits
-	ReadyNoLeader   = local.ReadyNoLeader   // none is known, or a leader has not confirmed itself
+	ReadyJoining    = local.ReadyJoining    // the store has no cluster yet, or lacks the entry that adds it
+	ReadyRemoved    = local.ReadyRemoved    // this server was removed from the Raft configuration
+	ReadyRestoring  = local.ReadyRestoring  // the state machine is restoring a snapshot
+	ReadyStalled    = local.ReadyStalled    // the store, Apply or Raft's main loop hangs, or no entry commits
+	ReadyNoLeader   = local.ReadyNoLeader   // no leader is known, or a quorum has not confirmed this one
 	ReadyCatchingUp = local.ReadyCatchingUp // entries committed before the start are not applied yet
 	ReadySplitBrain = local.ReadySplitBrain // see Fenced
 )
@@ -194,12 +212,12 @@ func (m *Member) ReadyChanged() <-chan struct{} { return m.monitor.ReadyChanged 
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
 func (m *Member) Fenced() error { return m.server.Fenced() }
 
-// faults returns the part of this member's report that says how fit it is to lead.
+// faults returns the conditions that make this member a worse leader.
 func (m *Member) faults() reach.Report {
 	return reach.Report{LowSpace: m.cfg.Short(), NoHistory: m.cfg.HistoryFails(), Condition: m.cfg.Condition()}
 }
 
-// PeerConditions returns what the other members have recently reported of themselves, by name. It reads memory only.
+// PeerConditions returns the conditions that the other members have recently reported, by name. It reads memory only.
 func (m *Member) PeerConditions() map[string]reach.Condition {
 	conditions := map[string]reach.Condition{}
 	for id, report := range m.paths.Matrix(raftstate.Configuration{}).Reports {
@@ -210,47 +228,20 @@ func (m *Member) PeerConditions() map[string]reach.Condition {
 	return conditions
 }
 
-// Leadership describes the leader as this member knows it: LeaderID, LeaderName, LeaderAddress and Term. Leading is set if
-// this member leads and has applied everything that its predecessors committed.
+// Leadership describes the leader as this member knows it: LeaderID, LeaderName, LeaderAddress and Term. Leading is set
+// if this member leads and has applied everything that its predecessors committed.
 type Leadership = health.Leadership
 
 // Leadership returns the current leadership and a channel that closes when it changes. It trails Raft by some
 // milliseconds. A failed or closed member does not lead.
 func (m *Member) Leadership() (Leadership, <-chan struct{}) { return m.monitor.Leadership() }
 
-// ReachabilityConfig connects WatchReachability to the API server. Its fields ProbeAPI, Agents and Publish are required.
+// ReachabilityConfig connects WatchReachability to the API server. Its fields ProbeAPI, Agents and Publish are
+// required.
 type ReachabilityConfig = health.ReachabilityConfig
 
-// WatchReachability probes the other members until ctx is done, and moves leadership away from a leader that they or the
-// agents cannot reach. Raft does not notice that, because it uses only the leader's outgoing connections.
+// WatchReachability probes the other members until ctx is done, and moves leadership away from a leader that they or
+// the agents cannot reach. Raft does not detect that, because it uses only the leader's outgoing connections.
 func (m *Member) WatchReachability(ctx context.Context, cfg ReachabilityConfig) error {
 	return m.reachability.Watch(ctx, cfg)
 }
-
-// RecordPredecessors adds to RecoveredFrom the clusters that this one has replaced by a rebuild. Their controllers leave
-// service when they find this one at a member's name and address. A failed write is fatal to the member.
-func (m *Member) RecordPredecessors(clusters []string) {
-	id := m.server.Identity.Get()
-	if !slices.ContainsFunc(clusters, id.IsNewPredecessor) {
-		return
-	}
-	m.server.Identity.Lock()
-	defer m.server.Identity.Unlock()
-	id = m.server.Identity.Get()
-	for _, cluster := range clusters {
-		if id.IsNewPredecessor(cluster) {
-			id.RecoveredFrom = append(slices.Clip(id.RecoveredFrom), cluster)
-		}
-	}
-	if m.server.Stopping.Load() {
-		return
-	}
-	if err := m.server.Identity.Save(id); err != nil {
-		m.server.Failure.Fail(DeathStableStore, fmt.Errorf("write identity: %w", err), time.Now())
-		return
-	}
-	m.cfg.Logger.Info("cluster replaces another", "cluster_id", id.Cluster, "replaced", id.RecoveredFrom)
-}
-
-// RecoveredFrom returns the IDs of the clusters that this one has replaced by a recovery or a rebuild, oldest first.
-func (m *Member) RecoveredFrom() []string { return slices.Clone(m.server.Identity.Get().RecoveredFrom) }

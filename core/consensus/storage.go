@@ -72,19 +72,34 @@ func (m *Member) EncodeSnapshot(state Snapshot, index uint64, at time.Time) ([]b
 		return nil, core.Errorf(core.Unavailable, "this controller has no state yet")
 	}
 	header := m.fsm.Header
-	header.ClusterID, header.Index, header.At, header.Level = m.ClusterID(), index, at, m.level.Cluster()
-	const maxPredecessors = 8 // a header is small
+	header.ClusterID = m.ClusterID()
+	header.Index = index
+	header.At = at
+	header.Level = m.level.Cluster()
+	const maxPredecessors = 8 // keeps the header small
 	predecessors := m.RecoveredFrom()
-	header.Replaces = strings.Join(predecessors[max(0, len(predecessors)-maxPredecessors):], " ")
-	var entry raft.Log
-	if err := m.parts.log.GetLog(index, &entry); err == nil {
-		header.Term = entry.Term
-	} else if stored, err := m.parts.snapshots.List(); err == nil && len(stored) > 0 { // the entry was compacted
-		header.Term = stored[0].Term
+	first := max(0, len(predecessors)-maxPredecessors)
+	header.Replaces = strings.Join(predecessors[first:], " ")
+	if term, found := m.termOf(index); found {
+		header.Term = term
 	}
+
 	var file bytes.Buffer
 	err := snapfile.Write(&file, header, state)
 	return file.Bytes(), err
+}
+
+// termOf returns the term of a log entry or, if the entry was compacted, that of the newest snapshot.
+func (m *Member) termOf(index uint64) (term uint64, found bool) {
+	var entry raft.Log
+	if err := m.parts.log.GetLog(index, &entry); err == nil {
+		return entry.Term, true
+	}
+	stored, err := m.parts.snapshots.List()
+	if err != nil || len(stored) == 0 {
+		return 0, false
+	}
+	return stored[0].Term, true
 }
 
 // ErrQuarantined is wrapped by the error of Open for a store whose state diverged from the majority's.

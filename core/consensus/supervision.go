@@ -10,8 +10,8 @@ import (
 
 // superviseCore adds the core's loops to Config.Loops, and returns the monitor's.
 //
-// The monitor watches Raft's main loop, Apply and the stores, with what it knows of restores and slow entries. For those
-// the watchdog only finds out where they wait. Nothing else watches the monitor itself.
+// The monitor detects stalls of Raft's main loop, Apply and the stores, since it knows of restores and slow entries.
+// For those, the watchdog only locates the hang. For the monitor itself, the watchdog is the only detector.
 func (m *Member) superviseCore() (monitor *watchdog.Loop) {
 	loops := m.cfg.Loops
 	hangs := func(kind string) func() (string, bool) {
@@ -21,16 +21,22 @@ func (m *Member) superviseCore() (monitor *watchdog.Loop) {
 		}
 	}
 	loops.Loop(failstop.LoopRaft, watchdog.Core).With(watchdog.Rules{
-		Stuck: hangs(DeathStalledMainLoop), Function: "github.com/hashicorp/raft.(*Raft).run",
+		Stuck:    hangs(DeathStalledMainLoop),
+		Function: "github.com/hashicorp/raft.(*Raft).run",
 	})
 	loops.Loop(failstop.LoopApply, watchdog.Core).With(watchdog.Rules{
-		Stuck: hangs(DeathStalledStateMachine), Function: "github.com/hashicorp/raft.(*Raft).runFSM",
+		Stuck:    hangs(DeathStalledStateMachine),
+		Function: "github.com/hashicorp/raft.(*Raft).runFSM",
 	})
-	// The operation names the place. A sample would stop every goroutine for good if this one waits for a mapped page.
+	// The operation's name locates this hang. A stack sample would stop all goroutines permanently if the store waits
+	// for a mapped page.
 	loops.Loop(failstop.LoopStore, watchdog.Core).With(watchdog.Rules{
 		Stuck: func() (string, bool) { return m.stalls.Hangs(DeathStalledStore) },
 	})
-	return loops.Loop("monitor", watchdog.Core).With(watchdog.Rules{Limit: m.cfg.Timing.Stall, Fatal: m.failForMonitor})
+	return loops.Loop("monitor", watchdog.Core).With(watchdog.Rules{
+		Limit: m.cfg.Timing.Stall,
+		Fatal: m.failForMonitor,
+	})
 }
 
 func (m *Member) failForMonitor(stall watchdog.Stall) {
