@@ -14,7 +14,7 @@ type Ruling struct {
 	Admitted bool
 	Message  string         // lines for the submitter; a refusal always has one
 	Set      *abi.Amendment // nil: nothing is changed
-	Fault    error          // nil: the rule's own answer; else why its on_failure decided
+	Fault    error          // the rule's failure, if its on_failure decided; otherwise nil
 	Failed   bool           // see abi.AdmissionAnswer.Failed
 }
 
@@ -36,19 +36,25 @@ func (p *Plugin) admit(ctx context.Context, mode callMode, request *abi.Admissio
 		request = request.Brief()
 	}
 	var answer abi.AdmissionAnswer
-	fault, err := p.callJSON(ctx, abi.KindAdmission, mode, request, &answer, func() error { return validateAdmissionAnswer(&answer) })
+	check := func() error { return validateAdmissionAnswer(&answer) }
+	fault, err := p.callJSON(ctx, abi.KindAdmission, mode, request, &answer, check)
 	switch {
 	case err != nil:
 		return Ruling{}, err
 	case fault == nil:
-		return Ruling{Admitted: answer.Verdict != abi.VerdictReject, Message: answer.Message, Set: answer.Set, Failed: answer.Failed}, nil
+		return Ruling{
+			Admitted: answer.Verdict != abi.VerdictReject,
+			Message:  answer.Message,
+			Set:      answer.Set,
+			Failed:   answer.Failed,
+		}, nil
 	case p.OnFailure() == abi.OnFailureDeny:
 		return Ruling{Message: "the rule itself failed: " + faultText(fault), Fault: fault}, nil
 	}
 	return Ruling{Admitted: true, Fault: fault}, nil
 }
 
-// extraAnswerBytes returns the bytes by which an answer may exceed Limits.Verdict, so that a rule can amend a long script.
+// extraAnswerBytes returns the bytes by which the answer to a request may exceed Limits.Verdict.
 func extraAnswerBytes(request any, size int) int64 {
 	switch r := request.(type) {
 	case *abi.AutomationRequest:
@@ -57,9 +63,10 @@ func extraAnswerBytes(request any, size int) int64 {
 		return abi.MaxGateAnswerBytes
 	case *abi.CheckRequest: // for the values of jobs
 		return int64(min(len(r.Facts.Running)*abi.MaxValues, abi.MaxTotalValues)) * valueBytes
-	}
-	if r, ok := request.(*abi.AdmissionRequest); ok && (r.Job.Script != "" || len(r.Job.Argv) > 0) {
-		return 6 * int64(size) // a guest may escape any byte as \u00XX
+	case *abi.AdmissionRequest: // so that a rule can amend a long script
+		if r.Job.Script != "" || len(r.Job.Argv) > 0 {
+			return 6 * int64(size) // a guest may escape any byte as \u00XX
+		}
 	}
 	return 0
 }

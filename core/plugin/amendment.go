@@ -32,7 +32,8 @@ func AmendSubmission(s core.Submission, set *abi.Amendment) (core.Submission, er
 	if err := amendSpec(&s.Spec, set); err != nil {
 		return s, err
 	}
-	if (set.MailType != nil || set.MailUser != nil) && s.Spec.On().MailOn != "" {
+	changesMail := set.MailType != nil || set.MailUser != nil
+	if changesMail && s.Spec.On().MailOn != "" {
 		if _, err := s.Spec.Recipients(); err != nil {
 			return s, err
 		}
@@ -57,7 +58,8 @@ func amendPayload(p *core.Payload, set *abi.Amendment) {
 	p.Environment = slices.Clone(p.Environment)
 	for _, change := range *set.Environment {
 		name, _, assigns := strings.Cut(change, "=")
-		p.Environment = slices.DeleteFunc(p.Environment, func(v string) bool { return v != change && strings.HasPrefix(v, name+"=") })
+		isReplaced := func(variable string) bool { return variable != change && strings.HasPrefix(variable, name+"=") }
+		p.Environment = slices.DeleteFunc(p.Environment, isReplaced)
 		if assigns && !slices.Contains(p.Environment, change) {
 			p.Environment = append(p.Environment, change)
 		}
@@ -68,7 +70,8 @@ func amendSpec(spec *core.JobSpec, set *abi.Amendment) error {
 	terms := *spec.On()
 	switch { // the ways to request memory override one another
 	case set.MemPerGPU != nil && *set.MemPerGPU > 0:
-		spec.MemoryMiB, spec.MemPerCPU = 0, 0
+		spec.MemoryMiB = 0
+		spec.MemPerCPU = 0
 	case set.MemoryMiB != nil || set.MemPerCPU != nil:
 		terms.MemPerGPU = 0
 	}
@@ -135,7 +138,7 @@ func parseArray(text string) (*core.ArraySpec, error) {
 	return core.ParseArray(text)
 }
 
-// parseDependencies reads the output of formatDependencies, and also several jobs after one kind.
+// parseDependencies parses the output of Terms.DependencyText. It also accepts several jobs after one kind.
 func parseDependencies(text string) (list []core.Dependency, err error) {
 	jobSyntax := regexp.MustCompile(`^(\d{1,18})(?:_(\d{1,9}))?(?:\+(\d{1,7}))?$`)
 	number := func(digits string) uint64 {
@@ -154,7 +157,8 @@ func parseDependencies(text string) (list []core.Dependency, err error) {
 				return nil, fmt.Errorf("invalid job %.80q: write KIND:ID[_INDEX][+MINUTES]", job)
 			}
 			d := core.Dependency{Kind: kind, Delay: time.Duration(number(parts[3])) * time.Minute}
-			if d.On.ID = core.JobID(number(parts[1])); parts[2] != "" {
+			d.On.ID = core.JobID(number(parts[1]))
+			if parts[2] != "" {
 				d.On.Index = new(uint32(number(parts[2])))
 			}
 			list = append(list, d)

@@ -14,8 +14,11 @@ import (
 
 // React calls an automation. fault is the guest's failure or its open circuit breaker; the call then has no effect.
 // An error means that the guest was not called: ctx was done, or the plugin is closed or of another kind.
-func (p *Plugin) React(ctx context.Context, request *abi.AutomationRequest) (answer abi.AutomationAnswer, fault, err error) {
-	fault, err = p.callJSON(ctx, abi.KindAutomation, counted, request, &answer, func() error { return checkActions(answer.Actions) })
+func (p *Plugin) React(
+	ctx context.Context, request *abi.AutomationRequest,
+) (answer abi.AutomationAnswer, fault, err error) {
+	check := func() error { return checkActions(answer.Actions) }
+	fault, err = p.callJSON(ctx, abi.KindAutomation, counted, request, &answer, check)
 	if fault != nil || err != nil {
 		return abi.AutomationAnswer{}, fault, err
 	}
@@ -26,7 +29,8 @@ func (p *Plugin) React(ctx context.Context, request *abi.AutomationRequest) (ans
 // breaker is open.
 func (p *Plugin) ProbeAutomation(ctx context.Context, request *abi.AutomationRequest) error {
 	var answer abi.AutomationAnswer
-	fault, err := p.callJSON(ctx, abi.KindAutomation, probing, request, &answer, func() error { return checkActions(answer.Actions) })
+	check := func() error { return checkActions(answer.Actions) }
+	fault, err := p.callJSON(ctx, abi.KindAutomation, probing, request, &answer, check)
 	return errors.Join(fault, err)
 }
 
@@ -62,5 +66,5 @@ func validateAutomationGrant(grant string) error {
 // minorOfPowerOrders is the ABI version from which an automation sees a node's power_request.
 const minorOfPowerOrders = 5
 
-// KnowsPowerOrders reports whether the module is built for an ABI in which operators order nodes up and down.
+// KnowsPowerOrders reports whether the module's ABI version has operators' requests to power nodes up and down.
 func (p *Plugin) KnowsPowerOrders() bool { return p.minor >= minorOfPowerOrders }

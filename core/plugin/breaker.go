@@ -6,7 +6,10 @@ import (
 )
 
 // The wait before a trial call through an open breaker doubles from firstTrial to lastTrial.
-const firstTrial, lastTrial = time.Minute, 30 * time.Minute
+const (
+	firstTrial = time.Minute
+	lastTrial  = 30 * time.Minute
+)
 
 // callMode says what a call's fault means for the breaker.
 type callMode uint8
@@ -47,13 +50,18 @@ func (b *breaker) recordFailure() (opened bool) {
 		b.recent = b.recent[1:]
 	}
 	if b.onProbation && now.Sub(b.tried) < b.window {
-		b.open, b.onProbation, b.tried = true, false, now
+		b.open = true
+		b.onProbation = false
+		b.tried = now
 		return true
 	}
-	if b.open || len(b.recent) < b.threshold || now.Sub(b.recent[0]) > b.window {
+	failsTooOften := len(b.recent) >= b.threshold && now.Sub(b.recent[0]) <= b.window
+	if b.open || !failsTooOften {
 		return false
 	}
-	b.open, b.tried, b.backoff = true, now, firstTrial
+	b.open = true
+	b.tried = now
+	b.backoff = firstTrial
 	return true
 }
 
@@ -66,17 +74,19 @@ func (b *breaker) admitTrial(mode callMode) bool {
 		return false
 	}
 	if mode == counted {
-		b.tried, b.backoff = b.now(), min(2*b.backoff, lastTrial)
+		b.tried = b.now()
+		b.backoff = min(2*b.backoff, lastTrial)
 	}
 	return true
 }
 
-// retry closes the open breaker on probation, if a trial is due.
+// retry makes the open breaker half-open, if a trial is due.
 func (b *breaker) retry() {
 	if b.isOpen() && b.admitTrial(counted) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.open, b.onProbation = false, true
+		b.open = false
+		b.onProbation = true
 	}
 }
 
@@ -89,5 +99,7 @@ func (b *breaker) isOpen() bool {
 func (b *breaker) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.open, b.onProbation, b.recent = false, false, nil
+	b.open = false
+	b.onProbation = false
+	b.recent = nil
 }

@@ -14,8 +14,8 @@ import (
 const (
 	// recentUse covers the time between the compilation of a module and the log entry that installs it.
 	recentUse = 15 * time.Second
-	// sharedCacheLife is how long code stays in a cache that is a symbolic link, which other processes may use. It counts
-	// up to the directory's last change, so that one process with a wrong clock cannot empty the cache.
+	// sharedCacheLife is how long code stays in a cache that is a symbolic link, which other processes may use. Age is
+	// measured up to the directory's last change, so that one process with a wrong clock cannot empty the cache.
 	sharedCacheLife = 7 * 24 * time.Hour
 )
 
@@ -23,8 +23,8 @@ var codeName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(` + SharedCodePrefix + `)?[0-9a-f]{64}$`)
 })
 
-// PruneCache deletes the machine code of all modules but those whose SHA-256 keep accepts, and returns how many it has
-// deleted. It spares the code that loaded scripts share, and what was loaded in the last seconds.
+// PruneCache deletes the machine code of every module whose SHA-256 keep rejects, and returns the number deleted. It
+// keeps the code that loaded scripts share, and code that was loaded in the last few seconds.
 func (h *Host) PruneCache(keep func(sha256 string) bool) (deleted int, err error) {
 	if h.cacheDir == "" {
 		return 0, nil
@@ -44,7 +44,11 @@ func (h *Host) PruneCache(keep func(sha256 string) bool) (deleted int, err error
 		if !codeName().MatchString(name) || keep(name) || h.shared.needs(name) {
 			continue
 		}
-		if info, gone := entry.Info(); gone != nil || (isShared && dir.ModTime().Sub(info.ModTime()) < sharedCacheLife) {
+		info, infoErr := entry.Info()
+		if infoErr != nil {
+			continue // already deleted
+		}
+		if isShared && dir.ModTime().Sub(info.ModTime()) < sharedCacheLife {
 			continue
 		}
 		if failed := os.RemoveAll(filepath.Join(h.cacheDir, name)); failed != nil {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// A build hangs if it has used less than leastCPU in cacheWait. Its duration says nothing: under a CPU quota it takes
-	// minutes.
+	// A build counts as hung if it has used less than leastCPU in cacheWait. Its duration is no measure: under a CPU
+	// quota a build takes minutes.
 	cacheWait  = 5 * time.Second
 	leastCPU   = 20 * time.Millisecond
 	buildCheck = 500 * time.Millisecond
@@ -23,9 +23,9 @@ const (
 
 var errCacheHangs = errors.New("the plugin cache does not answer")
 
-// buildProgress is what a build that uses the cache shows to the goroutine that watches it.
+// buildProgress lets watchBuild see whether a build is making progress.
 type buildProgress struct {
-	thread  atomic.Int64 // its ID
+	thread  atomic.Int64 // the ID of the build's thread
 	child   atomic.Pointer[os.Process]
 	waiting atomic.Bool // for another process's build, which has a time limit
 }
@@ -40,9 +40,11 @@ func (p *buildProgress) cpuTime() (used time.Duration) {
 	return used
 }
 
-// watchBuild runs a build that reads and writes the cache, and returns errCacheHangs if that stops making progress. The
-// build is then left behind, and closes its own engine.
-func (h *Host) watchBuild(ctx context.Context, build func(context.Context, *buildProgress) (*engine, error)) (*engine, error) {
+// watchBuild runs a build that reads and writes the cache, and returns errCacheHangs if it stops making progress. The
+// build is then abandoned, and closes its own engine.
+func (h *Host) watchBuild(
+	ctx context.Context, build func(context.Context, *buildProgress) (*engine, error),
+) (*engine, error) {
 	type result struct {
 		engine *engine
 		err    error
@@ -50,9 +52,11 @@ func (h *Host) watchBuild(ctx context.Context, build func(context.Context, *buil
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	progress := new(buildProgress)
-	built, abandoned := make(chan result), make(chan struct{})
+	built := make(chan result)
+	abandoned := make(chan struct{})
 	go func() {
-		runtime.LockOSThread() // so that the thread's CPU time is the build's; the child's death signal follows it too
+		// The thread's CPU time must be the build's alone. The child's parent-death signal is tied to it too.
+		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		progress.thread.Store(int64(unix.Gettid()))
 		e, err := build(ctx, progress)
@@ -66,6 +70,7 @@ func (h *Host) watchBuild(ctx context.Context, build func(context.Context, *buil
 		}
 	}()
 
+	// Wait for the result while the build makes progress.
 	checks := time.NewTicker(buildCheck) // it drops ticks, so a pause of this process counts as one
 	defer checks.Stop()
 	var last time.Duration
@@ -75,16 +80,18 @@ func (h *Host) watchBuild(ctx context.Context, build func(context.Context, *buil
 			return r.engine, r.err
 		case <-checks.C:
 		}
-		if used := progress.cpuTime(); (used-last).Abs() >= leastCPU || progress.waiting.Load() {
+		used := progress.cpuTime()
+		if (used-last).Abs() >= leastCPU || progress.waiting.Load() {
 			last = used
 			idle = 0
 		}
 	}
 
+	// Abandon it.
 	h.hungBuilds.Add(1)
 	close(abandoned)
 	if child := progress.child.Load(); child != nil {
-		_ = child.Kill() // it has just ended
+		_ = child.Kill() // fails only if the child has just exited
 	}
 	return nil, errCacheHangs
 }

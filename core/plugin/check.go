@@ -15,25 +15,33 @@ type Standing uint8
 // The verdicts: Fit is healthy, and Unfit unhealthy.
 const (
 	StandingKept  Standing = iota // no verdict: the node stays as it was
-	StandingFit                   // takes jobs, as far as this check is concerned
-	StandingUnfit                 // takes no new jobs until the check says fit
+	StandingFit                   // this check lets the node take jobs
+	StandingUnfit                 // the node takes no new jobs until the check passes
 )
 
-// Finding is what came of asking a check.
+// Finding is the result of one run of a health check.
 type Finding struct {
 	Standing Standing
-	Reason   string // one sentence; of an unfit node
-	Fault    error  // nil: the check's own verdict; else why its on_failure decided
-	Closed   bool   // an unfit node is only closed to new jobs
-	Denied   string // of an unfit node: why the host refused the check a file, if it did
+	Reason   string // why the node is unhealthy, in one sentence
+	Fault    error  // the check's failure, if its on_failure decided; otherwise nil
+	Closed   bool   // the unhealthy node is not broken, only closed to new jobs
+	Denied   string // for an unhealthy node: why the host denied the check a file, if it did
 
 	Values *core.CheckValues // nil: it published none
 }
 
-// Report returns the finding as the last word of an activation that was asked at began.
+// Report returns the finding as the latest report of an activation, whose run started at began.
 func (f Finding) Report(a *core.Activation, began time.Time) core.CheckReport {
-	r := core.CheckReport{Check: a.Name, Index: a.Index, Reason: f.Reason, InARow: 1, At: time.Now(), Took: time.Since(began)}
-	r.Values, r.Closed = f.Values, f.Closed
+	r := core.CheckReport{
+		Check:  a.Name,
+		Index:  a.Index,
+		Reason: f.Reason,
+		InARow: 1,
+		At:     time.Now(),
+		Took:   time.Since(began),
+		Values: f.Values,
+		Closed: f.Closed,
+	}
 	switch f.Standing {
 	case StandingFit:
 		r.Verdict = core.VerdictFit
@@ -57,7 +65,8 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	var answer abi.CheckAnswer
 	var values *core.CheckValues
 	fault, err := p.callJSON(ctx, abi.KindCheck, counted, request, &answer, func() (err error) {
-		if values, err = takeValues(answer.Values, request.Facts.Running); err != nil {
+		values, err = takeValues(answer.Values, request.Facts.Running)
+		if err != nil {
 			return err
 		}
 		return validateCheckAnswer(&answer)
@@ -68,16 +77,24 @@ func (p *Plugin) Check(ctx context.Context, request *abi.CheckRequest) (Finding,
 	case fault == nil && answer.Verdict == abi.VerdictFit:
 		return Finding{Standing: StandingFit, Values: values}, nil
 	case fault == nil:
-		return Finding{Standing: StandingUnfit, Reason: answer.Reason, Closed: answer.Closed, Denied: *p.denied.Load(), Values: values}, nil
+		return Finding{
+			Standing: StandingUnfit,
+			Reason:   answer.Reason,
+			Closed:   answer.Closed,
+			Denied:   *p.denied.Load(),
+			Values:   values,
+		}, nil
 	case p.OnFailure() == abi.OnFailureDrain:
-		return Finding{Standing: StandingUnfit, Reason: "the check itself failed: " + faultText(fault), Fault: fault}, nil
+		reason := "the check itself failed: " + faultText(fault)
+		return Finding{Standing: StandingUnfit, Reason: reason, Fault: fault}, nil
 	}
 	return Finding{Standing: StandingKept, Fault: fault}, nil
 }
 
 func validateCheckAnswer(a *abi.CheckAnswer) error {
 	if a.Verdict != abi.VerdictFit && a.Verdict != abi.VerdictUnfit {
-		return fmt.Errorf("invalid verdict %q: a health check returns %q or %q", shorten(a.Verdict), abi.VerdictFit, abi.VerdictUnfit)
+		return fmt.Errorf("invalid verdict %q: a health check returns %q or %q",
+			shorten(a.Verdict), abi.VerdictFit, abi.VerdictUnfit)
 	}
 	return checkReason(&a.Reason, a.Verdict == abi.VerdictUnfit, a.Verdict)
 }

@@ -19,22 +19,25 @@ func takeValues(published *abi.CheckValues, running []abi.NodeJob) (*core.CheckV
 	if err := checkValues(published.Node); err != nil {
 		return nil, err
 	}
-	values, total := &core.CheckValues{Node: published.Node}, len(published.Node)
+	values := &core.CheckValues{Node: published.Node}
+	total := len(published.Node)
 	unknown := make(map[uint64]bool, len(published.Jobs))
 	for job := range published.Jobs {
 		unknown[job] = true
 	}
 	for _, job := range running {
 		delete(unknown, job.ID)
-		if own := published.Jobs[job.ID]; len(own) > 0 {
-			if err := checkValues(own); err != nil {
-				return nil, err
-			}
-			values.Jobs = append(values.Jobs, core.JobValues{Job: core.JobID(job.ID), Attempt: job.Attempt, Values: own})
-			total += len(own)
+		own := published.Jobs[job.ID]
+		if len(own) == 0 {
+			continue
 		}
+		if err := checkValues(own); err != nil {
+			return nil, err
+		}
+		values.Jobs = append(values.Jobs, core.JobValues{Job: core.JobID(job.ID), Attempt: job.Attempt, Values: own})
+		total += len(own)
 	}
-	for job := range unknown {
+	for job := range unknown { // any one of them
 		return nil, fmt.Errorf("values for job %d, which is not in facts.running", job)
 	}
 	if total > abi.MaxTotalValues {
@@ -48,7 +51,8 @@ func checkValues(values map[string]float64) error {
 		return fmt.Errorf("too many values for one node or job: %d, the limit is %d", len(values), abi.MaxValues)
 	}
 	for name := range values {
-		if name == "" || len(name) > abi.MaxValueName || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
+		hasOtherCharacters := strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
+		if name == "" || len(name) > abi.MaxValueName || hasOtherCharacters {
 			return fmt.Errorf("invalid value name %q: use 1 to %d of a-z, 0-9 and '_'", shorten(name), abi.MaxValueName)
 		}
 	}

@@ -22,9 +22,8 @@ import (
 	"github.com/rowelhq/rowel/core/plugin/meter"
 )
 
-// codeCache is the directory that keeps the machine code of one module, sealed with a
-// checksum: wazero checks only a part of what it reads back, and would run or size
-// buffers by the rest.
+// codeCache is the directory with one module's machine code and a checksum of it. wazero verifies only part of what it
+// reads back, and would execute the rest or size its buffers by it.
 type codeCache struct{ dir string }
 
 const (
@@ -60,29 +59,40 @@ func (c codeCache) store(ctx context.Context, metered []byte) (*engine, error) {
 		return nil, fmt.Errorf("write the code cache: %w", err)
 	}
 	e, err := codeCache{dir}.compile(ctx, metered)
-	if err == nil && os.Rename(dir, c.dir) != nil && c.check() != nil {
+	if err != nil {
+		return nil, err
+	}
+	renameErr := os.Rename(dir, c.dir)
+	if renameErr != nil && c.check() != nil { // the existing entry is corrupt
 		_ = os.RemoveAll(c.dir)
 		_ = os.Rename(dir, c.dir) // after a failure, the next load compiles again
 	}
-	return e, err
+	return e, nil
 }
 
-// lock waits while another process compiles the same module, and returns the function that ends this one's turn. It only
-// saves work, so it gives up on an error or after 20 seconds. waiting is told when it sleeps, and when it stops.
+// lock waits while another process compiles the same module, and returns the function that unlocks. The lock only saves
+// work, so it gives up on an error or after 20 seconds. waiting is called before and after each sleep.
 func (c codeCache) lock(ctx context.Context, waiting func(bool)) (unlock func()) {
-	file, err := os.Create(filepath.Join(filepath.Dir(c.dir), strings.Replace(buildPattern, "*", filepath.Base(c.dir), 1)))
+	name := strings.Replace(buildPattern, "*", filepath.Base(c.dir), 1)
+	file, err := os.Create(filepath.Join(filepath.Dir(c.dir), name))
 	if err != nil {
 		return func() {}
 	}
 	for range 1000 {
-		if ctx.Err() != nil || unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB) != unix.EWOULDBLOCK {
+		if ctx.Err() != nil {
+			break
+		}
+		if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != unix.EWOULDBLOCK {
 			break
 		}
 		waiting(true)
 		_, _ = unix.Poll(nil, 20) // 20 ms of real time, also under a test's virtual clock
 		waiting(false)
 	}
-	return func() { _, _ = os.Remove(file.Name()), file.Close() }
+	return func() {
+		_ = os.Remove(file.Name())
+		_ = file.Close()
+	}
 }
 
 // removeAbandonedBuilds deletes the temporary directories of processes that were killed while compiling.
@@ -95,7 +105,8 @@ func removeAbandonedBuilds(root string) {
 	}
 }
 
-// compile seals any machine code that wazero adds. It empties the cache if it fails.
+// compile returns an engine for a metered module, and updates the checksum if wazero has added machine code. It empties
+// the cache if it fails.
 func (c codeCache) compile(ctx context.Context, metered []byte) (*engine, error) {
 	if ctx.Err() != nil { // wazero would create the directory again after its owner has removed it
 		return nil, context.Cause(ctx)
@@ -130,7 +141,8 @@ func (c codeCache) fitsHost() bool {
 
 // hostFile names the empty file that fitsHost looks for, after everything that wazero's own cache key depends on.
 var hostFile = sync.OnceValue(func() string {
-	key := fmt.Sprint(runtime.GOARCH, cpu.X86.HasSSE41, cpu.X86.HasBMI1, cpu.X86.HasBMI2, cpu.X86.HasPOPCNT, cpu.ARM64.HasATOMICS)
+	key := fmt.Sprint(runtime.GOARCH,
+		cpu.X86.HasSSE41, cpu.X86.HasBMI1, cpu.X86.HasBMI2, cpu.X86.HasPOPCNT, cpu.ARM64.HasATOMICS)
 	if build, ok := debug.ReadBuildInfo(); ok {
 		for _, dependency := range build.Deps {
 			if dependency.Path == "github.com/tetratelabs/wazero" {
@@ -146,7 +158,7 @@ func (c codeCache) files() []string {
 	return names
 }
 
-// check returns an error unless the code is what was sealed.
+// check returns an error unless the files match their checksum.
 func (c codeCache) check() error {
 	want, err := os.ReadFile(filepath.Join(c.dir, sealFile))
 	if err != nil {
@@ -162,6 +174,7 @@ func (c codeCache) check() error {
 	return nil
 }
 
+// seal writes the checksum of the files.
 func (c codeCache) seal() error {
 	sum, err := c.sum()
 	if err != nil {
@@ -173,7 +186,7 @@ func (c codeCache) seal() error {
 	return nil
 }
 
-// sum hashes names and contents of the code files, and what made the module of the plugin's.
+// sum hashes the meter's version, and the names and contents of the code files and the metered module.
 func (c codeCache) sum() (string, error) {
 	hash := sha256.New()
 	fmt.Fprintf(hash, "meter %d\n", meter.Version)

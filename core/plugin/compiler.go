@@ -26,8 +26,8 @@ const (
 // errCompilerUnavailable is a failure of the compiler process that says nothing about the module.
 var errCompilerUnavailable = errors.New("the compiler process cannot be used")
 
-// CompileInChild makes the host compile modules in a child process: this executable with these arguments, which must
-// call RunCompiler with the further ones. A compiler in the host's process keeps all its threads and the garbage
+// CompileInChild makes the host compile modules in a child process: this executable with args, followed by arguments
+// that the child must pass to RunCompiler. A compiler in the host's process would keep all its threads and the garbage
 // collector busy for seconds, and cannot be paused. Call it before Load. It has no effect without Config.CacheDir.
 func (h *Host) CompileInChild(args ...string) { h.compiler = &args }
 
@@ -63,7 +63,8 @@ func compileIntoCache(ctx context.Context, args []string, stdin io.Reader) error
 		if err != nil {
 			return err
 		}
-		if e, err = cache.store(ctx, metered); err != nil {
+		e, err = cache.store(ctx, metered)
+		if err != nil {
 			return fmt.Errorf("%w: %w", errCompilerUnavailable, err)
 		}
 	}
@@ -76,7 +77,7 @@ func instrument(ctx context.Context, module []byte) ([]byte, error) {
 	if err := validate(ctx, module); err != nil {
 		return nil, err
 	}
-	return meter.Instrument(module) // knows what a module means only if it is valid
+	return meter.Instrument(module) // requires a valid module
 }
 
 // buildInChild has a child process fill the cache, and loads the result. The child outlives ctx, so that a caller that
@@ -85,18 +86,21 @@ func (h *Host) buildInChild(ctx context.Context, module []byte, sha string, prog
 	began := time.Now()
 	var output bytes.Buffer
 	child := &exec.Cmd{
-		Path: "/proc/self/exe", Args: slices.Concat(os.Args[:1], *h.compiler, []string{h.cacheDir, sha}),
-		Env:   append(os.Environ(), "GOMAXPROCS=1", "GOGC=200"),
-		Stdin: bytes.NewReader(module), Stdout: &output,
+		Path:        "/proc/self/exe",
+		Args:        slices.Concat(os.Args[:1], *h.compiler, []string{h.cacheDir, sha}),
+		Env:         append(os.Environ(), "GOMAXPROCS=1", "GOGC=200"),
+		Stdin:       bytes.NewReader(module),
+		Stdout:      &output,
 		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL},
 	}
 	h.log.Info("compiling plugin", "sha256", sha)
 	err := h.runThrottled(child, progress)
-	switch state := child.ProcessState; {
+	state := child.ProcessState
+	switch {
 	case state != nil && state.ExitCode() == exitInvalidModule:
 		return nil, errors.New(output.String())
 	case state != nil && state.ExitCode() != 0 && state.ExitCode() != exitUnavailable:
-		// It has probably run out of memory, which must not happen to the host next.
+		// It has probably run out of memory, so the host must not try the same in its own process.
 		return nil, fmt.Errorf("the compiler process failed: %w", err)
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w: %s", errCompilerUnavailable, err, shorten(output.String()))
@@ -109,7 +113,8 @@ func (h *Host) buildInChild(ctx context.Context, module []byte, sha string, prog
 	return e, nil
 }
 
-// runThrottled must be called on a locked thread, because the death signal follows the thread that started the child.
+// runThrottled runs the child within the pacer's share of the CPU. The caller must be locked to its thread, because the
+// parent-death signal is tied to the thread that starts the child.
 func (h *Host) runThrottled(child *exec.Cmd, progress *buildProgress) error {
 	if err := child.Start(); err != nil {
 		return err

@@ -23,10 +23,13 @@ const (
 func checkDataInput(input string) (isData bool, err error) {
 	pattern, isFeed := strings.CutPrefix(input, abi.InputFeed)
 	if isFeed && !abi.ValidFeedPattern(pattern) {
-		err = fmt.Errorf("invalid input %q in the manifest: use feed:NAME or feed:PREFIX*, with up to %d of a-z, 0-9, '.', '_' and '-'",
+		err = fmt.Errorf(
+			"invalid input %q in the manifest: use feed:NAME or feed:PREFIX*, "+
+				"with up to %d of a-z, 0-9, '.', '_' and '-'",
 			shorten(input), abi.MaxFeedName)
 	}
-	return isFeed || input == abi.InputState || strings.HasPrefix(input, abi.InputStateOf), err
+	isState := input == abi.InputState || strings.HasPrefix(input, abi.InputStateOf)
+	return isFeed || isState, err
 }
 
 // dataOf returns the state and feeds of a JSON request.
@@ -44,7 +47,7 @@ func dataOf(request any) *abi.Data {
 	return nil
 }
 
-// dataImports serves a guest's calls on state and feeds. Only the holder of the plugin's turn uses it.
+// dataImports serves a guest's calls on state and feeds. Only the holder of the plugin's call token uses it.
 type dataImports struct {
 	fuel *fuelMeter
 	data *abi.Data // nil outside a cycle, check or admission call
@@ -57,32 +60,37 @@ type dataCall struct {
 	args   []uint64
 }
 
+// export adds the data functions to the host module.
 func (d *dataImports) export(builder wazero.HostModuleBuilder) {
 	types := []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}
-	for _, f := range []struct {
+	functions := []struct {
 		name            string
 		params, results int
 		run             func(dataCall) int
 	}{
-		{abi.ImportFeedInfo, 3, 1, dataCall.feedInfo},
-		{abi.ImportFeedRead, 4, 1, dataCall.feedRead},
-		{abi.ImportStateGet, 4, 1, func(c dataCall) int { return c.reply(c.data.Get(c.name())) }},
-		{abi.ImportStateSet, 4, 0, dataCall.stateSet},
-		{abi.ImportStateKeys, 4, 1, dataCall.stateKeys},
-		{abi.ImportStateFree, 0, 1, func(c dataCall) int { return c.data.Free() }},
-	} {
+		{name: abi.ImportFeedInfo, params: 3, results: 1, run: dataCall.feedInfo},
+		{name: abi.ImportFeedRead, params: 4, results: 1, run: dataCall.feedRead},
+		{name: abi.ImportStateGet, params: 4, results: 1, run: dataCall.stateGet},
+		{name: abi.ImportStateSet, params: 4, results: 0, run: dataCall.stateSet},
+		{name: abi.ImportStateKeys, params: 4, results: 1, run: dataCall.stateKeys},
+		{name: abi.ImportStateFree, params: 0, results: 1, run: dataCall.stateFree},
+	}
+	for _, f := range functions {
 		call := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
 			if d.data == nil {
-				panic(&Fault{FaultMalformed, fmt.Errorf("%s called during start or configuration: state and feeds are available only in a cycle, check or admission call", f.name)})
+				panic(faultf(FaultMalformed, "%s called during start or configuration: "+
+					"state and feeds are available only in a cycle, check or admission call", f.name))
 			}
 			defer faultOnMisuse()
 			d.charge(dataCallFuel)
-			stack[0] = uint64(f.run(dataCall{d, guest.Memory(), stack}))
+			result := f.run(dataCall{dataImports: d, memory: guest.Memory(), args: stack})
+			stack[0] = uint64(result)
 		})
 		builder.NewFunctionBuilder().WithGoModuleFunction(call, types[:f.params], types[:f.results]).Export(f.name)
 	}
 }
 
+// faultOnMisuse turns a panic with an abi.DataError into a fault of the guest. It must be deferred.
 func faultOnMisuse() {
 	switch cause := recover().(type) {
 	case nil:
@@ -94,7 +102,8 @@ func faultOnMisuse() {
 }
 
 func (d *dataImports) charge(fuel int) {
-	if d.fuel.used += int64(fuel); d.fuel.used > d.fuel.limit {
+	d.fuel.used += int64(fuel)
+	if d.fuel.used > d.fuel.limit {
 		panic(errOutOfFuel)
 	}
 }
@@ -103,7 +112,8 @@ func (d *dataImports) charge(fuel int) {
 func (c dataCall) buffer(arg int, size uint32) []byte {
 	buffer, ok := c.memory.Read(uint32(c.args[arg]), size)
 	if !ok {
-		panic(&Fault{FaultMalformed, fmt.Errorf("a state or feed buffer of %d bytes at %#x is outside the guest's memory", size, uint32(c.args[arg]))})
+		panic(faultf(FaultMalformed, "a state or feed buffer of %d bytes at %#x is outside the guest's memory",
+			size, uint32(c.args[arg])))
 	}
 	return buffer
 }
@@ -112,7 +122,8 @@ func (c dataCall) buffer(arg int, size uint32) []byte {
 func (c dataCall) name() string {
 	name := c.buffer(0, uint32(c.args[1]))
 	if len(name) > abi.MaxKeySize {
-		panic(&Fault{FaultMalformed, fmt.Errorf("invalid state key or feed name of %d bytes: the limit is %d", len(name), abi.MaxKeySize)})
+		panic(faultf(FaultMalformed, "invalid state key or feed name of %d bytes: the limit is %d",
+			len(name), abi.MaxKeySize))
 	}
 	return string(name)
 }
@@ -146,6 +157,10 @@ func (c dataCall) feedRead() int {
 	return c.reply(c.data.ReadFeed(name))
 }
 
+func (c dataCall) stateGet() int { return c.reply(c.data.Get(c.name())) }
+
+func (c dataCall) stateFree() int { return c.data.Free() }
+
 func (c dataCall) stateSet() int {
 	value := c.buffer(2, uint32(c.args[3]))
 	c.data.Set(c.name(), value)
@@ -157,7 +172,8 @@ func (c dataCall) stateKeys() int {
 	c.charge((abi.MaxStateSize - c.data.Free()) / abi.EntryOverhead) // listing may visit every entry
 	var list []byte
 	for _, key := range c.data.Keys(c.name()) {
-		list = append(append(list, byte(len(key))), key...)
+		list = append(list, byte(len(key)))
+		list = append(list, key...)
 	}
 	return c.reply(list)
 }

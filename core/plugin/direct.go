@@ -21,7 +21,8 @@ var directPolicies = map[string]func(sdk.Info) sdk.Policy{
 		var options backfill.Options
 		info.ConfigSchema = string(shippedSources()["plugins/policy/backfill/schema.json"])
 		return sdk.Policy{
-			Info: info, Inputs: nativeInputs(),
+			Info:   info,
+			Inputs: nativeInputs(),
 			Configure: func(config json.Value) error {
 				options = backfill.FromConfig(config)
 				return nil
@@ -51,7 +52,8 @@ func (h *Host) LoadDirect(name string) (*Plugin, error) {
 		return nil, err
 	}
 	p := newPlugin("", limits, h.log.With("plugin", name))
-	p.direct = &directPolicy{Policy: directPolicies[name](sdk.Info{Name: name, Version: ShippedVersion(name)})}
+	info := sdk.Info{Name: name, Version: ShippedVersion(name)}
+	p.direct = &directPolicy{Policy: directPolicies[name](info)}
 	if p.manifest, err = parseManifest(sdk.Describe(p.direct.Policy)); err != nil {
 		return nil, err
 	}
@@ -74,7 +76,7 @@ func (d *directPolicy) setUp(config []byte) error {
 func (d *directPolicy) plan(picture *abi.Picture) (plan *abi.Plan, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = &Fault{Kind: FaultTrap, Cause: fmt.Errorf("panic: %v", r)}
+			err = faultf(FaultTrap, "panic: %v", r)
 		}
 	}()
 	return d.Run(picture), nil

@@ -42,7 +42,8 @@ func findPrebuilt(built fs.FS, dirs []string, name string) []byte {
 	sums := map[string]string{}
 	for line := range strings.Lines(string(list)) {
 		sum, file, _ := strings.Cut(strings.TrimSpace(line), "  ")
-		if source, ok := shippedSources()[file]; ok && checksum(source) != sum {
+		source, isSource := shippedSources()[file]
+		if isSource && checksum(source) != sum {
 			return nil
 		}
 		sums[file] = sum

@@ -20,23 +20,24 @@ type engine struct {
 	imports         map[string]api.Module // the host modules of one plugin
 	compiledImports []wazero.CompiledModule
 	stamp           stamp
-	release         func(context.Context) // of a copy
+	release         func(context.Context) // closes a copy; nil in the original
 }
 
-// features leaves out reference types, with which a guest could grow tables: they lie
-// in the host's heap, where no limit reaches them.
+// features omits reference types, with which a guest could grow its tables. Those are in the host's heap, outside the
+// memory limit.
 const features = api.CoreFeaturesV2 &^ api.CoreFeatureReferenceTypes
 
 // validate checks that a module is valid WebAssembly. wazero validates only while it compiles, and its interpreter does
 // that in a tenth of the time.
 func validate(ctx context.Context, module []byte) (err error) {
-	e := &engine{runtime: wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigInterpreter().WithCoreFeatures(features))}
+	config := wazero.NewRuntimeConfigInterpreter().WithCoreFeatures(features)
+	e := &engine{runtime: wazero.NewRuntimeWithConfig(ctx, config)}
 	defer e.close(ctx)
 	return e.compile(ctx, module)
 }
 
-// newEngine compiles the module. The error of a module that is not valid, or that makes
-// the compiler panic, is for its author.
+// newEngine compiles a module. If the module is invalid or makes the compiler panic, the error is worded for its
+// author.
 func newEngine(ctx context.Context, module []byte, cache wazero.CompilationCache) (*engine, error) {
 	// Package meter makes guests return to the host by themselves, because wazero's own interruption slows compiled
 	// code several times. The allocator enforces the memory limit, so that it can report reaching it.
@@ -64,21 +65,31 @@ func (e *engine) compile(ctx context.Context, module []byte) (err error) {
 	return nil
 }
 
-// instantiate makes an instance whose memory is m. Its start section runs, nothing else.
-func (e *engine) instantiate(ctx context.Context, m *memory, files wazero.FSConfig, out *output) (_ module, err error) {
+// instantiate creates an instance with the memory m. It runs only the module's start section.
+func (e *engine) instantiate(
+	ctx context.Context, m *memory, files wazero.FSConfig, out *output,
+) (_ module, err error) {
 	defer func() { // wazero panics if it cannot allocate the memory
 		if r := recover(); r != nil {
 			err = fmt.Errorf("instantiate: %v", r)
 		}
 	}()
-	config := wazero.NewModuleConfig().WithName("").WithStartFunctions().WithStdout(printer{out}).WithStderr(printer{out}).
-		WithRandSource(newRandom(out.fuel)).WithFSConfig(files)
+	config := wazero.NewModuleConfig().
+		WithName("").
+		WithStartFunctions().
+		WithStdout(printer{out}).
+		WithStderr(printer{out}).
+		WithRandSource(newRandom(out.fuel)).
+		WithFSConfig(files)
 	ctx = experimental.WithImportResolver(ctx, func(name string) api.Module { return e.imports[name] })
 	instance, err := e.runtime.InstantiateModule(experimental.WithMemoryAllocator(ctx, m), e.module, config)
-	if err == nil && e.stamp.data != nil && !instance.Memory().Write(e.stamp.address, e.stamp.data) {
-		err = errors.New("instantiate: a data segment is outside the memory")
+	if err != nil || e.stamp.data == nil {
+		return instance, err
 	}
-	return instance, err
+	if written := instance.Memory().Write(e.stamp.address, e.stamp.data); !written {
+		return instance, errors.New("instantiate: a data segment is outside the memory")
+	}
+	return instance, nil
 }
 
 // close frees the code and every instance. It ignores errors, because wazero only releases memory here.

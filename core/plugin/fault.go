@@ -22,7 +22,7 @@ const (
 	FaultMemory    FaultKind = "memory"    // the guest exceeded its memory limit
 	FaultMalformed FaultKind = "malformed" // an invalid response
 	FaultOutput    FaultKind = "output"    // a response that is too large
-	FaultConfig    FaultKind = "config"    // it refuses a configuration that its schema allows, or lacks a grant
+	FaultConfig    FaultKind = "config"    // it rejects a valid configuration, or lacks a grant
 	FaultOpen      FaultKind = "open"      // not called, because its circuit breaker is open; not counted
 )
 
@@ -30,6 +30,11 @@ const (
 type Fault struct {
 	Kind  FaultKind
 	Cause error // includes the guest's last output, if any
+}
+
+// faultf returns a fault with a formatted cause.
+func faultf(kind FaultKind, format string, args ...any) *Fault {
+	return &Fault{Kind: kind, Cause: fmt.Errorf(format, args...)}
 }
 
 // Error implements error.
@@ -41,7 +46,8 @@ func (f *Fault) FaultKind() string { return string(f.Kind) }
 // FaultKinds returns the kinds that count toward the circuit breaker.
 func FaultKinds() []FaultKind {
 	return []FaultKind{
-		FaultStart, FaultTrap, FaultExit, FaultDeadline, FaultFuel, FaultMemory, FaultMalformed, FaultOutput, FaultConfig,
+		FaultStart, FaultTrap, FaultExit, FaultDeadline, FaultFuel, FaultMemory,
+		FaultMalformed, FaultOutput, FaultConfig,
 	}
 }
 
@@ -57,26 +63,26 @@ func faultText(err error) string {
 	return printable(shorten(err.Error()))
 }
 
-// classify turns the error of a call into a Fault of the right kind.
-func classify(err error, denied bool, limits Limits, words string) *Fault {
+// classify returns the Fault for a call's error. denied says that the guest hit its memory limit.
+func classify(err error, denied bool, limits Limits, lastOutput string) *Fault {
 	var exit *sys.ExitError
 	switch {
 	case errors.Is(err, errDeadline):
-		return &Fault{FaultDeadline, fmt.Errorf("timed out after %v", limits.Deadline.Round(time.Millisecond))}
+		return faultf(FaultDeadline, "timed out after %v", limits.Deadline.Round(time.Millisecond))
 	case errors.Is(err, errOutOfFuel):
-		return &Fault{FaultFuel, fmt.Errorf("fuel limit of %d units exceeded", limits.Fuel)}
+		return faultf(FaultFuel, "fuel limit of %d units exceeded", limits.Fuel)
 	case denied:
-		return &Fault{FaultMemory, fmt.Errorf("memory limit of %d MiB exceeded", limits.Memory>>20)}
+		return faultf(FaultMemory, "memory limit of %d MiB exceeded", limits.Memory>>20)
 	case errors.As(err, &exit):
-		return &Fault{FaultExit, withLastOutput(fmt.Errorf("exited with code %d", exit.ExitCode()), words)}
+		return &Fault{FaultExit, withLastOutput(fmt.Errorf("exited with code %d", exit.ExitCode()), lastOutput)}
 	}
 	first, _, _ := strings.Cut(err.Error(), "\n") // the rest is a stack of wasm functions
-	return &Fault{FaultTrap, withLastOutput(errors.New(first), words)}
+	return &Fault{FaultTrap, withLastOutput(errors.New(first), lastOutput)}
 }
 
-func withLastOutput(err error, words string) error {
-	if words == "" {
+func withLastOutput(err error, lastOutput string) error {
+	if lastOutput == "" {
 		return err
 	}
-	return fmt.Errorf("%s (%w)", words, err)
+	return fmt.Errorf("%s (%w)", lastOutput, err)
 }

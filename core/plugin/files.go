@@ -51,6 +51,7 @@ const (
 
 func (d denial) Error() string { return string(d) }
 
+// open opens a path if both it and the target of its symlinks are granted.
 func (f publicFiles) open(name string) (*os.File, error) {
 	paths := f.grants.paths
 	from := slices.IndexFunc(paths, func(g grantedPath) bool { return within(g.name, name) })
@@ -63,7 +64,8 @@ func (f publicFiles) open(name string) (*os.File, error) {
 	}
 	// Only the kernel makes links in sysfs, so they may lead anywhere within it.
 	to := from
-	if !within(sysfs, paths[from].target) || !within(sysfs, target) {
+	staysInSysfs := within(sysfs, paths[from].target) && within(sysfs, target)
+	if !staysInSysfs {
 		to = slices.IndexFunc(paths, func(g grantedPath) bool { return within(g.target, target) })
 	}
 	if to < 0 {
@@ -86,11 +88,18 @@ func (g grantedPath) open(target string) (*os.File, error) {
 		return nil, err
 	}
 	const readable, searchable = 0o004, 0o001
-	if !info.IsDir() && !info.Mode().IsRegular() || name != "." && info.Mode()&readable == 0 {
+	isSpecial := !info.IsDir() && !info.Mode().IsRegular()
+	isUnreadable := name != "." && info.Mode()&readable == 0
+	if isSpecial || isUnreadable {
 		return nil, errPrivate
 	}
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
-		if info, err := g.root.Lstat(dir); err != nil || !info.IsDir() || info.Mode()&searchable == 0 && !within(path.Join(g.root.Name(), dir), g.target) {
+		parent, err := g.root.Lstat(dir)
+		if err != nil || !parent.IsDir() {
+			return nil, errPrivate
+		}
+		containsGrant := within(path.Join(g.root.Name(), dir), g.target)
+		if parent.Mode()&searchable == 0 && !containsGrant {
 			return nil, errPrivate
 		}
 	}
@@ -106,14 +115,13 @@ func (g grantedPath) open(target string) (*os.File, error) {
 	return file, nil
 }
 
-// publicFile can be read, and nothing else.
+// publicFile is a read-only file.
 type publicFile struct {
 	file *os.File
 	fuel *fuelMeter
 }
 
-// longestRead is how long one read may wait. Some files of /proc have their next line only
-// when something happens.
+// longestRead is the time limit of one read. Some files of /proc block until an event happens.
 const longestRead = 100 * time.Millisecond
 
 // Stat implements fs.File.
@@ -122,7 +130,7 @@ func (f *publicFile) Stat() (fs.FileInfo, error) { return f.file.Stat() }
 // Read implements fs.File.
 func (f *publicFile) Read(p []byte) (int, error) {
 	f.fuel.check()
-	_ = f.file.SetReadDeadline(time.Now().Add(longestRead)) // plain files take none and never wait
+	_ = f.file.SetReadDeadline(time.Now().Add(longestRead)) // regular files support no deadline
 	return f.file.Read(p[:min(len(p), 1<<20)])
 }
 

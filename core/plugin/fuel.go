@@ -10,7 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin/internal/pace"
 )
 
-// Why the host stops a guest in the middle of a call.
+// The reasons for which the host stops a guest during a call.
 var (
 	errOutOfFuel = errors.New("out of fuel")
 	errDeadline  = errors.New("deadline exceeded")
@@ -43,8 +43,8 @@ type fuelMeter struct {
 	grace    time.Duration // by how much pauses may still extend the deadline
 	checked  time.Time
 
-	granted int64 // what the counter stood at when used was last brought up to date
-	grant   int64 // the next one
+	granted int64 // the counter's value when used was last updated
+	grant   int64 // the size of the next grant
 	last    time.Time
 }
 
@@ -59,7 +59,7 @@ func (t *fuelMeter) begin(ctx context.Context, limits Limits) {
 	t.caller = ctx.Err
 }
 
-// end brings used up to date. It stays within the limit, because the last grant did.
+// end updates used. It stays within the limit, because the last grant did.
 func (t *fuelMeter) end() {
 	if t.counter == nil { // ended before the instance was made
 		return
@@ -70,10 +70,13 @@ func (t *fuelMeter) end() {
 }
 
 // detach forgets the counter of a discarded instance.
-func (t *fuelMeter) detach() { t.counter, t.granted = nil, 0 }
+func (t *fuelMeter) detach() {
+	t.counter = nil
+	t.granted = 0
+}
 
-// tick is called by the guest when its counter is below zero, or before it calls the host. It answers with
-// the next grant or panics, which unwinds the guest.
+// tick is called by the guest when its counter is below zero, and before it calls the host. It returns the next grant,
+// or panics to unwind the guest.
 func (t *fuelMeter) tick(_ context.Context, stack []uint64) {
 	left := int64(stack[0])
 	t.used += t.granted - left
@@ -82,7 +85,7 @@ func (t *fuelMeter) tick(_ context.Context, stack []uint64) {
 		panic(errOutOfFuel)
 	}
 	now := t.check()
-	if left < 0 { // not if it came to call the host
+	if left < 0 { // the grant is used up; otherwise the guest is about to call the host
 		t.adapt(now.Sub(t.last))
 	}
 	t.last = now
@@ -90,6 +93,7 @@ func (t *fuelMeter) tick(_ context.Context, stack []uint64) {
 	stack[0] = uint64(t.granted)
 }
 
+// adapt sizes the next grant by how long the last one took.
 func (t *fuelMeter) adapt(took time.Duration) {
 	if took < grantTime {
 		t.grant *= 2
@@ -99,14 +103,16 @@ func (t *fuelMeter) adapt(took time.Duration) {
 	t.grant = max(minGrant, min(t.grant, maxGrant))
 }
 
-// check pauses when plugins have used their share of the CPU, and panics when the call must not go on.
-// Host functions that work long call it too.
+// check pauses if plugins have used their share of the CPU, and panics if the call is late or cancelled. Slow host
+// functions call it too.
 func (t *fuelMeter) check() time.Time {
 	now := time.Now()
-	if pause := t.pacer.Charge(now, min(now.Sub(t.checked), maxCharge)); pause > 0 {
+	pause := t.pacer.Charge(now, min(now.Sub(t.checked), maxCharge))
+	if pause > 0 {
 		time.Sleep(pause)
 		extension := min(pause, t.grace)
-		t.deadline, t.grace = t.deadline.Add(extension), t.grace-extension
+		t.deadline = t.deadline.Add(extension)
+		t.grace -= extension
 		now = time.Now()
 	}
 	t.checked = now

@@ -1,7 +1,6 @@
 package plugin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +25,14 @@ func (p *Plugin) GateJobs(ctx context.Context, request *abi.GateRequest) (answer
 	return p.gate(ctx, uncounted, request)
 }
 
-func (p *Plugin) gate(ctx context.Context, mode callMode, request *abi.GateRequest) (answer abi.GateAnswer, fault, err error) {
+func (p *Plugin) gate(
+	ctx context.Context, mode callMode, request *abi.GateRequest,
+) (answer abi.GateAnswer, fault, err error) {
 	fault, err = p.callJSON(ctx, abi.KindGate, mode, request, &answer, func() error {
-		return cmp.Or(checkJobReports(request, &answer), checkGateAnswer(request, &answer))
+		if err := checkJobReports(request, &answer); err != nil {
+			return err
+		}
+		return checkGateAnswer(request, &answer)
 	})
 	if fault != nil || err != nil {
 		return abi.GateAnswer{}, fault, err
@@ -38,7 +42,8 @@ func (p *Plugin) gate(ctx context.Context, mode callMode, request *abi.GateReque
 
 // checkJobReports checks the errors, the counts and the review of an answer.
 func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
-	jobs, functions := uint32(len(request.Jobs)), []string{abi.FunctionDefer, abi.FunctionExclude, abi.FunctionPrefer}
+	jobs := uint32(len(request.Jobs))
+	functions := []string{abi.FunctionDefer, abi.FunctionExclude, abi.FunctionPrefer}
 	switch {
 	case request.Scoring:
 		functions = []string{abi.FunctionScore}
@@ -59,7 +64,8 @@ func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	}
 	for _, count := range answer.Counted {
 		if !request.Counting || count.Index >= jobs {
-			return fmt.Errorf("a count names job %d of %d: count from 0, and only in a request with counting", count.Index, jobs)
+			return fmt.Errorf("a count names job %d of %d: count from 0, and only in a request with counting",
+				count.Index, jobs)
 		}
 	}
 	review := answer.Review
@@ -68,30 +74,41 @@ func checkJobReports(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	}
 	isRefused := func(index uint32) bool { return index >= review.Allowed }
 	if !request.Starting || review.Allowed > jobs || slices.ContainsFunc(review.Lowered, isRefused) {
-		return fmt.Errorf("a review allows %d of %d starts: give it only for a request with starting, and list only allowed ones", review.Allowed, jobs)
+		return fmt.Errorf(
+			"a review allows %d of %d starts: give it only for a request with starting, and list only allowed ones",
+			review.Allowed, jobs)
 	}
 	return checkReason(&review.Reason, review.Allowed < jobs, "review")
 }
 
 // checkGateAnswer checks that an answer names only jobs of its request, and makes its reasons printable.
 func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
+	// The answer must be of the kind that the request asks for.
 	verdicts := len(answer.Deferred) + len(answer.Excluded) + len(answer.Preferred)
 	switch {
 	case (request.Counting || request.Starting) && verdicts > 0:
 		return errors.New("a request with counting or starting takes no verdict")
 	case request.Costing && (verdicts > 0 || len(answer.Costs) != len(request.Jobs)):
-		return fmt.Errorf("%d costs and %d verdicts for %d jobs: a request with costing takes one cost for each job, and no verdict",
+		return fmt.Errorf(
+			"%d costs and %d verdicts for %d jobs: a request with costing takes one cost for each job, and no verdict",
 			len(answer.Costs), verdicts, len(request.Jobs))
 	case !request.Costing && len(answer.Costs) > 0:
-		return fmt.Errorf("the request is not for costs: declare the input %s, and give them only if the request has costing", abi.InputCosts)
+		return fmt.Errorf(
+			"the request is not for costs: declare the input %s, and give them only if the request has costing",
+			abi.InputCosts)
 	case request.Scoring && (verdicts > 0 || len(answer.Scores) != len(request.Jobs)):
-		return fmt.Errorf("%d scores and %d verdicts for %d jobs: a request for scores takes one score for each job, and no verdict",
+		return fmt.Errorf(
+			"%d scores and %d verdicts for %d jobs: a request for scores takes one score for each job, and no verdict",
 			len(answer.Scores), verdicts, len(request.Jobs))
 	case !request.Scoring && len(answer.Scores) > 0:
-		return fmt.Errorf("the request is not for scores: declare the input %s, and give them only if the request has it set", abi.InputScoring)
+		return fmt.Errorf(
+			"the request is not for scores: declare the input %s, and give them only if the request has it set",
+			abi.InputScoring)
 	case verdicts == 0:
 		return nil
 	}
+
+	// Each verdict must name jobs of the request, and give a reason.
 	asked := make(map[uint64]bool, len(request.Jobs))
 	for i := range request.Jobs {
 		asked[request.Jobs[i].ID] = true
@@ -106,7 +123,8 @@ func checkGateAnswer(request *abi.GateRequest, answer *abi.GateAnswer) error {
 	}
 	for _, p := range answer.Preferred {
 		if len(p.Scores) != len(request.Nodes) {
-			return fmt.Errorf("a preference has %d scores for %d nodes: declare the input nodes, and score each", len(p.Scores), len(request.Nodes))
+			return fmt.Errorf("a preference has %d scores for %d nodes: declare the input nodes, and score each",
+				len(p.Scores), len(request.Nodes))
 		}
 		if err := check("preferred", p.Jobs, new("")); err != nil {
 			return err

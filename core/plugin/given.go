@@ -14,10 +14,22 @@ import (
 
 // optionFields maps the options that can set a field to its default value to that field's ABI name.
 var optionFields = map[string]string{
-	"nodes": "nodes", "ntasks": "ntasks", "cpus-per-task": "cpus_per_task", "job-name": "job_name", "chdir": "chdir",
-	"output": "output", "time": "time_seconds", "nice": "nice", "oversubscribe": "exclusive", "open-mode": "append",
-	"no-kill": "no_kill", "kill-on-invalid-dep": "kill_on_invalid_dep", "mail-type": "mail_type",
-	"mem": "mem_mib", "mem-per-cpu": "mem_per_cpu_mib", "mem-per-gpu": "mem_per_gpu_mib",
+	"nodes":               "nodes",
+	"ntasks":              "ntasks",
+	"cpus-per-task":       "cpus_per_task",
+	"job-name":            "job_name",
+	"chdir":               "chdir",
+	"output":              "output",
+	"time":                "time_seconds",
+	"nice":                "nice",
+	"oversubscribe":       "exclusive",
+	"open-mode":           "append",
+	"no-kill":             "no_kill",
+	"kill-on-invalid-dep": "kill_on_invalid_dep",
+	"mail-type":           "mail_type",
+	"mem":                 "mem_mib",
+	"mem-per-cpu":         "mem_per_cpu_mib",
+	"mem-per-gpu":         "mem_per_gpu_mib",
 }
 
 // GivenFields returns the sorted ABI names of the fields that the submitter set, before the cluster fills in its
@@ -26,14 +38,16 @@ func GivenFields(s *core.Submission) []string {
 	job := Submission(s)
 	defaults := clientDefaults(s, &job)
 	given := AmendedFields(sdk.Changes(&defaults, &job))
-	hasMemory := job.MemoryMiB > 0 || job.MemPerCPU > 0 || job.MemPerGPU > 0 // from an option that overrode the others
+	hasMemory := job.MemoryMiB > 0 || job.MemPerCPU > 0 || job.MemPerGPU > 0 // one memory option overrides the others
 	for _, option := range s.Options {
-		if field := optionFields[option]; field != "" && !(hasMemory && strings.HasPrefix(option, "mem")) {
+		isOverridden := hasMemory && strings.HasPrefix(option, "mem")
+		if field := optionFields[option]; field != "" && !isOverridden {
 			given = append(given, field)
 		}
 	}
 	if slices.Contains(given, "max_nodes") || slices.Contains(given, "nodes") {
-		given = append(slices.DeleteFunc(given, func(field string) bool { return field == "max_nodes" }), "nodes")
+		given = slices.DeleteFunc(given, func(field string) bool { return field == "max_nodes" })
+		given = append(given, "nodes")
 		if job.MaxNodes > 0 {
 			given = append(given, "max_nodes")
 		}
@@ -56,8 +70,9 @@ func clientDefaults(s *core.Submission, job *abi.Submission) abi.Submission {
 	if most := max(tasks, abi.Count(job.GresPerJob, "gpu")); most > d.Nodes {
 		d.MaxNodes = min(most, core.MaxNodesPerJob)
 	}
-	if s.Options != nil || slices.Contains([]string{"wrap", "sbatch", "interactive"}, job.JobName) ||
-		len(job.Argv) > 0 && job.JobName == path.Base(job.Argv[0]) {
+	hasDefaultName := slices.Contains([]string{"wrap", "sbatch", "interactive"}, job.JobName)
+	hasCommandName := len(job.Argv) > 0 && job.JobName == path.Base(job.Argv[0])
+	if s.Options != nil || hasDefaultName || hasCommandName {
 		d.JobName = job.JobName
 	}
 	if s.Options != nil || slices.Contains(s.Payload.Environment, "SLURM_SUBMIT_DIR="+job.WorkDir) {
@@ -91,8 +106,10 @@ var amendmentNames = sync.OnceValue(func() (names []string) {
 
 // ChangedFields returns the ABI names of the fields in which two jobs differ.
 func ChangedFields(before, after *core.Submission) []string {
-	a, b := Submission(before), Submission(after)
-	a.Partition, b.Partition = strings.Join(before.Spec.Partitions(), ","), strings.Join(after.Spec.Partitions(), ",")
+	a := Submission(before)
+	a.Partition = strings.Join(before.Spec.Partitions(), ",")
+	b := Submission(after)
+	b.Partition = strings.Join(after.Spec.Partitions(), ",")
 	changed := AmendedFields(sdk.Changes(&a, &b))
 	if !slices.Equal(before.Payload.Environment, after.Payload.Environment) {
 		changed = append(changed, "environment")

@@ -41,7 +41,7 @@ func validateGrant(m abi.Manifest, grant string) error {
 		return errors.New("which is neither read:PATH nor command:NAME")
 	case m.Kind != abi.KindCheck:
 		return errors.New("which only a health check can have")
-	case isRead && (!path.IsAbs(name) || path.Clean(name) != name || len(name) > maxGrantPath || strings.ContainsFunc(name, unicode.IsControl)):
+	case isRead && !isGrantablePath(name):
 		return errors.New(`which names no absolute, clean path (without ".." or a trailing slash)`)
 	case isCommand && core.ValidateNodeName(command) != nil:
 		return errors.New("which is not the name of a command block in an agent's configuration")
@@ -49,6 +49,11 @@ func validateGrant(m abi.Manifest, grant string) error {
 		return fmt.Errorf("which requires the input %q in the manifest", abi.InputCommands)
 	}
 	return nil
+}
+
+func isGrantablePath(name string) bool {
+	isClean := path.IsAbs(name) && path.Clean(name) == name
+	return isClean && len(name) <= maxGrantPath && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
 // validateExtraGrants checks the grants that an operator adds to those of the manifest.
@@ -61,7 +66,8 @@ func (p *Plugin) validateExtraGrants(given []string) error {
 			return fmt.Errorf("it was given the grant %q, %w", shorten(grant), err)
 		}
 		if p.minor < minorOfExtraGrants {
-			return fmt.Errorf("it does not request the grant %q: rebuild it with the current SDK to allow extra grants", grant)
+			return fmt.Errorf(
+				"it does not request the grant %q: rebuild it with the current SDK to allow extra grants", grant)
 		}
 		limit := maxGrants
 		if p.minor < minorOfManyGrants {
@@ -120,21 +126,36 @@ func openGrant(name string, optionalSysfs bool) (g grantedPath, err error) {
 	} else if err != nil {
 		return g, err
 	}
-	for step := name; step != "/" && !within(sysfs, step) && !within("/proc", step); step = path.Dir(step) {
-		var link unix.Stat_t
-		if unix.Lstat(step, &link) == nil && link.Mode&unix.S_IFMT == unix.S_IFLNK && link.Uid != 0 && int(link.Uid) != os.Geteuid() {
-			return g, fmt.Errorf("untrusted symlink: %s belongs to uid %d; grant its target instead", step, link.Uid)
-		}
+	if err := checkSymlinkOwners(name); err != nil {
+		return g, err
 	}
 	dir := g.target
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
-		dir, g.mount = path.Dir(dir), path.Dir(name)
+		dir = path.Dir(dir)
+		g.mount = path.Dir(name)
 	}
 	if within(sysfs, dir) {
 		dir = sysfs
 	}
 	g.root, err = os.OpenRoot(dir)
 	return g, err
+}
+
+// checkSymlinkOwners rejects a path through a symlink of another user than root or this process's, outside /sys and
+// /proc.
+func checkSymlinkOwners(name string) error {
+	for step := name; step != "/" && !within(sysfs, step) && !within("/proc", step); step = path.Dir(step) {
+		var link unix.Stat_t
+		if err := unix.Lstat(step, &link); err != nil {
+			continue
+		}
+		isSymlink := link.Mode&unix.S_IFMT == unix.S_IFLNK
+		isTrusted := link.Uid == 0 || int(link.Uid) == os.Geteuid()
+		if isSymlink && !isTrusted {
+			return fmt.Errorf("untrusted symlink: %s belongs to uid %d; grant its target instead", step, link.Uid)
+		}
+	}
+	return nil
 }
 
 func (g *grants) close() {

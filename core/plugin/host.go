@@ -31,24 +31,24 @@ type Config struct {
 	// the kernel does not stop the whole process for them. A guest's deadline is extended by its pauses, up to double.
 	ShareCPU bool
 
-	// KeepSharedCode keeps the code that scripts have shared last in memory, also while none is loaded.
+	// KeepSharedCode keeps the most recently used shared code of scripts in memory, even while no script is loaded.
 	KeepSharedCode bool
 }
 
 // Limits are the resource limits of one plugin. A zero field has its default.
 type Limits struct {
 	Memory   int64         // bytes of one instance, default 256 MiB
-	Fuel     int64         // of one call, default 20e9 units; package meter says what one buys
+	Fuel     int64         // of one call, default 20e9 units; package meter defines the unit
 	Deadline time.Duration // of one call, default 5 s
 	Answer   int64         // bytes of a policy's plan, default 32 MiB
-	Verdict  int64         // bytes of what a check or an admission rule answers, default 64 KiB
+	Verdict  int64         // bytes of the answer of a check or an admission rule, default 64 KiB
 	LogLines int           // in a minute, default 600
 	LogBurst int           // of these in one call, default 100
 	Strikes  int           // failures within Window that open the circuit breaker, default 3
 	Window   time.Duration // default 10 min
 }
 
-const maxMemory = 4 << 30 // what a 32-bit guest can address
+const maxMemory = 4 << 30 // the address space of a 32-bit guest
 
 func (l Limits) withDefaults() (Limits, error) {
 	l.Memory = cmp.Or(l.Memory, 256<<20)
@@ -60,7 +60,8 @@ func (l Limits) withDefaults() (Limits, error) {
 	l.LogBurst = cmp.Or(l.LogBurst, 100)
 	l.Strikes = cmp.Or(l.Strikes, 3)
 	l.Window = cmp.Or(l.Window, 10*time.Minute)
-	least := min(l.Fuel, int64(l.Deadline), l.Answer, l.Verdict, int64(l.LogLines), int64(l.LogBurst), int64(l.Strikes), int64(l.Window))
+	least := min(l.Fuel, int64(l.Deadline), l.Answer, l.Verdict,
+		int64(l.LogLines), int64(l.LogBurst), int64(l.Strikes), int64(l.Window))
 	if l.Memory < pageSize || l.Memory > maxMemory || least < 0 {
 		return l, fmt.Errorf("invalid limits %+v: memory must be from 64 KiB to 4 GiB, and the others positive", l)
 	}
@@ -76,7 +77,7 @@ type Host struct {
 	compiler *[]string   // see CompileInChild; a pointer keeps Host comparable
 	shared   *sharedCode
 
-	hungBuilds atomic.Int32  // that watchBuild has left behind
+	hungBuilds atomic.Int32  // builds that watchBuild has abandoned, and that still run
 	notes      *bounded.Gate // for the files that Verify reads and writes
 }
 
@@ -124,7 +125,8 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	sum := sha256.Sum256(module)
 	p := newPlugin(hex.EncodeToString(sum[:]), limits, h.log)
 	p.fuel.pacer = h.pacer
-	if p.engine, p.symbols, err = h.engineFor(ctx, module, code, p.sha256); err != nil {
+	p.engine, p.symbols, err = h.engineFor(ctx, module, code, p.sha256)
+	if err != nil {
 		return nil, err
 	}
 	if err := p.readManifest(ctx); err != nil {
@@ -135,7 +137,7 @@ func (h *Host) load(ctx context.Context, module []byte, limits Limits) (*Plugin,
 	return p, nil
 }
 
-// CheckFormat returns those errors of Load that show without compiling the module.
+// CheckFormat returns those errors of Load that can be found without compiling the module.
 func CheckFormat(name string, module []byte) error {
 	if _, err := checkFormat(module); err != nil {
 		return fmt.Errorf("load plugin %q: %w", name, err)
@@ -201,10 +203,14 @@ func (h *Host) build(ctx context.Context, module []byte, sha string) (*engine, e
 	return newEngine(ctx, metered, nil)
 }
 
-func (h *Host) buildWithCache(ctx context.Context, module []byte, sha string, progress *buildProgress) (*engine, error) {
+// buildWithCache tries in turn: the cached code, a compiler process, and a compilation in this process.
+func (h *Host) buildWithCache(
+	ctx context.Context, module []byte, sha string, progress *buildProgress,
+) (*engine, error) {
 	cache := openCodeCache(h.cacheDir, sha)
 	if len(cache.files()) == 0 && ctx.Err() == nil {
-		defer cache.lock(ctx, progress.waiting.Store)()
+		unlock := cache.lock(ctx, progress.waiting.Store)
+		defer unlock()
 	}
 	if h.compiler == nil || cache.fitsHost() { // otherwise loading may compile
 		if e, err := cache.load(ctx); err == nil {

@@ -12,10 +12,12 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// provideImports puts the host's functions into the engine.
+// provideImports instantiates the host functions that one plugin imports.
 func (e *engine) provideImports(ctx context.Context, out *output, data *dataImports) error {
 	log := api.GoModuleFunc(func(_ context.Context, guest api.Module, stack []uint64) {
-		level, pointer, size := api.DecodeI32(stack[0]), uint32(stack[1]), uint32(stack[2])
+		level := api.DecodeI32(stack[0])
+		pointer := uint32(stack[1])
+		size := uint32(stack[2])
 		line, ok := guest.Memory().Read(pointer, min(size, maxLogLine))
 		if !ok {
 			line = []byte("(a line outside its memory)")
@@ -25,11 +27,14 @@ func (e *engine) provideImports(ctx context.Context, out *output, data *dataImpo
 	builder := e.runtime.NewHostModuleBuilder(abi.ImportModule)
 	data.export(builder)
 	builder.NewFunctionBuilder().
-		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).Export(abi.ImportLog)
+		WithGoModuleFunction(log, []api.ValueType{api.ValueTypeI32, api.ValueTypeI32, api.ValueTypeI32}, nil).
+		Export(abi.ImportLog)
 	ticks := e.runtime.NewHostModuleBuilder(meter.ImportModule).NewFunctionBuilder().
 		WithGoFunction(api.GoFunc(out.fuel.tick), i64, i64).Export(meter.ImportTick)
+
+	builders := map[string]wazero.HostModuleBuilder{abi.ImportModule: builder, meter.ImportModule: ticks}
 	e.imports = map[string]api.Module{}
-	for name, builder := range map[string]wazero.HostModuleBuilder{abi.ImportModule: builder, meter.ImportModule: ticks} {
+	for name, builder := range builders {
 		compiled, err := builder.Compile(ctx)
 		if err == nil {
 			e.compiledImports = append(e.compiledImports, compiled)
@@ -53,7 +58,7 @@ func (e *engine) closeImports(ctx context.Context) {
 	}
 }
 
-// random is where guests get their random numbers: the same in every instance.
+// random is a guest's source of random numbers. Every instance gets the same sequence.
 type random struct {
 	source *rand.ChaCha8
 	fuel   *fuelMeter

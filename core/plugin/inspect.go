@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// signature is what an export must look like.
+// signature is the required type of an export.
 type signature struct {
 	name            string
 	params, results []api.ValueType
@@ -39,15 +39,18 @@ var (
 		{name: abi.ExportReact, params: i32, results: i64, optional: true},
 	}
 
-	// workExport is the function that does the work of each kind.
+	// workExport names the main export of each kind.
 	workExport = map[string]string{
-		abi.KindPolicy: abi.ExportPolicyCycle, abi.KindCheck: abi.ExportCheck, abi.KindAdmission: abi.ExportAdmit,
-		abi.KindAutomation: abi.ExportReact, abi.KindGate: abi.ExportGate,
+		abi.KindPolicy:     abi.ExportPolicyCycle,
+		abi.KindCheck:      abi.ExportCheck,
+		abi.KindAdmission:  abi.ExportAdmit,
+		abi.KindAutomation: abi.ExportReact,
+		abi.KindGate:       abi.ExportGate,
 	}
 )
 
-// inspect refuses, before it runs, a module that is no plugin of this ABI
-// or starts with more memory than its limit.
+// inspect rejects a module that does not implement this ABI, or whose initial memory exceeds the limit. It runs none of
+// the module's code.
 func inspect(module wazero.CompiledModule, memoryLimit int64) error {
 	if err := inspectVersion(module.ExportedFunctions()); err != nil {
 		return err
@@ -73,12 +76,14 @@ func (e *engine) inspectImports() error {
 	var unknown []string
 	for _, f := range e.module.ImportedFunctions() {
 		from, name, _ := f.Import()
-		if host := cmp.Or(e.imports[from], e.runtime.Module(from)); host == nil || host.ExportedFunctionDefinitions()[name] == nil {
+		host := cmp.Or(e.imports[from], e.runtime.Module(from))
+		if host == nil || host.ExportedFunctionDefinitions()[name] == nil {
 			unknown = append(unknown, fmt.Sprintf("%q from %q", name, from))
 		}
 	}
 	if len(unknown) > 0 {
-		return fmt.Errorf("the module imports %s: plugins can import only WASI preview 1 and the functions in docs/plugins/abi.md",
+		return fmt.Errorf(
+			"the module imports %s: plugins can import only WASI preview 1 and the functions in docs/plugins/abi.md",
 			shorten(strings.Join(unknown, ", ")))
 	}
 	return nil
@@ -90,15 +95,16 @@ func inspectVersion(exports map[string]api.FunctionDefinition) error {
 	}
 	prefix := strings.TrimSuffix(abi.ExportVersion, strconv.Itoa(abi.Major))
 	for name := range exports {
-		if major, err := strconv.ParseUint(strings.TrimPrefix(name, prefix), 10, 16); err == nil && strings.HasPrefix(name, prefix) {
+		digits, hasPrefix := strings.CutPrefix(name, prefix)
+		if major, err := strconv.ParseUint(digits, 10, 16); err == nil && hasPrefix {
 			return fmt.Errorf("the module is built for ABI %d, this controller supports ABI %d", major, abi.Major)
 		}
 	}
 	return fmt.Errorf("the module is not a Rowel plugin: it exports no function %s", abi.ExportVersion)
 }
 
-// inspectWork makes sure that the module does the work of some kind. Whether it is the kind
-// that the module says it is, the manifest tells later.
+// inspectWork requires the main export of at least one kind. readManifest later checks that it has that of its declared
+// kind.
 func inspectWork(exports map[string]api.FunctionDefinition) error {
 	for _, work := range exportsOfWork {
 		if exports[work.name] != nil {
@@ -106,7 +112,8 @@ func inspectWork(exports map[string]api.FunctionDefinition) error {
 		}
 	}
 	return fmt.Errorf("the module exports none of the functions %s (a policy), %s (a check), %s (an admission rule), "+
-		"%s (a gate) and %s (an automation)", abi.ExportPolicyCycle, abi.ExportCheck, abi.ExportAdmit, abi.ExportGate, abi.ExportReact)
+		"%s (a gate) and %s (an automation)",
+		abi.ExportPolicyCycle, abi.ExportCheck, abi.ExportAdmit, abi.ExportGate, abi.ExportReact)
 }
 
 func inspectExports(exports map[string]api.FunctionDefinition, wanted []signature) error {

@@ -19,14 +19,14 @@ type instance struct {
 	memory *memory
 
 	alloc, describe api.Function
-	configure       api.Function // nil: it cannot
+	configure       api.Function // nil if it is not exported
 	work            api.Function // the main export of its kind; nil until the kind is known
 	configured      bool         // it has received its configuration
 	grants          grants
 }
 
-// start makes an instance and runs its initialisation. The instance is returned with an
-// error too, for its memory to be freed.
+// start creates an instance and runs its initialization. It returns the instance even with an error, so that the caller
+// can free its memory.
 func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, error) {
 	i := &instance{memory: &memory{limit: uint64(p.limits.Memory)}}
 	files, err := i.grants.open(p, out.fuel)
@@ -43,12 +43,16 @@ func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, 
 			return i, err
 		}
 	}
-	minor, err := i.module.ExportedFunction(abi.ExportVersion).Call(ctx)
+
+	// Check its ABI version, and look up its exports.
+	results, err := i.module.ExportedFunction(abi.ExportVersion).Call(ctx)
 	if err != nil {
 		return i, err
 	}
-	if got := api.DecodeI32(minor[0]); got < 0 || got > abi.Minor {
-		return i, fmt.Errorf("it is built for ABI %d.%d, this controller supports up to %d.%d", abi.Major, got, abi.Major, abi.Minor)
+	minor := api.DecodeI32(results[0])
+	if minor < 0 || minor > abi.Minor {
+		return i, fmt.Errorf("it is built for ABI %d.%d, this controller supports up to %d.%d",
+			abi.Major, minor, abi.Major, abi.Minor)
 	}
 	i.alloc = i.module.ExportedFunction(abi.ExportAlloc)
 	i.describe = i.module.ExportedFunction(abi.ExportDescribe)
@@ -56,15 +60,15 @@ func (e *engine) start(ctx context.Context, p *Plugin, out *output) (*instance, 
 	if p.manifest.Kind != "" {
 		i.work = i.module.ExportedFunction(workExport[p.manifest.Kind])
 	} else {
-		p.minor = api.DecodeI32(minor[0])
+		p.minor = minor
 	}
 	return i, nil
 }
 
-// close frees the instance. Its memory must not be looked at afterwards.
+// close frees the instance. Its memory must not be accessed afterwards.
 func (i *instance) close(ctx context.Context) {
 	if i.module != nil {
-		_ = i.module.Close(ctx) // there is nothing in it that could fail to close
+		_ = i.module.Close(ctx) // it only releases memory
 	}
 	i.grants.close()
 	i.memory.Free()
@@ -91,7 +95,7 @@ func (i *instance) plan(ctx context.Context, picture *abi.Picture, maxBytes int6
 // write asks the guest for a buffer and fills it.
 func (i *instance) write(ctx context.Context, size int, fill func(dst []byte)) error {
 	if int64(size) >= maxMemory {
-		return &Fault{FaultMemory, fmt.Errorf("an input of %d bytes is too large for a guest", size)}
+		return faultf(FaultMemory, "an input of %d bytes is too large for a guest", size)
 	}
 	results, err := i.alloc.Call(ctx, uint64(size))
 	if err != nil {
@@ -100,8 +104,9 @@ func (i *instance) write(ctx context.Context, size int, fill func(dst []byte)) e
 	pointer := uint32(results[0])
 	dst, ok := i.module.Memory().Read(pointer, uint32(size))
 	if !ok || pointer%8 != 0 {
-		return &Fault{FaultMalformed, fmt.Errorf("%s returned a buffer of %d bytes at %#x, which is outside its memory or not 8-byte aligned",
-			abi.ExportAlloc, size, pointer)}
+		return faultf(FaultMalformed,
+			"%s returned a buffer of %d bytes at %#x, which is outside its memory or not 8-byte aligned",
+			abi.ExportAlloc, size, pointer)
 	}
 	fill(dst)
 	return nil
@@ -114,19 +119,20 @@ func (i *instance) writeBytes(ctx context.Context, src []byte) error {
 
 // call calls an export that returns an abi.Result. The returned bytes are in the guest's memory, and valid until the
 // next call.
-func (i *instance) call(ctx context.Context, f api.Function, most uint32, params ...uint64) ([]byte, error) {
+func (i *instance) call(ctx context.Context, f api.Function, maxBytes uint32, params ...uint64) ([]byte, error) {
 	results, err := f.Call(ctx, params...)
 	if err != nil {
 		return nil, err
 	}
 	result := abi.Result(results[0])
-	if result.Size() > most {
-		return nil, &Fault{FaultOutput, fmt.Errorf("%s returned %d bytes, the limit is %d", f.Definition().ExportNames()[0], result.Size(), most)}
+	if result.Size() > maxBytes {
+		return nil, faultf(FaultOutput, "%s returned %d bytes, the limit is %d",
+			f.Definition().ExportNames()[0], result.Size(), maxBytes)
 	}
 	answer, ok := i.module.Memory().Read(result.Pointer(), result.Size())
 	if !ok {
-		return nil, &Fault{FaultMalformed, fmt.Errorf("%s returned %d bytes at %#x, outside its memory",
-			f.Definition().ExportNames()[0], result.Size(), result.Pointer())}
+		return nil, faultf(FaultMalformed, "%s returned %d bytes at %#x, outside its memory",
+			f.Definition().ExportNames()[0], result.Size(), result.Pointer())
 	}
 	return answer, nil
 }

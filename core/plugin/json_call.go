@@ -18,14 +18,20 @@ import (
 //
 // A call without a fault commits its state changes to the request's Data. An open circuit breaker admits trial calls
 // with backoff, and closes when one succeeds.
-func (p *Plugin) callJSON(ctx context.Context, kind string, mode callMode, request, answer any, check func() error) (fault, err error) {
+func (p *Plugin) callJSON(
+	ctx context.Context, kind string, mode callMode, request, answer any, check func() error,
+) (fault, err error) {
 	if p.manifest.Kind != kind {
-		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s", p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
+		return nil, fmt.Errorf("plugin %s %s has the wrong kind: expected %s, got %s",
+			p.manifest.Name, p.manifest.Version, kind, p.manifest.Kind)
 	}
 	trial := mode != probing && p.Open()
 	if trial && !p.breaker.admitTrial(mode) {
-		return &Fault{FaultOpen, errors.New("circuit breaker open: the plugin has failed too often; last fault: " + p.Stats().LastStrike.Cause)}, nil
+		last := p.Stats().LastStrike.Cause
+		return faultf(FaultOpen, "circuit breaker open: the plugin has failed too often; last fault: %s", last), nil
 	}
+
+	// Call the guest, and validate its response.
 	buffer := requestBuffers.Get().(*bytes.Buffer)
 	defer requestBuffers.Put(buffer)
 	text, err := encodeRequest(buffer, request)
@@ -54,13 +60,15 @@ func (p *Plugin) callJSON(ctx context.Context, kind string, mode callMode, reque
 	if ctx.Err() != nil || errors.Is(err, ErrClosed) {
 		return nil, err
 	}
-	if err == nil {
-		dataOf(request).Commit(data.Changes())
+	if err != nil {
+		return err, nil
 	}
-	if err == nil && trial {
+
+	dataOf(request).Commit(data.Changes())
+	if trial {
 		p.Reset()
 	}
-	return err, nil
+	return nil, nil
 }
 
 var requestBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -77,7 +85,8 @@ func encodeRequest(buffer *bytes.Buffer, request any) ([]byte, error) {
 
 // decodeStrictly decodes a response. It refuses unknown fields, so that a misspelt one is not silently ignored.
 func decodeStrictly(src []byte, to any) error {
-	if answer, ok := to.(*abi.AdmissionAnswer); ok && string(src) == `{"verdict":"`+abi.VerdictAccept+`"}` { // most answers
+	const accepted = `{"verdict":"` + abi.VerdictAccept + `"}` // the most common response, which needs no decoder
+	if answer, ok := to.(*abi.AdmissionAnswer); ok && string(src) == accepted {
 		answer.Verdict = abi.VerdictAccept
 		return nil
 	}

@@ -20,7 +20,7 @@ const (
 	maxGrantPath   = 1 << 10
 )
 
-// maxGrants is how many grants a plugin may ask for.
+// maxGrants is how many grants a plugin may request.
 const maxGrants = 32
 
 var (
@@ -35,8 +35,7 @@ var (
 	})
 )
 
-// parseManifest reads how a guest describes itself. Fields that this version does not
-// know are left alone: a newer minor version may add some.
+// parseManifest parses and validates a manifest. It ignores unknown fields, which a newer minor version may add.
 func parseManifest(src []byte) (abi.Manifest, error) {
 	var m abi.Manifest
 	if len(src) > maxManifest {
@@ -52,9 +51,12 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 	case m.ABI != abi.Major:
 		return m, fmt.Errorf("the manifest declares ABI %d, this controller supports ABI %d", m.ABI, abi.Major)
 	case workExport[m.Kind] == "":
-		return m, fmt.Errorf("invalid kind %q in the manifest: use policy, check, admission, automation, or gate for a rule", shorten(m.Kind))
+		return m, fmt.Errorf(
+			"invalid kind %q in the manifest: use policy, check, admission, automation, or gate for a rule",
+			shorten(m.Kind))
 	case !pluginName().MatchString(m.Name):
-		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'", shorten(m.Name))
+		return m, fmt.Errorf("invalid plugin name %q: use at most 63 lower-case letters, digits and '-'",
+			shorten(m.Name))
 	case len(m.Version) > 64 || !semver().MatchString(m.Version):
 		return m, fmt.Errorf("the version %q is not a semantic version such as 1.0.0", shorten(m.Version))
 	case len(m.Description) > maxDescription:
@@ -68,31 +70,43 @@ func parseManifest(src []byte) (abi.Manifest, error) {
 
 // checkInputs refuses an input that the host cannot give to a plugin of this kind.
 func checkInputs(m abi.Manifest) error {
-	known := map[string][]string{
-		abi.KindPolicy:     abi.PolicyInputs(),
-		abi.KindAdmission:  abi.AdmissionInputs(),
-		abi.KindCheck:      {abi.InputCommands},
-		abi.KindGate:       abi.GateInputs(),
-		abi.KindAutomation: abi.AutomationInputs(),
-	}[m.Kind]
+	known := inputsOf(m.Kind)
 	ranks := slices.Contains(m.Inputs, abi.InputScoring) || slices.Contains(m.Inputs, abi.InputCosts)
 	if slices.Contains(m.Inputs, abi.InputOnlyScoring) && !ranks {
-		return fmt.Errorf("the input %s requires the input %s or %s", abi.InputOnlyScoring, abi.InputScoring, abi.InputCosts)
+		return fmt.Errorf("the input %s requires the input %s or %s",
+			abi.InputOnlyScoring, abi.InputScoring, abi.InputCosts)
 	}
 	for _, input := range m.Inputs {
-		if isData, err := checkDataInput(input); err != nil {
+		isData, err := checkDataInput(input)
+		if err != nil {
 			return err
-		} else if isData {
-			continue
 		}
-		if !slices.Contains(known, input) {
-			return fmt.Errorf("unknown input %q in the manifest: kind %s has the inputs %q", shorten(input), m.Kind, known)
+		if !isData && !slices.Contains(known, input) {
+			return fmt.Errorf("unknown input %q in the manifest: kind %s has the inputs %q",
+				shorten(input), m.Kind, known)
 		}
 	}
 	return nil
 }
 
-// failureModes is what the author of each kind may choose between.
+// inputsOf returns the optional inputs of a kind, apart from state and feeds.
+func inputsOf(kind string) []string {
+	switch kind {
+	case abi.KindPolicy:
+		return abi.PolicyInputs()
+	case abi.KindAdmission:
+		return abi.AdmissionInputs()
+	case abi.KindCheck:
+		return []string{abi.InputCommands}
+	case abi.KindGate:
+		return abi.GateInputs()
+	case abi.KindAutomation:
+		return abi.AutomationInputs()
+	}
+	return nil
+}
+
+// failureModes has the values of on_failure for each kind that takes one.
 var failureModes = map[string][2]string{
 	abi.KindCheck:     {abi.OnFailureKeep, abi.OnFailureDrain},
 	abi.KindAdmission: {abi.OnFailureAllow, abi.OnFailureDeny},
@@ -103,16 +117,19 @@ func checkOnFailure(m abi.Manifest) error {
 	modes, has := failureModes[m.Kind]
 	switch {
 	case m.Kind == abi.KindAutomation && m.OnFailure != "":
-		return fmt.Errorf("invalid on_failure %q in the manifest: a failed call of an automation has no effect", shorten(m.OnFailure))
+		return fmt.Errorf("invalid on_failure %q in the manifest: a failed call of an automation has no effect",
+			shorten(m.OnFailure))
 	case !has && m.OnFailure != "":
-		return fmt.Errorf("invalid on_failure %q in the manifest: a failed %s is always replaced by the fallback", shorten(m.OnFailure), m.Kind)
+		return fmt.Errorf("invalid on_failure %q in the manifest: a failed %s is always replaced by the fallback",
+			shorten(m.OnFailure), m.Kind)
 	case has && m.OnFailure != modes[0] && m.OnFailure != modes[1]:
-		return fmt.Errorf("invalid on_failure %q in the manifest: a plugin of kind %s must declare %q or %q", shorten(m.OnFailure), m.Kind, modes[0], modes[1])
+		return fmt.Errorf("invalid on_failure %q in the manifest: a plugin of kind %s must declare %q or %q",
+			shorten(m.OnFailure), m.Kind, modes[0], modes[1])
 	}
 	return nil
 }
 
-// checkGrants refuses what no plugin of the kind is ever given.
+// checkGrants rejects a grant that no plugin of this kind can have.
 func checkGrants(m abi.Manifest) error {
 	if len(m.Grants) > maxGrants {
 		return fmt.Errorf("too many grants requested: %d, the limit is %d", len(m.Grants), maxGrants)
@@ -125,5 +142,5 @@ func checkGrants(m abi.Manifest) error {
 	return nil
 }
 
-// shorten keeps a guest's text fit for one line of an error.
+// shorten truncates a guest's text for use in an error.
 func shorten(s string) string { return format.Shorten(s, 200) }

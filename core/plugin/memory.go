@@ -10,22 +10,21 @@ import (
 
 const pageSize = 64 << 10
 
-// memory is one instance's linear memory. It reserves addresses for the whole limit at
-// once and makes them usable as the guest grows: growing by copying takes seconds. It
-// implements wazero's MemoryAllocator and LinearMemory for one instance.
+// memory is one instance's linear memory, and implements wazero's MemoryAllocator and LinearMemory. It reserves address
+// space for the whole limit at once, and makes it accessible as the guest grows. Growing by copying would take seconds.
 type memory struct {
 	limit uint64
 
-	mapped []byte // all that is reserved
-	usable uint64 // from its start
+	mapped []byte // the reserved address space
+	usable uint64 // the accessible bytes at its start
 	denied bool   // the guest asked for more than the limit
 	once   sync.Once
 }
 
-// Allocate implements experimental.MemoryAllocator. wazero takes no error here: an
-// instance without memory fails at its first Reallocate.
-func (m *memory) Allocate(_, most uint64) experimental.LinearMemory {
-	size := min(most, m.limit) / pageSize * pageSize
+// Allocate implements experimental.MemoryAllocator. It cannot return an error, so an instance without memory fails at
+// its first Reallocate.
+func (m *memory) Allocate(_, maxSize uint64) experimental.LinearMemory {
+	size := min(maxSize, m.limit) / pageSize * pageSize
 	if size == 0 {
 		return m
 	}
@@ -52,15 +51,15 @@ func (m *memory) Reallocate(size uint64) []byte {
 	return m.mapped[:size:size]
 }
 
-// Free implements experimental.LinearMemory. wazero does not call it in every way that an instance
-// can end, so the instance's owner does too; nothing may look at the memory afterwards.
+// Free implements experimental.LinearMemory. wazero does not call it for every way in which an instance can end, so the
+// instance's owner calls it too. The memory must not be accessed afterwards.
 func (m *memory) Free() {
 	m.once.Do(func() {
 		if m.mapped == nil {
 			return
 		}
 		if err := unix.Munmap(m.mapped); err != nil {
-			panic(fmt.Sprintf("unmap the memory of a guest: %v", err)) // the mapping is ours: it cannot be wrong
+			panic(fmt.Sprintf("unmap the memory of a guest: %v", err)) // cannot happen to our own mapping
 		}
 		m.mapped = nil
 	})

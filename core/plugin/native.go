@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/rowelhq/rowel/core/internal/chans"
@@ -12,10 +11,10 @@ import (
 	"github.com/rowelhq/rowel/sdk/json"
 )
 
-// nativePolicy runs the default policy as part of this binary. Only the holder of the plugin's turn calls it.
+// nativePolicy runs the default policy as part of this binary. Only the holder of the plugin's call token calls it.
 type nativePolicy struct {
 	schedule func(*sdk.Cycle, backfill.Options)
-	running  chan struct{} // full during a call, also one that was abandoned at its deadline
+	running  chan struct{} // full during a call, even after that was abandoned at its deadline
 }
 
 // LoadNative returns the default policy as native code, for when its module is unavailable. It takes the same
@@ -29,7 +28,10 @@ func (h *Host) LoadNative(limits Limits) (*Plugin, error) {
 	p := newPlugin("", limits, h.log.With("plugin", DefaultPolicy))
 	p.native = &nativePolicy{schedule: backfill.Schedule, running: make(chan struct{}, 1)}
 	p.manifest = abi.Manifest{ // a test compares it with the module's
-		ABI: abi.Major, Kind: abi.KindPolicy, Name: DefaultPolicy, Version: "0.5.2",
+		ABI:          abi.Major,
+		Kind:         abi.KindPolicy,
+		Name:         DefaultPolicy,
+		Version:      "0.5.2",
 		Description:  "Priority order, best fit, EASY backfill.",
 		ConfigSchema: string(shippedSources()["plugins/policy/backfill/schema.json"]),
 		Inputs:       nativeInputs(),
@@ -50,7 +52,7 @@ func (p *Plugin) Native() bool { return p.native != nil || p.direct != nil }
 // plan runs one cycle. Native code cannot be interrupted, so it works on a copy of the input in a goroutine that plan
 // can abandon. At most one such goroutine exists.
 func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []byte, limits Limits) (*abi.Plan, error) {
-	late := &Fault{FaultDeadline, fmt.Errorf("timed out after %v", limits.Deadline.Round(time.Millisecond))}
+	late := faultf(FaultDeadline, "timed out after %v", limits.Deadline.Round(time.Millisecond))
 	ctx, cancel := context.WithTimeoutCause(ctx, limits.Deadline, late)
 	defer cancel()
 	input := make([]byte, picture.Size())
@@ -75,7 +77,7 @@ func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []
 		return nil, context.Cause(ctx)
 	}
 	if int64(len(output)) > limits.Answer {
-		return nil, &Fault{FaultOutput, fmt.Errorf("the plan has %d bytes, the limit is %d", len(output), limits.Answer)}
+		return nil, faultf(FaultOutput, "the plan has %d bytes, the limit is %d", len(output), limits.Answer)
 	}
 	plan, err := abi.DecodePlan(output, picture)
 	if err != nil {
@@ -87,7 +89,7 @@ func (n *nativePolicy) plan(ctx context.Context, picture *abi.Picture, config []
 func (n *nativePolicy) call(input, config []byte) (output []byte, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = &Fault{FaultTrap, fmt.Errorf("panic: %v", r)}
+			err = faultf(FaultTrap, "panic: %v", r)
 		}
 	}()
 	var options backfill.Options

@@ -16,31 +16,33 @@ const (
 	maxLogLine = 1 << 10  // bytes
 )
 
-// output takes what a guest says in one call. Only the call's goroutine uses it.
+// output collects a guest's log lines and its standard output and error. Only the current call's goroutine uses it.
 type output struct {
 	log  hclog.Logger
 	fuel *fuelMeter
 	tail []byte
 
-	lines    int // of this call
-	mostOnce int // the most of them
+	lines   int // logged in this call
+	perCall int // the limit of lines
 
-	minute    time.Time // when the minute began that is counted
+	minute    time.Time // the start of the current minute
 	inMinute  int       // lines since then
-	perMinute int       // the most of them
+	perMinute int       // the limit of inMinute
 	dropped   int       // lines that were dropped since the last warning
-	told      time.Time // of the last warning
+	warnedAt  time.Time // of the last warning
 }
 
 // reset begins a new call.
 func (o *output) reset() {
-	o.tail, o.lines = o.tail[:0], 0
+	o.tail = o.tail[:0]
+	o.lines = 0
 	if now := time.Now(); now.Sub(o.minute) >= time.Minute {
-		o.minute, o.inMinute = now, 0
+		o.minute = now
+		o.inMinute = 0
 	}
 }
 
-// Write takes standard output and error, which are kept only to explain a fault.
+// Write keeps the tail of standard output and error, only to explain a fault.
 func (o *output) Write(p []byte) (int, error) {
 	if len(p) >= maxTail {
 		o.tail = append(o.tail[:0], p[len(p)-maxTail:]...)
@@ -53,8 +55,8 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// printer is the guest's standard output and error. One call of fd_write may bring
-// millions of pieces: the deadline holds between them too.
+// printer is the guest's standard output and error. It checks the deadline at each write, because one call of fd_write
+// can have millions of buffers.
 type printer struct{ *output }
 
 func (p printer) Write(b []byte) (int, error) {
@@ -62,10 +64,10 @@ func (p printer) Write(b []byte) (int, error) {
 	return p.output.Write(b)
 }
 
-// logLine passes a line on, within the bounds.
+// logLine logs a line, unless the guest has reached its limit.
 func (o *output) logLine(level int32, line []byte) {
 	line = line[:min(len(line), maxLogLine)]
-	if o.lines == o.mostOnce || o.inMinute == o.perMinute {
+	if o.lines == o.perCall || o.inMinute == o.perMinute {
 		o.dropped++
 		return
 	}
@@ -74,13 +76,14 @@ func (o *output) logLine(level int32, line []byte) {
 	o.log.Log(hclogLevel(level), "plugin output", "text", printable(string(line)))
 }
 
-// finish ends a call: what was dropped is said once a minute.
+// finish ends a call. It warns of dropped lines at most once a minute.
 func (o *output) finish() {
-	if o.dropped == 0 || time.Since(o.told) < time.Minute {
+	if o.dropped == 0 || time.Since(o.warnedAt) < time.Minute {
 		return
 	}
 	o.log.Warn("plugin output limit exceeded", "dropped_lines", o.dropped)
-	o.dropped, o.told = 0, time.Now()
+	o.dropped = 0
+	o.warnedAt = time.Now()
 }
 
 func hclogLevel(level int32) hclog.Level {
@@ -95,8 +98,8 @@ func hclogLevel(level int32) hclog.Level {
 	return hclog.Info
 }
 
-// lastOutput finds in the tail what a dying Go guest said and where: "panic: boom at main.go:7".
-// Of other guests it is the last line.
+// lastOutput returns a crashed Go guest's message and its location, such as "panic: boom at main.go:7". For other
+// guests it returns the last line of output.
 func (o *output) lastOutput() string {
 	tail := strings.TrimSpace(string(o.tail))
 	start := max(strings.LastIndex(tail, "panic: "), strings.LastIndex(tail, "fatal error: "))
@@ -104,21 +107,25 @@ func (o *output) lastOutput() string {
 		return printable(shorten(tail[strings.LastIndexByte(tail, '\n')+1:]))
 	}
 	lines := strings.Split(tail[start:], "\n")
-	response, first := printable(shorten(strings.TrimSuffix(lines[0], " [recovered, repanicked]"))), 1
+	message := printable(shorten(strings.TrimSuffix(lines[0], " [recovered, repanicked]")))
+
+	// Find the first frame outside the runtime. A frame is a function's line and an indented line with its location.
+	first := 1
 	for i, line := range lines {
 		if strings.HasPrefix(line, "panic(") { // the frames above it have only passed the panic on
 			first = i
 		}
 	}
 	for i := first; i+1 < len(lines); i++ {
-		function, place := lines[i], strings.TrimSpace(lines[i+1])
-		if !strings.HasPrefix(lines[i+1], "\t") || strings.HasPrefix(function, "panic(") || strings.HasPrefix(function, "runtime.") {
+		isFrame := strings.HasPrefix(lines[i+1], "\t")
+		isRuntime := strings.HasPrefix(lines[i], "panic(") || strings.HasPrefix(lines[i], "runtime.")
+		if !isFrame || isRuntime {
 			continue
 		}
-		place, _, _ = strings.Cut(place, " ")
-		return response + " at " + printable(shorten(path.Base(place)))
+		location, _, _ := strings.Cut(strings.TrimSpace(lines[i+1]), " ")
+		return message + " at " + printable(shorten(path.Base(location)))
 	}
-	return response
+	return message
 }
 
 // printable keeps a guest from writing control characters into the log.

@@ -53,8 +53,14 @@ type Plugin struct {
 }
 
 func newPlugin(sha string, limits Limits, log hclog.Logger) *Plugin {
-	p := &Plugin{sha256: sha, limits: limits, log: log, breaker: newBreaker(limits), callToken: make(chan struct{}, 1)}
-	p.output = output{log: log, fuel: &p.fuel, perMinute: limits.LogLines, mostOnce: limits.LogBurst}
+	p := &Plugin{
+		sha256:    sha,
+		limits:    limits,
+		log:       log,
+		breaker:   newBreaker(limits),
+		callToken: make(chan struct{}, 1),
+	}
+	p.output = output{log: log, fuel: &p.fuel, perMinute: limits.LogLines, perCall: limits.LogBurst}
 	p.imports.fuel = &p.fuel
 	p.callToken <- struct{}{}
 	return p
@@ -80,13 +86,15 @@ func (p *Plugin) readManifest(ctx context.Context) error {
 		if err != nil {
 			return &Fault{FaultMalformed, err}
 		}
-		if work := workExport[p.manifest.Kind]; i.module.ExportedFunction(work) == nil {
-			return &Fault{FaultMalformed, fmt.Errorf("the manifest declares kind %s, but the module exports no function %s", p.manifest.Kind, work)}
+		work := workExport[p.manifest.Kind]
+		if i.module.ExportedFunction(work) == nil {
+			return faultf(FaultMalformed, "the manifest declares kind %s, but the module exports no function %s",
+				p.manifest.Kind, work)
 		}
 		if p.schema, err = compileSchema(p.manifest.ConfigSchema); err != nil {
 			return &Fault{FaultMalformed, err}
 		}
-		i.work = i.module.ExportedFunction(workExport[p.manifest.Kind])
+		i.work = i.module.ExportedFunction(work)
 		return nil
 	})
 	if err != nil {
@@ -103,7 +111,7 @@ func (p *Plugin) Manifest() abi.Manifest { return p.manifest }
 // SHA256 returns the hexadecimal digest of the module's bytes. It is empty for native code.
 func (p *Plugin) SHA256() string { return p.sha256 }
 
-// Limits returns the bounds of the plugin.
+// Limits returns the plugin's resource limits.
 func (p *Plugin) Limits() Limits { return p.limits }
 
 // Cycle calls a policy once. It blocks while another call runs, and then at most for the deadline and one step of the
@@ -127,7 +135,8 @@ func (p *Plugin) ProbePolicy(ctx context.Context, picture *abi.Picture) error {
 
 func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture) (*abi.Plan, error) {
 	if p.manifest.Kind != abi.KindPolicy {
-		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s", p.manifest.Name, p.manifest.Version, p.manifest.Kind)
+		return nil, fmt.Errorf("%s %s is not a policy: its kind is %s",
+			p.manifest.Name, p.manifest.Version, p.manifest.Kind)
 	}
 	picture, restoreRows := plancheck.Hide(picture, p.manifest.Inputs)
 	picture = picture.Select(p.manifest.Inputs)
@@ -169,6 +178,8 @@ func (p *Plugin) invoke(ctx context.Context, mode callMode, f func(context.Conte
 	err := p.withInstance(ctx, f)
 	p.imports.data = nil
 	took := time.Since(began)
+
+	// Record the call.
 	var pages uint32
 	if err == nil && !p.Native() {
 		pages = uint32(p.current.memory.usable / pageSize)
@@ -179,12 +190,14 @@ func (p *Plugin) invoke(ctx context.Context, mode callMode, f func(context.Conte
 	p.stats.change(func(s *Stats) {
 		s.Cycles++
 		s.Total += took
-		s.LastDuration, s.LastFuel = took, p.fuel.used
+		s.LastDuration = took
+		s.LastFuel = p.fuel.used
 		if err == nil {
 			s.MemoryPages = pages
 		}
 	})
-	switch fault, isFault := errors.AsType[*Fault](err); {
+	fault, isFault := errors.AsType[*Fault](err)
+	switch {
 	case isFault && mode == counted:
 		p.Strike(fault.Kind, fault.Cause)
 	case isFault && mode == uncounted:
@@ -233,7 +246,7 @@ func (p *Plugin) ensureInstance(ctx context.Context) error {
 	err = p.classifyError(ctx, err)
 	var fault *Fault
 	if errors.As(err, &fault) && fault.Kind != FaultConfig {
-		return &Fault{FaultStart, fmt.Errorf("it failed to start: %w", fault.Cause)}
+		return faultf(FaultStart, "it failed to start: %w", fault.Cause)
 	}
 	if err == nil {
 		p.stats.change(func(s *Stats) { s.Instances++ })
@@ -261,6 +274,7 @@ func (p *Plugin) classifyError(ctx context.Context, err error) error {
 	return fault
 }
 
+// discard frees the current instance. The caller holds the call token.
 func (p *Plugin) discard(ctx context.Context) {
 	p.fuel.detach()
 	if p.current != nil {
@@ -296,16 +310,19 @@ func (p *Plugin) Reset() { p.breaker.reset() }
 // Stats returns the statistics so far. It does not wait for a running call.
 func (p *Plugin) Stats() Stats {
 	s := p.stats.read()
-	s.Open, s.FuelLimit = p.breaker.isOpen(), p.limits.Fuel
+	s.Open = p.breaker.isOpen()
+	s.FuelLimit = p.limits.Fuel
 	return s
 }
 
 // Close waits for a running call or for ctx, and frees everything. Later calls return ErrClosed, and closing again does
 // nothing.
 func (p *Plugin) Close(ctx context.Context) error {
-	if err := p.acquire(ctx); errors.Is(err, ErrClosed) {
+	err := p.acquire(ctx)
+	if errors.Is(err, ErrClosed) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return fmt.Errorf("close plugin %s: %w", p.manifest.Name, err)
 	}
 	defer p.release()
@@ -313,10 +330,12 @@ func (p *Plugin) Close(ctx context.Context) error {
 	if !p.Native() {
 		p.engine.close(ctx)
 	}
-	p.engine, p.closed = nil, true
+	p.engine = nil
+	p.closed = true
 	return nil
 }
 
+// acquire waits for the call token. After an error the caller does not hold it.
 func (p *Plugin) acquire(ctx context.Context) error {
 	if !chans.Await(ctx, p.callToken) {
 		return context.Cause(ctx)

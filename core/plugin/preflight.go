@@ -6,9 +6,9 @@ import (
 	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
 
-// The most that a module may declare. wazero makes room for what a module declares before
-// it looks whether it is there, and for tables outside the guest's memory: a module of
-// twenty bytes could otherwise take all of the controller's. Compilers stay far below.
+// The limits on a module's declarations, far above what compilers produce. wazero allocates what a module declares
+// before it checks that the contents exist, and keeps tables outside the guest's memory. So a module of twenty bytes
+// could otherwise exhaust the controller's memory.
 const (
 	maxItems  = 200_000 // of one section: types, functions, exports and so on
 	maxTable  = 1 << 20 // elements
@@ -16,9 +16,8 @@ const (
 	maxValues = 1000    // parameters or results of one type
 )
 
-// preflight walks a module far enough to know that what it declares is within bounds, and
-// returns it without its custom sections, which say nothing that the host uses. Whether the
-// module is valid is for wazero to say: what preflight cannot read, it may leave to it.
+// preflight checks a module's declarations against those limits, and returns the module without its custom sections. It
+// reads no more than it needs for that: wazero validates the module.
 func preflight(module []byte) ([]byte, error) {
 	if len(module) < len(wasmfile.Header) || string(module[:len(wasmfile.Header)]) != wasmfile.Header {
 		return nil, fmt.Errorf("this is not a valid WebAssembly module: invalid header")
@@ -46,7 +45,7 @@ func preflight(module []byte) ([]byte, error) {
 	return kept, nil
 }
 
-// reader takes apart a section. Once it is short of bytes it stays so and reads zeros.
+// reader parses a section. After running out of bytes it sets Short, and reads zeros.
 type reader struct {
 	wasmfile.Reader
 	elements uint64 // so far, of all element segments
@@ -54,6 +53,7 @@ type reader struct {
 
 func readerOf(src []byte) reader { return reader{Reader: wasmfile.Reader{Src: src}} }
 
+// section checks the body of one section.
 func (r *reader) section(id byte) error {
 	if id == wasmfile.SectionStart || id == wasmfile.SectionDataCount {
 		return nil // one number
@@ -65,14 +65,35 @@ func (r *reader) section(id byte) error {
 	if int(items) > len(r.Rest()) {
 		r.Short = true
 	}
-	item := map[byte]func() error{
-		wasmfile.SectionType: r.functionType, wasmfile.SectionImport: r.importItem, wasmfile.SectionTable: r.table, wasmfile.SectionExport: r.export,
-		wasmfile.SectionElement: r.element, wasmfile.SectionCode: r.code, wasmfile.SectionData: r.data,
-	}[id]
-	for n := uint32(0); item != nil && n < items && !r.Short; n++ {
-		if err := item(); err != nil {
+	readItem := r.itemReader(id)
+	if readItem == nil {
+		return nil
+	}
+	for n := uint32(0); n < items && !r.Short; n++ {
+		if err := readItem(); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// itemReader returns the function that checks one item of a section, or nil if its items need no check.
+func (r *reader) itemReader(section byte) func() error {
+	switch section {
+	case wasmfile.SectionType:
+		return r.functionType
+	case wasmfile.SectionImport:
+		return r.importItem
+	case wasmfile.SectionTable:
+		return r.table
+	case wasmfile.SectionExport:
+		return r.export
+	case wasmfile.SectionElement:
+		return r.element
+	case wasmfile.SectionCode:
+		return r.code
+	case wasmfile.SectionData:
+		return r.data
 	}
 	return nil
 }
@@ -84,7 +105,8 @@ func (r *reader) functionType() error {
 	for range 2 {
 		values := r.U32()
 		if values > maxValues {
-			return fmt.Errorf("the module declares a function with %d parameters or results, the limit is %d", values, maxValues)
+			return fmt.Errorf("the module declares a function with %d parameters or results, the limit is %d",
+				values, maxValues)
 		}
 		r.Take(values)
 	}
@@ -97,7 +119,7 @@ func (r *reader) importItem() error {
 	switch kind := r.Byte(); kind {
 	case 0: // function
 		r.U32()
-	case 1:
+	case 1: // table
 		return r.table()
 	case 2: // memory
 		r.Limits()
@@ -126,7 +148,7 @@ func (r *reader) export() error {
 	return nil
 }
 
-// element reads the two forms that compilers write: functions into a table, named or not.
+// element reads the two forms that compilers write: functions for the default table, or for a numbered one.
 func (r *reader) element() error {
 	flags := r.U32()
 	switch flags {
@@ -153,7 +175,9 @@ func (r *reader) element() error {
 func (r *reader) code() error {
 	body := readerOf(r.Vector())
 	locals := body.Locals()
-	r.Short = r.Short || body.Short
+	if body.Short {
+		r.Short = true
+	}
 	if locals > maxLocals {
 		return fmt.Errorf("the module declares a function with %d locals, the limit is %d", locals, maxLocals)
 	}

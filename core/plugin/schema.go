@@ -16,10 +16,10 @@ import (
 // MaxConfig is the largest configuration that a plugin takes, in bytes, without its member "files".
 const MaxConfig = 64 << 10
 
-const schemaURL = "file:///schema.json" // a name for the only one there is; a relative one needs a working directory
+// schemaURL names the schema for the compiler. A relative URL would require a working directory.
+const schemaURL = "file:///schema.json"
 
-// compileSchema reads the JSON Schema of a manifest. It knows every draft, and nothing
-// outside the schema itself.
+// compileSchema compiles a manifest's JSON Schema, of any draft. It loads no external resource.
 func compileSchema(text string) (*jsonschema.Schema, error) {
 	if text == "" {
 		return nil, nil
@@ -29,11 +29,12 @@ func compileSchema(text string) (*jsonschema.Schema, error) {
 		return nil, fmt.Errorf("the configuration schema is not JSON: %w", err)
 	}
 	if hasReference(doc) {
-		return nil, errors.New(`the configuration schema uses "$ref", which is not supported: inline the definition, so that validation time is bounded`)
+		return nil, errors.New(`the configuration schema uses "$ref", which is not supported: ` +
+			`inline the definition, so that validation time is bounded`)
 	}
 	compiler := jsonschema.NewCompiler()
 	compiler.AssertFormat()
-	compiler.UseLoader(jsonschema.SchemeURLLoader{}) // knows no scheme: nothing is fetched
+	compiler.UseLoader(jsonschema.SchemeURLLoader{}) // has no schemes, so it fetches nothing
 	if err := compiler.AddResource(schemaURL, doc); err != nil {
 		return nil, fmt.Errorf("the configuration schema is not a valid JSON Schema: %w", schemaErrorText(err))
 	}
@@ -44,13 +45,14 @@ func compileSchema(text string) (*jsonschema.Schema, error) {
 	return schema, nil
 }
 
-// hasReference reports whether one schema stands for another anywhere: a few hundred that
-// name each other twice would keep the validator busy for ever, and it has no fuel.
+// hasReference reports whether a schema has a reference anywhere. Validation has no fuel limit, and a few hundred
+// schemas that each refer to the next one twice would make it run indefinitely.
 func hasReference(doc any) bool {
 	switch at := doc.(type) {
 	case map[string]any:
 		for key, value := range at {
-			if key == "$ref" || key == "$dynamicRef" || key == "$recursiveRef" || hasReference(value) {
+			isReference := key == "$ref" || key == "$dynamicRef" || key == "$recursiveRef"
+			if isReference || hasReference(value) {
 				return true
 			}
 		}
@@ -67,9 +69,11 @@ func hasReference(doc any) bool {
 // ValidateConfig checks a configuration against the schema of a manifest, without loading the plugin.
 func ValidateConfig(schema string, config json.RawMessage) error {
 	compiled, err := compileSchema(schema)
-	if err == nil {
-		_, err = (&Plugin{schema: compiled}).validateConfig(config)
+	if err != nil {
+		return err
 	}
+	p := &Plugin{schema: compiled}
+	_, err = p.validateConfig(config)
 	return err
 }
 
@@ -86,7 +90,9 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 	if err != nil {
 		return nil, fmt.Errorf("the configuration is not JSON: %w", err)
 	}
-	if object, is := value.(map[string]any); p.schema == nil && (!is || len(object) > 0) {
+	object, isObject := value.(map[string]any)
+	isEmpty := isObject && len(object) == 0
+	if p.schema == nil && !isEmpty {
 		return nil, errors.New("it takes no configuration")
 	}
 	if p.schema != nil {
@@ -101,30 +107,29 @@ func (p *Plugin) validateConfig(config json.RawMessage) (json.RawMessage, error)
 	return compact.Bytes(), nil
 }
 
-// schemaErrorText says what a schema holds against a value in one line: the leaves of its tree
-// of errors, the first few.
+// schemaErrorText returns a validation error as one line, with the first few leaves of its tree of causes.
 func schemaErrorText(err error) error {
-	const most = 3
+	const maxCauses = 3
 	var invalid *jsonschema.ValidationError
-	if schema := (*jsonschema.SchemaValidationError)(nil); errors.As(err, &schema) {
+	if schema, ok := errors.AsType[*jsonschema.SchemaValidationError](err); ok {
 		err = schema.Err
 	}
 	if !errors.As(err, &invalid) {
 		return errors.New(printable(shorten(err.Error())))
 	}
-	var response []string
+	var causes []string
 	var walk func(jsonschema.OutputUnit)
 	walk = func(e jsonschema.OutputUnit) {
 		for _, cause := range e.Errors {
 			walk(cause)
 		}
-		if len(e.Errors) == 0 && len(response) <= most {
-			response = append(response, fmt.Sprintf("%s: %s", cmp.Or(e.InstanceLocation, "/"), e.Error))
+		if len(e.Errors) == 0 && len(causes) <= maxCauses {
+			causes = append(causes, fmt.Sprintf("%s: %s", cmp.Or(e.InstanceLocation, "/"), e.Error))
 		}
 	}
 	walk(*invalid.DetailedOutput())
-	if len(response) > most {
-		response[most] = "and more"
+	if len(causes) > maxCauses {
+		causes[maxCauses] = "and more"
 	}
-	return errors.New(printable(shorten(strings.Join(response, "; "))))
+	return errors.New(printable(shorten(strings.Join(causes, "; "))))
 }

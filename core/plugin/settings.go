@@ -14,13 +14,13 @@ const maxConfigError = 4 << 10
 
 // Settings are the configuration and permissions of an activation.
 type Settings struct {
-	Config json.RawMessage // by the manifest's schema; empty: {}
+	Config json.RawMessage // must satisfy the manifest's schema; empty means {}
 	Grants []string        // by name; default none
 
-	OnFailure string // replaces the manifest's; empty: it does not
+	OnFailure string // replaces the manifest's, unless it is empty
 }
 
-// OnFailure returns what follows a failed call: the setting, or else the manifest's choice.
+// OnFailure returns the fallback for a failed call: the setting, or else the manifest's.
 func (p *Plugin) OnFailure() string {
 	if chosen := p.onFailure.Load(); chosen != nil && *chosen != "" {
 		return *chosen
@@ -120,7 +120,7 @@ func (p *Plugin) configureInstance(ctx context.Context, i *instance) error {
 		}
 	}
 	if i.configure == nil {
-		return &Fault{FaultStart, fmt.Errorf("it has a configuration schema and exports no function %s", abi.ExportConfigure)}
+		return faultf(FaultStart, "it has a configuration schema and exports no function %s", abi.ExportConfigure)
 	}
 	if err := i.writeBytes(ctx, config); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (p *Plugin) configureInstance(ctx context.Context, i *instance) error {
 		return err
 	}
 	if len(response) > 0 {
-		return &Fault{FaultConfig, fmt.Errorf("it rejected its configuration: %s", printable(shorten(string(response))))}
+		return faultf(FaultConfig, "it rejected its configuration: %s", printable(shorten(string(response))))
 	}
 	i.configured = true
 	return nil

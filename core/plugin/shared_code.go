@@ -21,19 +21,23 @@ import (
 // module's SHA-256.
 const SharedCodePrefix = "shared-"
 
-// stamp is a last data segment that begins with its own size. Modules that differ only in it, as those of Lua scripts do,
-// are compiled and kept in memory once. The host writes it into each instance.
+// stamp is a module's last data segment, if that begins with its own size. Modules that differ only in it, such as
+// those of Lua scripts, share one compilation. The host writes the stamp into each instance.
 type stamp struct {
 	address uint32
 	data    []byte // nil: the module has none
 }
 
-// withoutStamp splits the result of preflight.
+// withoutStamp splits the result of preflight into the shared code and the stamp, if it has one.
 func withoutStamp(code []byte) ([]byte, stamp) {
-	const headerSize, i32Const = 8, 0x41
+	const (
+		headerSize = 8
+		i32Const   = 0x41
+	)
 	for rest := readerOf(code[headerSize:]); rest.More(); {
 		before := code[:len(code)-len(rest.Rest())]
-		id, body := rest.Byte(), readerOf(rest.Vector())
+		id := rest.Byte()
+		body := readerOf(rest.Vector())
 		if id == wasmfile.SectionStart || id == wasmfile.SectionDataCount { // either could observe the difference
 			break
 		}
@@ -41,23 +45,32 @@ func withoutStamp(code []byte) ([]byte, stamp) {
 		if id != wasmfile.SectionData || count == 0 || rest.More() {
 			continue
 		}
+
+		// Skip to the last segment, and check that it is a stamp.
 		segments := body.Rest()
 		for range count - 1 {
 			_ = body.data() // preflight has read them
 		}
 		segments = segments[:len(segments)-len(body.Rest())]
-		form, opcode, address := body.U32(), body.Byte(), uint64(body.I64())
+		form := body.U32()
+		opcode := body.Byte()
+		address := uint64(body.I64())
 		body.Byte() // end
 		data := body.Vector()
-		if form != 0 || opcode != i32Const || address >= 1<<31 || body.More() || len(data) < 4 ||
-			int(binary.LittleEndian.Uint32(data)) != len(data)-4 {
+		hasFixedAddress := form == 0 && opcode == i32Const && address < 1<<31
+		beginsWithSize := len(data) >= 4 && int(binary.LittleEndian.Uint32(data)) == len(data)-4
+		if !hasFixedAddress || !beginsWithSize || body.More() {
 			break
 		}
+
 		// Go's linker pads a section's size to five bytes, so this restores the module that was stamped.
 		kept := binary.AppendUvarint(nil, uint64(count-1))
 		n := len(kept) + len(segments)
-		header := []byte{wasmfile.SectionData, byte(n) | 0x80, byte(n>>7) | 0x80, byte(n>>14) | 0x80, byte(n>>21) | 0x80, byte(n >> 28)}
-		return slices.Concat(before, header, kept, segments), stamp{uint32(address), bytes.Clone(data)}
+		header := []byte{
+			wasmfile.SectionData,
+			byte(n) | 0x80, byte(n>>7) | 0x80, byte(n>>14) | 0x80, byte(n>>21) | 0x80, byte(n >> 28),
+		}
+		return slices.Concat(before, header, kept, segments), stamp{address: uint32(address), data: bytes.Clone(data)}
 	}
 	return code, stamp{}
 }
@@ -69,7 +82,7 @@ type sharedCode struct {
 	builtAt map[string]time.Time                // guarded by mu; the recent builds, by their name in the cache
 
 	keeps bool                              // see Config.KeepSharedCode
-	kept  atomic.Pointer[[sha256.Size]byte] // the key of which it is a user itself
+	kept  atomic.Pointer[[sha256.Size]byte] // the key of the engine that it keeps in use
 }
 
 type sharedEngine struct {
@@ -90,13 +103,11 @@ func (h *Host) engineFor(ctx context.Context, module, code []byte, sha string) (
 		h.shared.noteBuild(sha)
 		built, err := h.awaitBuild(ctx, code, sha)
 		h.shared.noteBuild(sha)
-		if err == nil {
-			err = linkWASI(ctx, built.runtime)
-			if err != nil {
-				built.close(ctx)
-			}
-		}
 		if err != nil {
+			return nil, symbols{}, err
+		}
+		if err := linkWASI(ctx, built.runtime); err != nil {
+			built.close(ctx)
 			return nil, symbols{}, err
 		}
 		shared = h.shared.use(ctx, key, &sharedEngine{engine: built, symbols: readSymbols(module)})
@@ -136,7 +147,8 @@ func (c *sharedCode) needs(name string) bool {
 	return time.Since(c.builtAt[name]) < recentUse
 }
 
-// use adds a user to the engine of a key. If there is none, that is built, which may be nil.
+// use adds a user to the engine of a key, and returns it. If there is none, it stores built; with a nil built it
+// returns nil.
 func (c *sharedCode) use(ctx context.Context, key [sha256.Size]byte, built *sharedEngine) *sharedEngine {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -148,7 +160,8 @@ func (c *sharedCode) use(ctx context.Context, key [sha256.Size]byte, built *shar
 	case e == nil && built == nil:
 		return nil
 	case e == nil:
-		e, c.engines[key] = built, built
+		e = built
+		c.engines[key] = built
 	case built != nil: // another load was faster
 		built.close(ctx)
 	}
@@ -156,6 +169,7 @@ func (c *sharedCode) use(ctx context.Context, key [sha256.Size]byte, built *shar
 	return e
 }
 
+// leave removes a user from the engine of a key, and closes the engine after its last.
 func (c *sharedCode) leave(ctx context.Context, key [sha256.Size]byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -31,7 +31,8 @@ func requestStateGrants(m *abi.Manifest) {
 
 // validateStateGrant is validateGrant for another plugin's state.
 func validateStateGrant(m abi.Manifest, grant string) error {
-	switch name := strings.TrimPrefix(grant, abi.InputStateOf); {
+	name := strings.TrimPrefix(grant, abi.InputStateOf)
+	switch {
 	case !pluginName().MatchString(name):
 		return errors.New("which names no valid plugin")
 	case name == m.Name:

@@ -30,15 +30,17 @@ type Shipped struct {
 // ShippedNames returns the sorted names of the shipped plugins.
 func ShippedNames() []string { return slices.Sorted(maps.Keys(shippedPackages())) }
 
-// ShippedOutline returns what is known of a shipped plugin without building it: its name, version, kind and schema.json.
-// A policy that is composed of parts has no such file.
+// ShippedOutline returns a shipped plugin's name, version, kind and schema.json, without building it. A policy that is
+// composed of parts has no schema.json.
 func ShippedOutline(name string) core.Plugin {
 	dir, shipped := shippedPackages()[name]
 	if !shipped {
 		return core.Plugin{}
 	}
 	return core.Plugin{
-		Name: name, Version: ShippedVersion(name), Kind: core.PluginKind(path.Base(path.Dir(dir))),
+		Name:         name,
+		Version:      ShippedVersion(name),
+		Kind:         core.PluginKind(path.Base(path.Dir(dir))),
 		ConfigSchema: string(shippedSources()[path.Join(dir, "schema.json")]),
 	}
 }
@@ -110,6 +112,7 @@ var shippedSources = sync.OnceValue(func() map[string][]byte {
 		}
 	}
 	// Under their real names these files would make plugins/ a separate module, which the module zip leaves out.
-	files["go.mod"], files["go.sum"] = files["plugins/guest.mod"], files["plugins/guest.sum"]
+	files["go.mod"] = files["plugins/guest.mod"]
+	files["go.sum"] = files["plugins/guest.sum"]
 	return files
 })

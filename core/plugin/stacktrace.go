@@ -66,9 +66,13 @@ type symbols struct {
 
 // readSymbols ignores a malformed name section, as the WebAssembly specification requires.
 func readSymbols(module []byte) (s symbols) {
-	const headerSize, functionNames = 8, 1
+	const (
+		headerSize    = 8
+		functionNames = 1 // the subsection's ID
+	)
 	for rest := readerOf(module[min(headerSize, len(module)):]); rest.More(); {
-		id, body := rest.Byte(), readerOf(rest.Vector())
+		id := rest.Byte()
+		body := readerOf(rest.Vector())
 		if id == wasmfile.SectionCode {
 			s.defined = body.U32()
 		}
@@ -76,7 +80,9 @@ func readSymbols(module []byte) (s symbols) {
 			continue
 		}
 		for body.More() {
-			if kind, names := body.Byte(), body.Vector(); kind == functionNames {
+			kind := body.Byte()
+			names := body.Vector()
+			if kind == functionNames {
 				s.names = bytes.Clone(names)
 			}
 		}
@@ -87,7 +93,9 @@ func readSymbols(module []byte) (s symbols) {
 func (s symbols) name(function uint32) string {
 	r := readerOf(s.names)
 	for left := r.U32(); left > 0 && !r.Short; left-- {
-		if index, name := r.U32(), r.Vector(); index == function && len(name) > 0 {
+		index := r.U32()
+		name := r.Vector()
+		if index == function && len(name) > 0 {
 			return string(name)
 		}
 	}

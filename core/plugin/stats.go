@@ -13,12 +13,12 @@ type Stats struct {
 	Cycles       uint64               // calls, including failed ones
 	Strikes      map[FaultKind]uint64 // faults, and failures reported through Strike
 	LastStrike   *StrikeRecord        // nil: none yet
-	Total        time.Duration        // of all cycles, as the host sees it
-	LastDuration time.Duration        // of the last cycle
-	LastFuel     int64                // units that the last cycle used, also where it failed
-	FuelLimit    int64                // that a cycle may use
+	Total        time.Duration        // wall time of all calls
+	LastDuration time.Duration        // of the last call
+	LastFuel     int64                // fuel that the last call used, even if it failed
+	FuelLimit    int64                // fuel that one call may use
 	Instances    uint64               // started so far
-	MemoryPages  uint32               // of 64 KiB, of the instance after its last good cycle
+	MemoryPages  uint32               // the instance's 64 KiB pages after its last successful call
 	Open         bool                 // the circuit breaker is open
 }
 

@@ -12,13 +12,17 @@ import (
 // Submission converts a job to its ABI form, without the environment and the list of given fields.
 // See AdmissionRequest for a complete request.
 func Submission(s *core.Submission) abi.Submission {
-	spec, terms := &s.Spec, s.Spec.On()
+	spec := &s.Spec
+	terms := spec.On()
 	shown := submissionFields(spec, terms)
-	shown.Dependency, shown.Signal = terms.DependencyText(), uint32(terms.Signal)
+	shown.Dependency = terms.DependencyText()
+	shown.Signal = uint32(terms.Signal)
 	shown.EffectiveGres = string(spec.PerNode(max(spec.Nodes, 1)).Gres)
-	shown.Script, shown.Argv = string(s.Payload.Script), s.Payload.Argv
+	shown.Script = string(s.Payload.Script)
+	shown.Argv = s.Payload.Argv
 	if spec.Array != nil {
-		shown.Array, shown.ArrayElements = spec.Array.Description, spec.Array.Indices.Len()
+		shown.Array = spec.Array.Description
+		shown.ArrayElements = spec.Array.Indices.Len()
 	}
 	return shown
 }
@@ -44,9 +48,16 @@ func AdmissionRequest(s *core.Submission, inputs []string, now time.Time) *abi.A
 // AdmissionContext is [AdmissionRequest] without the job.
 func AdmissionContext(spec *core.JobSpec, inputs []string, now time.Time) *abi.AdmissionRequest {
 	_, offset := now.Zone()
-	r := &abi.AdmissionRequest{Now: now.UnixMilli(), UTCOffset: int32(offset), User: spec.User, UID: spec.UID, GID: spec.GID}
+	r := &abi.AdmissionRequest{
+		Now:       now.UnixMilli(),
+		UTCOffset: int32(offset),
+		User:      spec.User,
+		UID:       spec.UID,
+		GID:       spec.GID,
+	}
 	if spec.Origin != nil && slices.Contains(inputs, abi.InputSubmitted) {
-		r.Command, r.SubmitHost = spec.Origin.Command, spec.Origin.Host
+		r.Command = spec.Origin.Command
+		r.SubmitHost = spec.Origin.Host
 	}
 	if slices.Contains(inputs, abi.InputGroups) {
 		r.Groups = groupNames(spec.UID, spec.GID)
