@@ -15,7 +15,7 @@ func siblingRules() []rule {
 	return []rule{
 		{Unneeded, "job_container.conf", "", "has no effect without JobContainerType=job_container/tmpfs"},
 		{Unneeded, "namespace.yaml", "", "has no effect without NamespaceType=namespace/linux"},
-		{Restriction, "namespace.conf", "", "not read: set agent.private_dirs for a private /tmp and /dev/shm (docs/jobs.md)"},
+		{Restriction, "namespace.conf", "", "not read: set agent.private_dirs for a private /tmp and /dev/shm (docs/nodes.md)"},
 		{Restriction, "cli_filter.lua", "", "not run: move its checks and defaults to job_submit.lua (docs/plugins/lua.md)"},
 		{Restriction, "resources.yaml", "", "not enforced: Rowel has licenses, but no hierarchical resources"},
 		{Restriction, "slurmdbd.conf", "", "accounting is built in: replace PrivateData with rights.others_jobs, and purging with " +
@@ -129,7 +129,7 @@ func spankRemedy(library string) string {
 	case strings.Contains(library, "x11") || strings.Contains(library, "tunnel"):
 		return "srun and salloc have --x11; forward ports with ssh to a node of the job; see docs/ssh.md"
 	case strings.Contains(library, "tmp"):
-		return "set agent.private_dirs for a private /tmp and /dev/shm; see docs/jobs.md"
+		return "set agent.private_dirs for a private /tmp and /dev/shm; see docs/nodes.md"
 	}
 	return "declare its options in option blocks, and move its work to a prolog, a task prolog or an admission rule"
 }
