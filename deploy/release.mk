@@ -5,6 +5,8 @@ GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 .PHONY: operator image native-share deb rpm packages test-install test-release test-systemd test-journeys vuln
 
+##@ Packages and releases
+
 # A release is built and scanned with the Go that go.mod names, whichever is installed.
 deb rpm packages image vuln: export GOTOOLCHAIN = auto
 

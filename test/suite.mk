@@ -3,6 +3,8 @@
 .PHONY: lint-scripts test-rust reference test-rest test-chaos test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
 .PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet test-node torture fuzz bench bench-peers bench-containers soak
 
+##@ Longer tests and benchmarks
+
 # Beside compilers, real clusters miss their heartbeats and deadlines.
 test-rest: plugins ## after make test, run the rest of test-all
 	@sh test/scripts/list-skips.sh $(MAKE) --no-print-directory --keep-going --jobs 1 RACED=core \

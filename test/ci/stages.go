@@ -11,7 +11,7 @@ import (
 // The files on which several suites depend.
 var (
 	dependencies = []string{"go.mod"}
-	packaging    = []string{"Makefile", "deploy/release.mk", "deploy/package/", "core/internal/mangen/"}
+	packaging    = []string{"Makefile", "deploy/build.mk", "deploy/release.mk", "deploy/package/", "core/internal/mangen/"}
 	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemon/daemoncmd/"}
 	formats      = []string{
 		"core/wire/", "core/internal/feature/", "core/state/internal/snapshots/", "core/agent/spool/", "sdk/abi/",

@@ -93,7 +93,7 @@ var buildBinary = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the build ID of %s: %w", lite, err)
 	}
-	const variable = "github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite/redirect.buildID" // as in the Makefile
+	const variable = "github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite/redirect.buildID" // as in deploy/build.mk
 	return Build("rowel", nil, "-ldflags=-w -X "+variable+"="+strings.TrimSpace(string(id)), "./cmd/rowel")
 })
 

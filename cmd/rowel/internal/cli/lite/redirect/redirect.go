@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// buildID is the Go build ID of this build's rowel-lite. The linker sets it in rowel only: see the Makefile.
+// buildID is the Go build ID of this build's rowel-lite. The linker sets it in rowel only: see deploy/build.mk.
 var buildID string
 
 // BuildID returns the build ID that rowel-lite must have, or "" if the build did not record it.
