@@ -51,8 +51,8 @@ func Dev(console Console) *cli.Command {
 as a job, shows its output and scheduling decision, and returns its exit code. Without one, also serves the web
 console and runs until interrupted; your commands then use it if they find no other cluster. It logs only errors,
 unless it has a --config file.`,
-			`rowel dev
-			rowel dev --port 0 -- examples/hello.sh`,
+			`rowel dev --strict
+			rowel dev --strict --port 0 -- examples/hello.sh`,
 			"N the command's exit code; 128+signal if a signal killed it",
 			"0 interrupted, without a command", command.ExitUsage,
 			"69 a port is in use, or --wasm cannot build the policy", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
