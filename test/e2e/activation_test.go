@@ -15,25 +15,6 @@ import (
 	"github.com/rowelhq/rowel/core/activation"
 )
 
-// installPolicy builds a policy, puts it into the cluster and returns what it is called.
-func (c *cluster) installPolicy(t *testing.T, name string) core.PluginRef {
-	t.Helper()
-	return c.install(t, buildPolicy(t, name))
-}
-
-func (c *cluster) install(t testing.TB, file string) core.PluginRef {
-	t.Helper()
-	module, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	plugin, _, err := c.client.InstallPlugin(t.Context(), module, "", "", nil)
-	if err != nil {
-		t.Fatalf("install %s: %v", file, err)
-	}
-	return plugin.Ref()
-}
-
 // TestActivationsUnderLoadLoseNoJob changes the policy of three controllers 200 times
 // back and forth while clients submit, and kills the leader halfway. Each job runs once and
 // is placed by the policy that was activated, on the next leader as well, and no plugin

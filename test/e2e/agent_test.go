@@ -191,21 +191,3 @@ func pidFrom(t *testing.T, marks string, node int) int {
 	}
 	return pid
 }
-
-// processesOf returns the living processes that have a node's directory in their command
-// line or environment: its shims and whatever its jobs started.
-func processesOf(t *testing.T, dir string) (found []string) {
-	t.Helper()
-	processes, err := filepath.Glob("/proc/[0-9]*")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, process := range processes {
-		words, _ := os.ReadFile(process + "/cmdline") // gone, or a zombie: empty
-		environment, _ := os.ReadFile(process + "/environ")
-		if bytes.Contains(append(words, environment...), []byte(dir+"/")) {
-			found = append(found, process+" "+strings.ReplaceAll(string(words), "\x00", " "))
-		}
-	}
-	return found
-}

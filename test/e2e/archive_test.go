@@ -5,41 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history/postgres/postgrestest"
 )
-
-// rows returns how many rows the database has of each job, nil while it does not answer.
-func rows(t *testing.T, db *postgrestest.Server) map[core.JobID]int {
-	return rowsOf(t, db, "rowel_jobs")
-}
-
-func rowsOf(t *testing.T, db *postgrestest.Server, table string) map[core.JobID]int {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	connection, err := pgx.Connect(ctx, db.DSN())
-	if err != nil {
-		return nil
-	}
-	defer connection.Close(ctx)
-	found := map[core.JobID]int{}
-	result, err := connection.Query(ctx, "SELECT job FROM "+table)
-	if err != nil {
-		return nil
-	}
-	jobs, err := pgx.CollectRows(result, pgx.RowTo[int64])
-	if err != nil {
-		return nil
-	}
-	for _, job := range jobs {
-		found[core.JobID(job)]++
-	}
-	return found
-}
 
 // TestDatabaseGetsEachJobOnce kills the database, the leader that copies to it, and both at once, while jobs
 // come and end all the time.

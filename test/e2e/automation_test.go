@@ -11,23 +11,6 @@ import (
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
-// logCommand returns a command block that appends its arguments and input to the file of its name in dir.
-func logCommand(dir, name string) string {
-	return fmt.Sprintf("command %q {\nargv = [\"/bin/sh\", \"-c\", %q, %q]\n}\n", name, `echo "$1$(cat)" >>"$0"`, filepath.Join(dir, name))
-}
-
-// automate activates a shipped automation with the grants that it requests.
-func (c *cluster) automate(t testing.TB, name, config string) {
-	t.Helper()
-	plugin, _, err := c.client.InstallPlugin(t.Context(), testguest.Module(t, "plugins/automation/"+name), "", "", nil)
-	if err == nil {
-		_, _, err = c.client.ActivatePlugin(t.Context(), core.ActivatePlugin{Plugin: plugin.Ref(), Config: config, Grants: plugin.Grants})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // TestAutomationsSurviveAFailover has all five shipped automations in the middle of their work when the leader is killed.
 func TestAutomationsSurviveAFailover(t *testing.T) {
 	t.Parallel()

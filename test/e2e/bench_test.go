@@ -5,10 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -139,20 +136,6 @@ func BenchmarkSubmitToStart(b *testing.B) {
 	report(b, "jobs/s", ended)
 }
 
-// clockOf returns the time that a job of BenchmarkSubmitToStart saw when it ran.
-func (c *cluster) clockOf(id core.JobID) time.Time {
-	c.t.Helper()
-	text, err := os.ReadFile(filepath.Join(c.dir, fmt.Sprintf("start-%d", id)))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	nanoseconds, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return time.Unix(0, nanoseconds)
-}
-
 func report(b *testing.B, unit string, latencies []time.Duration) {
 	slices.Sort(latencies)
 	b.ReportMetric(float64(len(latencies))/b.Elapsed().Seconds(), unit)
@@ -160,8 +143,6 @@ func report(b *testing.B, unit string, latencies []time.Duration) {
 	b.ReportMetric(milliseconds(latencies[len(latencies)*99/100]), "p99-ms")
 	b.ReportMetric(0, "ns/op")
 }
-
-func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 
 // syncTimes returns how long it takes to append a page to a file of the directory and sync it, again and again for a
 // second: what a log takes that waits for the disk once an entry.

@@ -11,48 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-func (p *process) awaitLogged(text string) {
-	p.t.Helper()
-	eventually(p.t, hangTimeout, "the log says "+text, func() bool { return strings.Contains(p.log.String(), text) })
-}
-
-// startGated starts a job that appends a line to the file NAME, and exits 7 once NAME.go exists.
-func (c *cluster) startGated(name string) core.JobID {
-	c.t.Helper()
-	job := c.script(name, fmt.Sprintf("echo private; echo ran >> %s; while [ -e %[1]s -a ! -e %[1]s.go ]; do sleep 0.05; done; exit 7", name))
-	job.Spec.Output = ""
-	id := c.submit(job)[0]
-	eventually(c.t, hangTimeout, name+" runs", func() bool {
-		_, err := os.Stat(filepath.Join(c.dir, name))
-		return err == nil
-	})
-	return id
-}
-
-// finishGated lets a job of startGated end, and checks that it ran once and undisturbed.
-func (c *cluster) finishGated(name string, id core.JobID) *core.Job {
-	c.t.Helper()
-	writeFile(c.t, c.dir, name+".go", "", 0o644)
-	job := c.finish(id, hangTimeout)
-	if runs, _ := os.ReadFile(filepath.Join(c.dir, name)); job.ExitCode != 7 || string(runs) != "ran\n" {
-		c.t.Errorf("job ended %s with %d (%s) and wrote %q, want one run and exit code 7", job.State, job.ExitCode, job.Message, runs)
-	}
-	return job
-}
-
-// restartAgent starts the agent of n1 again with the addresses of other clusters.
-func (c *cluster) restartAgent(node *process, clusters ...*cluster) {
-	node.kill()
-	var addresses []string
-	for _, other := range clusters {
-		addresses = append(addresses, other.addresses()...)
-	}
-	writeFile(c.t, c.dir, "n1.hcl", fmt.Sprintf("name = \"n1\"\ndata_dir = %q\ninsecure = true\nagent {\ncontrollers = %s\nsocket = \"none\"\n}\n",
-		filepath.Join(c.dir, "n1"), hclList(addresses)), 0o644)
-	node.log.reset()
-	node.start()
-}
-
 func TestAgentStaysWithItsClusterUntilItIsReset(t *testing.T) {
 	t.Parallel()
 	own, foreign := newCluster(t, 1, ""), newCluster(t, 1, "")

@@ -1,9 +1,6 @@
 package e2e
 
 import (
-	"bytes"
-	"fmt"
-	"os"
 	"slices"
 	"time"
 
@@ -49,9 +46,4 @@ func (c *chaos) awaitDown(m *chaosHost, daemon int) bool {
 			return down
 		}
 	}
-}
-
-func isStopped(pid int) bool {
-	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // missing if it has exited
-	return bytes.Contains(stat, []byte(") T "))
 }

@@ -78,23 +78,3 @@ func TestCheckThatIsNotRunningIsReported(t *testing.T) {
 		t.Errorf("the warning outlasts the check:\n%s%s", stdout, stderr)
 	}
 }
-
-// node returns a node as the leader has it.
-func (c *cluster) node(name string) *core.Node {
-	c.t.Helper()
-	detail, err := c.client.Node(c.t.Context(), name, false)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return detail.Node
-}
-
-// rowel runs a command that must succeed and returns what it printed.
-func (c *cluster) rowel(args ...string) string {
-	c.t.Helper()
-	stdout, stderr, code := cli(c.t, c, "", args...)
-	if code != 0 {
-		c.t.Fatalf("rowel %s ended with %d: %s", strings.Join(args, " "), code, stderr)
-	}
-	return stdout
-}

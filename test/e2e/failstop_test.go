@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"net/http"
-	"os"
 	"slices"
 	"syscall"
 	"testing"
@@ -108,12 +107,4 @@ func TestTimedLostQuorum(t *testing.T) {
 	}
 	leader.start()
 	eventually(t, hangTimeout, "the survivor is ready again", survivor.ready)
-}
-
-// signal sends a signal to the controller itself, not to its guard.
-func (r *replica) signal(s syscall.Signal) {
-	r.t.Helper()
-	if err := syscall.Kill(r.daemon(), s); err != nil {
-		r.t.Fatal(os.NewSyscallError("kill", err))
-	}
 }

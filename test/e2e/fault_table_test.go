@@ -34,14 +34,6 @@ func (o outcome) String() string {
 	return fmt.Sprintf("%s, %s", brief(o.unready), brief(o.gone))
 }
 
-// brief rounds a time for people.
-func brief(d time.Duration) string {
-	if d < 100*time.Millisecond {
-		return fmt.Sprintf("%d ms", d.Milliseconds())
-	}
-	return fmt.Sprintf("%.1f s", d.Seconds())
-}
-
 // faultTable collects outcomes by the names of the faults: to a controller that is alone, and to the leader of three.
 type faultTable struct {
 	mu             sync.Mutex

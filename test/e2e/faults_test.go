@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -275,33 +274,6 @@ func TestDamagedStoreIsRefusedAndKept(t *testing.T) {
 	}
 }
 
-func (c *cluster) indexOf(r *replica) int {
-	for i := range c.replicas {
-		if c.replicas[i] == r {
-			return i
-		}
-	}
-	c.t.Fatal("no such replica")
-	return -1
-}
-
-// submitSome queues jobs that nothing can start: no agent is there.
-func (c *cluster) submitSome(name string, n int) []core.JobID {
-	c.t.Helper()
-	var ids []core.JobID
-	for i := range n {
-		ids = append(ids, c.submit(c.script(fmt.Sprintf("%s-%d", name, i), ""))...)
-	}
-	return ids
-}
-
-// keepSubmitting submits until the returned function is called, which returns what was
-// acknowledged. Refusals are expected: the controller is dying.
-func (c *cluster) keepSubmitting() (stop func() []core.JobID) {
-	c.t.Helper()
-	return c.keepSubmittingOf(1 << 10)
-}
-
 // scriptBytes is the size of the jobs that make a fault show. A full disk does so only once the 4 MiB that the log has
 // allocated in advance are used up, which must not take long on a loaded machine.
 func (a accident) scriptBytes() int {
@@ -309,56 +281,6 @@ func (a accident) scriptBytes() int {
 		return 16 << 10
 	}
 	return 1 << 10
-}
-
-func (c *cluster) keepSubmittingOf(scriptBytes int) (stop func() []core.JobID) {
-	c.t.Helper()
-	quit, done := make(chan struct{}), make(chan []core.JobID)
-	client, err := api.NewClient(c.addresses(), 50*time.Millisecond)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	job := c.script("stream", "# "+strings.Repeat("x", scriptBytes))
-	go func() {
-		defer client.Close()
-		var ids []core.JobID
-		for {
-			select {
-			case <-quit:
-				done <- ids
-				return
-			default:
-			}
-			ctx, cancel := timeout(c.t, time.Second)
-			submitted, err := client.Submit(ctx, api.NewRequestKey(), []core.Submission{job})
-			cancel()
-			if err == nil {
-				ids = append(ids, submitted.Jobs...)
-			}
-		}
-	}()
-	return func() []core.JobID {
-		close(quit)
-		return <-done
-	}
-}
-
-// checkQueued makes sure that every job is still known.
-func (c *cluster) checkQueued(ids []core.JobID) {
-	c.t.Helper()
-	jobs, err := c.client.Jobs(c.t.Context(), api.JobFilter{All: true})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	known := make(map[core.JobID]bool)
-	for _, job := range jobs {
-		known[job.ID] = true
-	}
-	for _, id := range ids {
-		if !known[id] {
-			c.t.Errorf("job %d was acknowledged and is gone", id)
-		}
-	}
 }
 
 // saysOnce makes sure that there is one line at error level, with a text, and returns it.

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"fmt"
@@ -8,8 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -189,36 +192,77 @@ func probe(url string) int {
 	return response.StatusCode
 }
 
-// script returns a submission of a shell script that one CPU is enough for.
-func (c *cluster) script(name, body string) core.Submission {
-	return core.Submission{
-		Spec: core.JobSpec{
-			Name: name, User: "tester", UID: uint32(os.Getuid()), GID: uint32(os.Getgid()),
-			Partition: core.DefaultPartition, Nodes: 1, Tasks: 1, CPUsPerTask: 1, WorkDir: c.dir,
-			Output: "/dev/null",
-		},
-		Payload: core.Payload{Script: []byte("#!/bin/sh\n" + body + "\n"), Environment: []string{"PATH=" + os.Getenv("PATH")}},
+// restartAgent starts the agent of n1 again with the addresses of other clusters.
+func (c *cluster) restartAgent(node *process, clusters ...*cluster) {
+	node.kill()
+	var addresses []string
+	for _, other := range clusters {
+		addresses = append(addresses, other.addresses()...)
+	}
+	writeFile(c.t, c.dir, "n1.hcl", fmt.Sprintf("name = \"n1\"\ndata_dir = %q\ninsecure = true\nagent {\ncontrollers = %s\nsocket = \"none\"\n}\n",
+		filepath.Join(c.dir, "n1"), hclList(addresses)), 0o644)
+	node.log.reset()
+	node.start()
+}
+
+// node returns a node as the leader has it.
+func (c *cluster) node(name string) *core.Node {
+	c.t.Helper()
+	detail, err := c.client.Node(c.t.Context(), name, false)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return detail.Node
+}
+
+func (c *cluster) indexOf(r *replica) int {
+	for i := range c.replicas {
+		if c.replicas[i] == r {
+			return i
+		}
+	}
+	c.t.Fatal("no such replica")
+	return -1
+}
+
+// clockOf returns the time that a job of BenchmarkSubmitToStart saw when it ran.
+func (c *cluster) clockOf(id core.JobID) time.Time {
+	c.t.Helper()
+	text, err := os.ReadFile(filepath.Join(c.dir, fmt.Sprintf("start-%d", id)))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	nanoseconds, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return time.Unix(0, nanoseconds)
+}
+
+// signal sends a signal to the controller itself, not to its guard.
+func (r *replica) signal(s syscall.Signal) {
+	r.t.Helper()
+	if err := syscall.Kill(r.daemon(), s); err != nil {
+		r.t.Fatal(os.NewSyscallError("kill", err))
 	}
 }
 
-// submit queues jobs in one request and returns their IDs.
-func (c *cluster) submit(jobs ...core.Submission) []core.JobID {
-	c.t.Helper()
-	submitted, err := c.client.Submit(c.t.Context(), api.NewRequestKey(), jobs)
+// metric returns the largest value of those whose name and labels begin so.
+func (r *replica) metric(t testing.TB, name string) (largest float64) {
+	t.Helper()
+	answer, err := http.Get("http://" + r.metrics + "/metrics")
 	if err != nil {
-		c.t.Fatalf("submit: %v", err)
+		t.Fatal(err)
 	}
-	return submitted.Jobs
-}
-
-// finish waits for a job to be over and returns its record.
-func (c *cluster) finish(id core.JobID, limit time.Duration) *core.Job {
-	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
-	defer cancel()
-	jobs, err := c.client.Wait(ctx, core.JobRef{ID: id})
-	if err != nil {
-		c.t.Fatalf("wait for job %d: %v", id, err)
+	defer answer.Body.Close()
+	for lines := bufio.NewScanner(answer.Body); lines.Scan(); {
+		if strings.HasPrefix(lines.Text(), name) {
+			value, err := strconv.ParseFloat(lines.Text()[strings.LastIndexByte(lines.Text(), ' ')+1:], 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			largest = max(largest, value)
+		}
 	}
-	return jobs[0]
+	return largest
 }

@@ -180,10 +180,3 @@ func (d *disk) remove() {
 		d.t.Fatal(err)
 	}
 }
-
-func command(t testing.TB, name string, args ...string) {
-	t.Helper()
-	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)
-	}
-}

@@ -2,7 +2,7 @@ package e2e
 
 import (
 	"bytes"
-	"context"
+	"crypto/rand"
 	"fmt"
 	"os"
 	"os/exec"
@@ -216,68 +216,61 @@ func freePorts(t testing.TB, n int) []string {
 	return addresses
 }
 
-// hangTimeout ends a wait whose duration the test does not assert. It is long enough for a busy machine.
-const hangTimeout = 2 * time.Minute
-
-// eventually waits until a condition holds; what names it in the failure.
-func eventually(t testing.TB, limit time.Duration, what string, holds func() bool) {
+// processesOf returns the living processes that have a node's directory in their command
+// line or environment: its shims and whatever its jobs started.
+func processesOf(t *testing.T, dir string) (found []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	for began := time.Now(); !holds(); {
-		pause := 20 * time.Millisecond
-		// Many conditions run rowel. At the full rate, that would take a core from the cluster.
-		if _, benchmark := t.(*testing.B); !benchmark && limit == hangTimeout {
-			pause += min(time.Since(began)/10, 200*time.Millisecond)
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-	}
-}
-
-// writeFile writes a file of the test's and returns its path.
-func writeFile(t testing.TB, dir, name, text string, mode os.FileMode) string {
-	t.Helper()
-	path := filepath.Join(dir, name)
-	if err := os.WriteFile(path, []byte(text), mode); err != nil {
+	processes, err := filepath.Glob("/proc/[0-9]*")
+	if err != nil {
 		t.Fatal(err)
 	}
-	return path
+	for _, process := range processes {
+		words, _ := os.ReadFile(process + "/cmdline") // gone, or a zombie: empty
+		environment, _ := os.ReadFile(process + "/environ")
+		if bytes.Contains(append(words, environment...), []byte(dir+"/")) {
+			found = append(found, process+" "+strings.ReplaceAll(string(words), "\x00", " "))
+		}
+	}
+	return found
 }
 
-// cli runs rowel to its end against the cluster and returns what it printed and its
-// exit code.
-func cli(t testing.TB, c *cluster, stdin string, args ...string) (stdout, stderr string, code int) {
+// usedBy returns how much time of processors some processes have used, with their children that are over.
+func usedBy(t testing.TB, processes ...int) time.Duration {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), rowel, args...)
-	cmd.Env = append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","), "ROWEL_CODE_CACHE="+testguest.CodeCache(t))
-	cmd.Env = append(cmd.Env, c.variables...)
-	cmd.Dir = c.dir
-	if stdin != "" { // else it is /dev/null, which nobody reads for a job
-		cmd.Stdin = strings.NewReader(stdin)
+	var ticks int64
+	for _, pid := range processes {
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		if err != nil {
+			t.Fatal(err)
+		}
+		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+		for _, field := range fields[11:15] { // utime, stime, cutime and cstime, in hundredths of a second
+			n, err := strconv.ParseInt(field, 10, 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ticks += n
+		}
 	}
-	var out, errors bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &errors
-	err := cmd.Run()
-	if err != nil && cmd.ProcessState == nil {
-		t.Fatalf("rowel %s: %v", strings.Join(args, " "), err)
-	}
-	return out.String(), errors.String(), cmd.ProcessState.ExitCode()
+	return time.Duration(ticks) * 10 * time.Millisecond
 }
 
-// hclList writes addresses as an HCL list.
-func hclList(addresses []string) string {
-	var quoted []string
-	for _, a := range addresses {
-		quoted = append(quoted, fmt.Sprintf("%q", a))
-	}
-	return "[" + strings.Join(quoted, ", ") + "]"
+// processorTime returns how much time of processors a controller uses within a while.
+func processorTime(t testing.TB, r *replica, within time.Duration) time.Duration {
+	t.Helper()
+	before := usedBy(t, r.daemon())
+	time.Sleep(within)
+	return usedBy(t, r.daemon()) - before
 }
 
-// timeout returns a context of the test that ends after so long.
-func timeout(t testing.TB, limit time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(t.Context(), limit)
+// changeBootID has the process start in a mount namespace with another boot ID from now on.
+func (p *process) changeBootID() {
+	id := writeFile(p.t, p.t.TempDir(), "boot_id", rand.Text(), 0o644)
+	script := fmt.Sprintf(`mount --bind %q /proc/sys/kernel/random/boot_id && exec %q "$@"`, id, p.binary)
+	p.launcher, p.attr = []string{"/bin/sh", "-c", script, "sh"}, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
+}
+
+func isStopped(pid int) bool {
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // missing if it has exited
+	return bytes.Contains(stat, []byte(") T "))
 }

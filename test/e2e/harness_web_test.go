@@ -108,23 +108,6 @@ func (w *webServer) want(status int, text, line string, headers ...string) *http
 	return response
 }
 
-// admin runs a command on the leader's socket.
-func (c *cluster) admin(args ...string) string {
-	c.t.Helper()
-	leader := c.leader()
-	sockets := "unix:" + filepath.Join(leader.data, "rowel.sock")
-	for _, other := range c.replicas { // a busy machine can cause an election
-		if other != leader {
-			sockets += ",unix:" + filepath.Join(other.data, "rowel.sock")
-		}
-	}
-	out, problem, code := cli(c.t, c, "", append([]string{"--address", sockets}, args...)...)
-	if code != 0 {
-		c.t.Fatalf("rowel %s: %s", args, problem)
-	}
-	return out
-}
-
 // browserDir has the scripts that drive Chromium.
 const browserDir = "../testdata/browser"
 

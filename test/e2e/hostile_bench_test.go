@@ -1,11 +1,7 @@
 package e2e
 
 import (
-	"bufio"
 	"fmt"
-	"net/http"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -52,24 +48,4 @@ func BenchmarkHostilePolicy(b *testing.B) {
 			c.finish(ids[0], hangTimeout)
 		})
 	}
-}
-
-// metric returns the largest value of those whose name and labels begin so.
-func (r *replica) metric(t testing.TB, name string) (largest float64) {
-	t.Helper()
-	answer, err := http.Get("http://" + r.metrics + "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	for lines := bufio.NewScanner(answer.Body); lines.Scan(); {
-		if strings.HasPrefix(lines.Text(), name) {
-			value, err := strconv.ParseFloat(lines.Text()[strings.LastIndexByte(lines.Text(), ' ')+1:], 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			largest = max(largest, value)
-		}
-	}
-	return largest
 }

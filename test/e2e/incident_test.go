@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,189 +10,12 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/network"
 )
 
 // seedJobs is how many jobs the controller had queued that was scaled up into a second
 // cluster, which lost them all.
 const seedJobs = 55
-
-// holding is what a cluster must never lose: who it is and what it has acknowledged.
-type holding struct {
-	cluster string
-	jobs    []core.JobID
-}
-
-// queue has the controllers at these indexes take in jobs and returns what they hold now.
-func (w *wired) queue(through int, n int) holding {
-	w.t.Helper()
-	client := w.clientOf(through)
-	held := holding{cluster: w.status(through).GetClusterId()}
-	for i := range n {
-		submitted, err := client.Submit(w.t.Context(), api.NewRequestKey(), []core.Submission{w.script(fmt.Sprintf("queued-%d", i), "")})
-		if err != nil {
-			w.t.Fatalf("submit through %s: %v", w.replicas[through].name, err)
-		}
-		held.jobs = append(held.jobs, submitted.Jobs...)
-	}
-	return held
-}
-
-// clientOf returns a client that knows one controller.
-func (w *wired) clientOf(i int) *api.Client {
-	w.t.Helper()
-	client, err := api.NewClient([]string{w.replicas[i].api}, 10*time.Second)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(client.Close)
-	return client
-}
-
-// status is what a controller says of itself.
-func (w *wired) status(i int) *wire.StatusResponse {
-	w.t.Helper()
-	client := w.clientOf(i)
-	var status *wire.StatusResponse
-	eventually(w.t, hangTimeout, w.replicas[i].name+" tells its status", func() bool { // it may not listen yet
-		var err error
-		status, err = client.Status(w.t.Context())
-		return err == nil
-	})
-	return status
-}
-
-// checkHolds makes sure that a controller still serves all that the cluster held, as the
-// same cluster, and that the next job gets an ID that no other one had.
-func (w *wired) checkHolds(i int, held *holding) {
-	w.t.Helper()
-	r, client := w.replicas[i], w.clientOf(i)
-	if got := w.status(i).GetClusterId(); got != held.cluster {
-		w.t.Errorf("%s is of cluster %s, was of %s", r.name, got, held.cluster)
-	}
-	submitted, err := client.Submit(w.t.Context(), api.NewRequestKey(), []core.Submission{w.script("another", "")})
-	if err != nil {
-		w.t.Fatalf("submit through %s: %v", r.name, err)
-	}
-	if next := submitted.Jobs[0]; slices.Contains(held.jobs, next) {
-		w.t.Errorf("%s gave ID %d to a second job", r.name, next)
-	}
-	held.jobs = append(held.jobs, submitted.Jobs...)
-	jobs, err := client.Jobs(w.t.Context(), api.JobFilter{All: true})
-	if err != nil {
-		w.t.Fatalf("jobs of %s: %v", r.name, err)
-	}
-	var got []core.JobID
-	for _, job := range jobs {
-		got = append(got, job.ID)
-	}
-	slices.Sort(got)
-	if !slices.Equal(got, held.jobs) {
-		w.t.Errorf("%s has the jobs %v, want %v", r.name, got, held.jobs)
-	}
-}
-
-// checkWaits waits until a controller that belongs to no cluster says why, and makes
-// sure that it takes part in nothing and takes nothing in.
-func (w *wired) checkWaits(i int, why string) {
-	w.t.Helper()
-	r := w.replicas[i]
-	eventually(w.t, hangTimeout, fmt.Sprintf("%s says that it waits: %s", r.name, why), func() bool {
-		return strings.Contains(strings.Join(w.status(i).GetWarnings(), "\n"), why)
-	})
-	w.awaitWord(i, "joining")
-	// The probe can answer before the first look at the peers is logged.
-	eventually(w.t, hangTimeout, "the log of "+r.name+" says why it waits: "+why, func() bool {
-		return strings.Contains(r.log.String(), why)
-	})
-	if status := w.status(i); status.GetClusterId() != "" || status.GetRole() == "leader" {
-		w.t.Errorf("%s is %s of cluster %q, want a member of none", r.name, status.GetRole(), status.GetClusterId())
-	}
-	for _, never := range []string{"formed cluster", "leading=true"} {
-		if strings.Contains(r.log.String(), never) {
-			w.t.Errorf("the log of %s has %q", r.name, never)
-		}
-	}
-	client, err := api.NewClient([]string{r.api}, time.Nanosecond)
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	defer client.Close()
-	if _, err := client.Submit(w.t.Context(), api.NewRequestKey(), []core.Submission{w.script("lost", "")}); core.KindOf(err) != core.Unavailable {
-		w.t.Errorf("%s answered a submission with %v, want unavailable", r.name, err)
-	}
-}
-
-// checkMembers makes sure that these controllers are one cluster that all of them serve:
-// the one that held what is held, and no other was formed beside it.
-func (w *wired) checkMembers(held *holding, members ...int) {
-	w.t.Helper()
-	w.awaitReady(members...)
-	for _, i := range members {
-		w.checkHolds(i, held)
-		log := w.replicas[i].log.String()
-		if strings.Count(log, "formed cluster") > strings.Count(log, "formed cluster: cluster_id="+held.cluster) {
-			w.t.Errorf("%s formed another cluster", w.replicas[i].name)
-		}
-	}
-}
-
-// awaitVoters waits until the controllers with a vote are these, as one of them says.
-func (w *wired) awaitVoters(of int, voters ...int) {
-	w.t.Helper()
-	var want []string
-	for _, i := range voters {
-		want = append(want, w.replicas[i].name+" at "+w.replicas[i].raft)
-	}
-	slices.Sort(want)
-	eventually(w.t, hangTimeout, fmt.Sprintf("%s says that the voters are %v", w.replicas[of].name, want), func() bool {
-		return slices.Equal(w.voters(of), want)
-	})
-}
-
-// voters returns who has a vote, and where, as a controller says.
-func (w *wired) voters(of int) []string {
-	var got []string
-	for _, m := range w.status(of).GetMembers() {
-		if m.GetVoter() {
-			got = append(got, m.GetName()+" at "+m.GetRaftAddress())
-		}
-	}
-	slices.Sort(got)
-	return got
-}
-
-// stop ends a controller as an operator does.
-func (w *wired) stop(i int) {
-	w.t.Helper()
-	if code := w.replicas[i].stop(); code != core.ExitOK {
-		w.t.Fatalf("%s exited %d on SIGTERM", w.replicas[i].name, code)
-	}
-}
-
-// wipe removes the data of a controller that does not run.
-func (w *wired) wipe(i int) {
-	w.t.Helper()
-	w.replicas[i].log.reset() // what the server before it said is not this one's
-	if err := os.RemoveAll(w.replicas[i].data); err != nil {
-		w.t.Fatal(err)
-	}
-}
-
-// never makes sure that something does not happen for a time in which it would.
-func (w *wired) never(what string, happens func() bool) {
-	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), 4*time.Second) // several elections
-	defer cancel()
-	for waitFor(ctx, 50*time.Millisecond) {
-		if happens() {
-			w.t.Errorf("%s", what)
-			return
-		}
-	}
-}
 
 // newSeed returns three machines: on the first one controller that was a cluster of its
 // own and has jobs queued, on the others nothing; all stopped, and all configured as a
@@ -380,14 +202,6 @@ func TestServerOfAnotherClusterIsKeptOut(t *testing.T) {
 		w.checkMembers(&held[n], trio[0], trio[1], mine)
 		w.awaitVoters(trio[0], trio[0], trio[1], mine) // its own cluster finds it where it is now
 	}
-}
-
-// newTrio returns a cluster of three that holds jobs.
-func newTrio(t *testing.T) (*wired, *holding) {
-	t.Helper()
-	w := newWiredCluster(t, 3, "")
-	held := w.queue(0, 20)
-	return w, &held
 }
 
 // TestWipedReplicaNeverVotes empties one of three: it comes back as a new server without

@@ -1,24 +1,14 @@
 package e2e
 
 import (
-	"crypto/rand"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
-
-// changeBootID has the process start in a mount namespace with another boot ID from now on.
-func (p *process) changeBootID() {
-	id := writeFile(p.t, p.t.TempDir(), "boot_id", rand.Text(), 0o644)
-	script := fmt.Sprintf(`mount --bind %q /proc/sys/kernel/random/boot_id && exec %q "$@"`, id, p.binary)
-	p.launcher, p.attr = []string{"/bin/sh", "-c", script, "sh"}, &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
-}
 
 // TestSuccessfulJobsRunOnce lets two jobs exit 0 while their agent is stopped, and then reboots the node.
 func TestSuccessfulJobsRunOnce(t *testing.T) {

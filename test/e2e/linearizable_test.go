@@ -35,7 +35,6 @@ type stage struct {
 const (
 	stageSlots = 4
 	callsEach  = 40 // on one job
-	torture    = "ROWEL_TORTURE"
 
 	// What waits in the socket of a paused leader is answered the moment it goes on. Only
 	// a call that is younger than the pause can show that the answer is out of date.

@@ -7,8 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/rowelhq/rowel/core"
 )
 
 // rescueScript holds the end of a job open until it has submitted a copy, which it then renames and releases.
@@ -40,13 +38,6 @@ rowel.automation {
   end,
 }`
 
-// scriptCluster is a cluster whose directory holds the scripts of the manual.
-type scriptCluster struct {
-	*cluster
-	t       *testing.T
-	scripts map[string]string
-}
-
 func TestLuaScriptsOfTheManual(t *testing.T) {
 	t.Parallel()
 	c := scriptCluster{newCluster(t, 1, ""), t, map[string]string{}}
@@ -73,28 +64,6 @@ func TestLuaScriptsOfTheManual(t *testing.T) {
 	c.tryAutomation()
 	c.tryCheck()
 	c.tryGate()
-}
-
-// awaitOutput runs a command until its output matches.
-func (c scriptCluster) awaitOutput(line, pattern string) {
-	c.t.Helper()
-	matches := regexp.MustCompile(pattern).MatchString
-	last := ""
-	defer func() {
-		if !matches(last) {
-			c.t.Logf("it prints:\n%s", last)
-		}
-	}()
-	eventually(c.t, hangTimeout, "rowel "+line+" prints "+pattern, func() bool {
-		last = c.rowel(strings.Fields(line)...)
-		return matches(last)
-	})
-}
-
-func (c scriptCluster) wrap(script string, options ...string) (id core.JobID) {
-	c.t.Helper()
-	_, _ = fmt.Sscan(c.rowel(append([]string{"submit", "--parsable", "-o/dev/null", "--wrap", script}, options...)...), &id)
-	return id
 }
 
 func (c scriptCluster) tryAutomation() {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -14,17 +13,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 )
-
-// member runs `rowel member ARGS...` and returns what it printed; it must exit with the
-// code.
-func (c *cluster) member(code int, args ...string) string {
-	c.t.Helper()
-	stdout, stderr, got := cli(c.t, c, "", append([]string{"member"}, args...)...)
-	if got != code {
-		c.t.Fatalf("rowel member %s exits with %d, not %d: %s%s", strings.Join(args, " "), got, code, stdout, stderr)
-	}
-	return stdout + stderr
-}
 
 // roles returns the role of each member, as `rowel member list` prints it.
 func (c *cluster) roles() map[string]string {
@@ -68,21 +56,6 @@ func (r *replica) word() string {
 	defer response.Body.Close()
 	word, _ := io.ReadAll(response.Body)
 	return strings.TrimSpace(string(word))
-}
-
-// edit replaces the first such piece of a file.
-func edit(t testing.TB, path, old, with string) {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err == nil && !strings.Contains(string(text), old) {
-		t.Fatalf("%s has no %q", path, old)
-	}
-	if err == nil {
-		err = os.WriteFile(path, []byte(strings.Replace(string(text), old, with, 1)), 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // TestOperatorChangesTheMembership goes through what `rowel member` does to a cluster of

@@ -85,22 +85,3 @@ func TestPluginStateAndFeeds(t *testing.T) {
 	c.rowel("plugin", "data", "remove", "blocked")
 	eventually(t, hangTimeout, "the node is back", func() bool { return len(c.node("n1").Objections) == 0 })
 }
-
-func (c *cluster) putFeed(name, content string) {
-	c.t.Helper()
-	if _, stderr, code := cli(c.t, c, content, "plugin", "data", "put", name); code != 0 {
-		c.t.Fatalf("put feed %s exits %d: %s", name, code, stderr)
-	}
-}
-
-func (c *cluster) wantState(plugin, key, want string) {
-	c.t.Helper()
-	_, entries, err := c.client.PluginState(c.t.Context(), plugin)
-	state := map[string]string{}
-	for _, entry := range entries {
-		state[entry.Key] = string(entry.Value)
-	}
-	if err != nil || state[key] != want {
-		c.t.Errorf("the state of %s is %q, want %s=%q: %v", plugin, state, key, want, err)
-	}
-}

@@ -3,14 +3,12 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
-	"github.com/rowelhq/rowel/test/testguest"
 )
 
 // TestFaultyPolicyNeverStopsAJob gives a controller policies that panic, never answer,
@@ -76,15 +74,4 @@ func TestTimedFaultyPolicyStallsNoCommit(t *testing.T) {
 			}
 		})
 	}
-}
-
-func buildPolicy(t *testing.T, name string) string {
-	t.Helper()
-	return buildGuest(t, "policies/"+name)
-}
-
-// buildGuest builds a plugin of testdata and returns its file.
-func buildGuest(t testing.TB, name string) string {
-	t.Helper()
-	return testguest.File(t, filepath.Join("test/testdata", name))
 }

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/testenv"
@@ -27,21 +26,6 @@ func newDrainingSite(t *testing.T) *cluster {
 		c.addAgent(name, 1, fmt.Sprintf("socket = %q\n}\nhooks {\nepilog = %q", filepath.Join(c.dir, name+".sock"), epilog))
 	}
 	return c
-}
-
-// onNode returns the cluster as root on a compute node reaches it.
-func (c *cluster) onNode(name string) *cluster {
-	local := *c
-	local.variables = []string{"ROWEL_ADDR=unix:" + filepath.Join(c.dir, name+".sock")}
-	return &local
-}
-
-// wantDenied runs a command, given as words, that must be refused with a message.
-func (c *cluster) wantDenied(command, message string) {
-	c.t.Helper()
-	if _, stderr, code := cli(c.t, c, "", strings.Fields(command)...); code == 0 || !strings.Contains(stderr, message) {
-		c.t.Errorf("%s: exit %d with %q, want %q", command, code, stderr, message)
-	}
 }
 
 func TestNodeDrainsAndResumesOnlyItself(t *testing.T) {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"net/http"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -14,12 +13,6 @@ import (
 )
 
 const restJobs = "GET /slurm/v0.0.42/jobs"
-
-// onSocket runs a command on a controller's socket, without retrying.
-func (c *cluster) onSocket(r *replica, args ...string) (output string, code int) {
-	out, problem, code := cli(c.t, c, "", append([]string{"--address", "unix:" + filepath.Join(r.data, "rowel.sock"), "--retry-timeout=1ms"}, args...)...)
-	return out + problem, code
-}
 
 func TestRestartedControllerGivesNoAnswerFromItsSnapshot(t *testing.T) {
 	t.Parallel()

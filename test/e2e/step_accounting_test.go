@@ -12,25 +12,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-// awaitFile is a shell command that waits for a file.
-func awaitFile(name string) string { return "until [ -e " + name + " ]; do sleep 0.05; done" }
-
-func (c *cluster) waitForFile(name string) {
-	c.t.Helper()
-	eventually(c.t, hangTimeout, name+" exists", func() bool {
-		_, err := os.Stat(filepath.Join(c.dir, name))
-		return err == nil
-	})
-}
-
-// wantLines compares the output of a command, given as words, with lines given as words.
-func (c *cluster) wantLines(command, lines string) {
-	c.t.Helper()
-	if got := strings.Join(strings.Fields(c.rowel(strings.Fields(command)...)), " "); got != lines {
-		c.t.Errorf("%s:\n got %s\nwant %s", command, got, lines)
-	}
-}
-
 func TestStepsAreListedMeasuredSignalledAndCancelled(t *testing.T) {
 	t.Parallel()
 	c, job := gang(t, 1, 2, 2, strings.NewReplacer("srun", rowel+" run").Replace(`

@@ -39,18 +39,6 @@ func (c *cluster) relayed(unit string) (total float64) {
 	return total
 }
 
-// awaitFile waits until a file below the cluster's directory contains a text a number of times.
-func (c *cluster) awaitFile(name, text string, times int) {
-	c.t.Helper()
-	eventually(c.t, hangTimeout, fmt.Sprintf("%s contains %q %d times", name, text, times), func() bool {
-		content, _ := os.ReadFile(filepath.Join(c.dir, name))
-		return strings.Count(string(content), text) >= times
-	})
-}
-
-// untilFile is a shell command that waits for a file.
-func untilFile(name string) string { return "until test -e " + name + "; do sleep 0.05; done; " }
-
 // copyThroughSteps sends data to a task on each of two nodes and back, from a script and from outside the job.
 func (c *cluster) copyThroughSteps() {
 	c.t.Helper()

@@ -15,35 +15,6 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// gang starts a controller and agents, and returns a job over all of them with so many tasks.
-func gang(t *testing.T, controllers, nodes, tasks int, script string) (*cluster, core.Submission) {
-	t.Helper()
-	c := newCluster(t, controllers, "")
-	for i := range nodes {
-		c.addAgent(fmt.Sprint("n", i+1), 2)
-	}
-	job := c.script("gang", script)
-	job.Spec.Nodes, job.Spec.Tasks, job.Spec.Output = uint32(nodes), uint32(tasks), "out"
-	return c, job
-}
-
-// outputOf runs a job and returns the lines that it wrote, in order of the alphabet.
-func (c *cluster) outputOf(job core.Submission) (ended *core.Job, lines []string) {
-	c.t.Helper()
-	ended = c.finish(c.submit(job)[0], hangTimeout)
-	text, err := os.ReadFile(filepath.Join(c.dir, "out"))
-	if err != nil {
-		c.t.Fatalf("job ended %s (%s): %v", ended.State, ended.Message, err)
-	}
-	return ended, sortedLines(string(text))
-}
-
-func sortedLines(text string) []string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	slices.Sort(lines)
-	return lines
-}
-
 // TestRunStartsTasksOnEveryNodeOfAJob has a script on the first of three nodes start five tasks.
 func TestRunStartsTasksOnEveryNodeOfAJob(t *testing.T) {
 	t.Parallel()

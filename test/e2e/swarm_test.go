@@ -3,9 +3,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -137,33 +134,4 @@ func BenchmarkThousandAgents(b *testing.B) {
 	b.ReportMetric(busy.Seconds()/window.Seconds()/float64(b.N), "processors")
 	b.ReportMetric(reconnected.Seconds()/float64(b.N), "reconnect-s")
 	b.ReportMetric(0, "ns/op")
-}
-
-// processorTime returns how much time of processors a controller uses within a while.
-func processorTime(t testing.TB, r *replica, within time.Duration) time.Duration {
-	t.Helper()
-	before := usedBy(t, r.daemon())
-	time.Sleep(within)
-	return usedBy(t, r.daemon()) - before
-}
-
-// usedBy returns how much time of processors some processes have used, with their children that are over.
-func usedBy(t testing.TB, processes ...int) time.Duration {
-	t.Helper()
-	var ticks int64
-	for _, pid := range processes {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			t.Fatal(err)
-		}
-		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		for _, field := range fields[11:15] { // utime, stime, cutime and cstime, in hundredths of a second
-			n, err := strconv.ParseInt(field, 10, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			ticks += n
-		}
-	}
-	return time.Duration(ticks) * 10 * time.Millisecond
 }

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -54,11 +53,6 @@ done
 // loseGPU is a command of rankScript that leaves its node with a fault.
 const loseGPU = `touch "$SLURMD_NODENAME.fault"; echo "CUDA error: unspecified launch failure" >&2; kill -KILL $$`
 
-var (
-	repairGrants  = []string{"action:drain", "action:resume", "action:reboot", "action:requeue"}
-	verdictGrants = slices.Concat(repairGrants, []string{"action:check", "action:blame"})
-)
-
 // newCheckedSite returns once every node has passed its check.
 func newCheckedSite(t testing.TB, controllers, nodes int, spec string) checkedSite {
 	t.Helper()
@@ -84,12 +78,6 @@ func newCheckedSite(t testing.TB, controllers, nodes int, spec string) checkedSi
 	return s
 }
 
-// applySpec replaces the specification with a default partition and further blocks.
-func (c *cluster) applySpec(blocks string) {
-	c.t.Helper()
-	c.rowel("apply", "--yes", writeFile(c.t, c.dir, "spec.hcl", "partition \"main\" { default = true }\n"+blocks, 0o644))
-}
-
 // lendCheck gives an agent's data directory a check's module, and the machine code that a controller has compiled when
 // it was activated. Compiling it in every agent would take most of a test's time.
 func lendCheck(t testing.TB, file, data string) {
@@ -106,27 +94,6 @@ func lendCheck(t testing.TB, file, data string) {
 	writeFile(t, checks, digest, string(module), 0o600)
 }
 
-// activateHeal activates heal with exactly these grants.
-func (c *cluster) activateHeal(config string, grants []string) {
-	c.t.Helper()
-	c.rowel("plugin", "install", testguest.File(c.t, "plugins/automation/heal"))
-	args := []string{"plugin", "activate", "heal", "--config", writeFile(c.t, c.dir, "heal.json", cmp.Or(config, "{}"), 0o644)}
-	for _, grant := range grants {
-		args = append(args, "--grant", grant)
-	}
-	c.rowel(args...)
-}
-
-// sbatch submits a shell command, whose output goes to JOB.out.
-func (c *cluster) sbatch(command string, options ...string) (id core.JobID) {
-	c.t.Helper()
-	printed := c.rowel(slices.Concat([]string{"sbatch", "--parsable", "-t60", "-o%j.out", "--wrap", command}, options)...)
-	if _, err := fmt.Sscan(printed, &id); err != nil {
-		c.t.Fatalf("sbatch printed %q: %v", printed, err)
-	}
-	return id
-}
-
 // startTraining runs rankScript on the first nodes, and returns once all ranks run.
 func (s checkedSite) startTraining(nodes int, victim, failure string, options ...string) core.JobID {
 	s.t.Helper()
@@ -134,46 +101,6 @@ func (s checkedSite) startTraining(nodes int, victim, failure string, options ..
 	id := s.sbatch(step, append(options, "-Jtrain", fmt.Sprint("-N", nodes))...)
 	s.awaitFile(id.String()+".out", "is training", nodes)
 	return id
-}
-
-// touch creates an empty file in the cluster's directory.
-func (c *cluster) touch(name string) {
-	c.t.Helper()
-	writeFile(c.t, c.dir, name, "", 0o644)
-}
-
-// contents returns a file of the cluster's directory, or "" if there is none.
-func (c *cluster) contents(name string) string {
-	text, _ := os.ReadFile(filepath.Join(c.dir, name))
-	return string(text)
-}
-
-// wantAttempts waits for a job's end, and compares STATE|NODES|FAILED-NODE of each of its attempts in the history.
-func (c *cluster) wantAttempts(id core.JobID, want ...string) {
-	c.t.Helper()
-	ended := c.finish(id, hangTimeout)
-	var got []string
-	eventually(c.t, hangTimeout, "the history has every attempt", func() bool {
-		got = strings.Fields(c.rowel("sacct", "-nPXD", "-j", id.String(), "-o", "State,NodeList,FailedNode"))
-		return len(got) == int(ended.Attempt) && strings.HasPrefix(got[len(got)-1], ended.State.String())
-	})
-	if !slices.Equal(got, want) {
-		c.t.Fatalf("job %d has the attempts %q, want %q\n%s", id, got, want, c.rowel("audit"))
-	}
-}
-
-// wantInOrder requires that a text has these parts, in this order.
-func wantInOrder(t testing.TB, source, text string, parts ...string) {
-	t.Helper()
-	rest := text
-	for _, part := range parts {
-		_, after, found := strings.Cut(rest, part)
-		if !found {
-			t.Errorf("%s lacks %q, or has it too early:\n%s", source, part, text)
-			return
-		}
-		rest = after
-	}
 }
 
 // loseNode kills an agent and ends its jobs, so that it reports nothing about them.
@@ -185,10 +112,4 @@ func loseNode(t testing.TB, agent *process) {
 		_ = syscall.Kill(shim, syscall.SIGTERM) // it may have exited
 	}
 	eventually(t, hangTimeout, "the node's jobs have ended", func() bool { return !slices.ContainsFunc(shims, alive) })
-}
-
-// awaitOutput returns once a command's output has a text.
-func (c *cluster) awaitOutput(text string, args ...string) {
-	c.t.Helper()
-	eventually(c.t, hangTimeout, fmt.Sprintf("%q prints %q", args, text), func() bool { return strings.Contains(c.rowel(args...), text) })
 }

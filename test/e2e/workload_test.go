@@ -1,25 +1,15 @@
 package e2e
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
 )
-
-// expectation is how a job of a workload must end.
-type expectation struct {
-	state    core.JobState
-	exitCode int32
-	ran      int // times its script has written its mark
-}
 
 func TestThousandTrueJobsComplete(t *testing.T) {
 	t.Parallel()
@@ -110,107 +100,4 @@ func TestMixedJobsReachTheRightEnds(t *testing.T) {
 		}
 	}
 	c.checkNeverOversubscribed()
-}
-
-func (c *cluster) cancel(ids ...core.JobID) {
-	c.t.Helper()
-	var refs []core.JobRef
-	for _, id := range ids {
-		refs = append(refs, core.JobRef{ID: id})
-	}
-	done, err := c.client.Cancel(c.t.Context(), core.JobSelection{Refs: refs})
-	if err != nil {
-		c.t.Fatalf("cancel: %v", err)
-	}
-	for i, err := range done.Errors {
-		if err != nil {
-			c.t.Fatalf("cancel job %d: %v", ids[i], err)
-		}
-	}
-}
-
-// checkEnds waits for jobs and compares how they ended with what was expected, and
-// their sum with what history has.
-func (c *cluster) checkEnds(expected map[core.JobID]expectation, limit time.Duration) {
-	c.t.Helper()
-	deadline := time.Now().Add(limit)
-	for id, want := range expected {
-		job := c.finish(id, time.Until(deadline))
-		if job.State != want.state || job.ExitCode != want.exitCode {
-			c.t.Errorf("job %d ended %s with exit code %d (%s: %s), want %s with %d",
-				id, job.State, job.ExitCode, job.Reason, job.Message, want.state, want.exitCode)
-		}
-		if job.Attempt > 1 {
-			c.t.Errorf("job %d was started %d times", id, job.Attempt)
-		}
-	}
-	sums := make(map[core.JobState]int)
-	for _, job := range c.history() {
-		if _, ours := expected[job.ID]; ours {
-			sums[job.State]++
-		}
-	}
-	wanted := make(map[core.JobState]int)
-	for _, want := range expected {
-		wanted[want.state]++
-	}
-	for state, n := range wanted {
-		if sums[state] != n {
-			c.t.Errorf("history has %d jobs %s, want %d", sums[state], state, n)
-		}
-	}
-}
-
-func (c *cluster) history() []*core.Job {
-	c.t.Helper()
-	jobs, truncated, err := c.client.History(c.t.Context(), api.HistoryFilter{Limit: 100_000})
-	if err != nil || truncated {
-		c.t.Fatalf("history: truncated %v, error %v", truncated, err)
-	}
-	return jobs
-}
-
-// checkNeverOversubscribed replays history: at no moment may the jobs on a node have
-// held more than it has.
-func (c *cluster) checkNeverOversubscribed() {
-	c.t.Helper()
-	nodes, err := c.client.Nodes(c.t.Context(), false)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	steps := make(map[string][]step)
-	for _, s := range placementSteps(c.history()) {
-		steps[s.node] = append(steps[s.node], s)
-	}
-	for _, node := range nodes {
-		held := 0
-		for _, s := range steps[node.Name] {
-			if held += s.cpus; held > int(node.Capacity.CPUs) {
-				c.t.Errorf("node %s held %d CPUs of %d at %v", node.Name, held, node.Capacity.CPUs, s.at)
-				break
-			}
-		}
-		if node.Allocated.CPUs != 0 || node.Jobs != 0 {
-			c.t.Errorf("node %s still holds %d CPUs for %d jobs when all are over", node.Name, node.Allocated.CPUs, node.Jobs)
-		}
-	}
-}
-
-// step is a placement that began, or ended: then its numbers are negative.
-type step struct {
-	at         time.Time
-	node       string
-	jobs, cpus int
-}
-
-// placementSteps returns every step of jobs in order of time, ends before beginnings.
-func placementSteps(jobs []*core.Job) []step {
-	var steps []step
-	for _, job := range jobs {
-		for _, p := range job.Placements {
-			steps = append(steps, step{job.StartedAt, p.Node, 1, int(p.CPUs)}, step{job.EndedAt, p.Node, -1, -int(p.CPUs)})
-		}
-	}
-	slices.SortFunc(steps, func(a, b step) int { return cmp.Or(a.at.Compare(b.at), cmp.Compare(a.cpus, b.cpus)) })
-	return steps
 }
