@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
@@ -22,32 +23,32 @@ user "bob" {
 
 // site is a cluster whose specification was applied at a feature level, with its export.
 type site struct {
-	*fakeAPI
+	*clitest.FakeAPI
 	t        *testing.T
 	exported string
 }
 
 func newSite(t *testing.T, level uint32) *site {
-	s := &site{fakeAPI: newFakeAPI(t), t: t}
+	s := &site{FakeAPI: rowel.NewFakeAPI(t), t: t}
 	s.reach(level)
-	s.applyText(siteSpec).ok(t)
-	s.exported = s.run(t, "export").ok(t)
+	s.applyText(siteSpec).OK(t)
+	s.exported = s.Run(t, "export").OK(t)
 	return s
 }
 
 func (s *site) reach(level uint32) {
-	defer s.lock()()
-	s.level = level
+	defer s.Lock()()
+	s.Level = level
 }
 
-func (s *site) applyText(text string, flags ...string) result {
-	return s.run(s.t, append([]string{"apply", "--yes", writeFile(s.t, filepath.Join(s.t.TempDir(), "spec.hcl"), text)}, flags...)...)
+func (s *site) applyText(text string, flags ...string) clitest.Result {
+	return s.Run(s.t, append([]string{"apply", "--yes", clitest.WriteFile(s.t, filepath.Join(s.t.TempDir(), "spec.hcl"), text)}, flags...)...)
 }
 
 func (s *site) refuses(text, says string, flags ...string) {
 	s.t.Helper()
 	got := s.applyText(text, flags...)
-	if got.code != core.ExitBadInput || !strings.Contains(got.stderr, says) || s.run(s.t, "export").ok(s.t) != s.exported {
+	if got.Code != core.ExitBadInput || !strings.Contains(got.Stderr, says) || s.Run(s.t, "export").OK(s.t) != s.exported {
 		s.t.Fatalf("%q %v: got %+v, want a refusal that says %q", text, flags, got, says)
 	}
 }
@@ -59,9 +60,9 @@ func TestEmptySpecificationRemovesNothing(t *testing.T) {
 			s.refuses(text, "is empty", flags...)
 		}
 	}
-	s.applyText("", "--only=reservation").ok(t) // there are none
-	s.applyText("", "--allow-incomplete").ok(t)
-	if got := s.run(t, "export").ok(t); strings.Contains(got, "lab") {
+	s.applyText("", "--only=reservation").OK(t) // there are none
+	s.applyText("", "--allow-incomplete").OK(t)
+	if got := s.Run(t, "export").OK(t); strings.Contains(got, "lab") {
 		t.Errorf("the flag leaves\n%s", got)
 	}
 }
@@ -76,7 +77,7 @@ func TestTruncatedExportRemovesNothing(t *testing.T) {
 	s.refuses(cut, "is truncated")
 	s.refuses("\ufeff"+strings.ReplaceAll(cut, "\n", "\r\n")+`qos "new" {}`, "is truncated")
 	s.refuses(strings.Replace(cut, " ", "\u00a0", 3), "is truncated")
-	s.applyText(cut, "--allow-incomplete").ok(t)
+	s.applyText(cut, "--allow-incomplete").OK(t)
 }
 
 func TestCompleteFilesRemoveBlocks(t *testing.T) {
@@ -88,7 +89,7 @@ func TestCompleteFilesRemoveBlocks(t *testing.T) {
 		exported := newSite(t, level).exported
 		for _, text := range []string{withoutBob(exported), withoutBob(exported) + `qos "new" {}`, withoutBob(siteSpec), `partition "main" {}`} {
 			s := newSite(t, level)
-			if s.applyText(text).ok(t); strings.Contains(s.run(t, "export").ok(t), "bob") {
+			if s.applyText(text).OK(t); strings.Contains(s.Run(t, "export").OK(t), "bob") {
 				t.Errorf("level %d: %q does not remove bob", level, text)
 			}
 		}
@@ -103,8 +104,8 @@ func TestUpgradeLeavesTheExportAsItWas(t *testing.T) {
 	if strings.Contains(s.exported, "#") {
 		t.Errorf("the export has a comment:\n%s", s.exported)
 	}
-	s.applyText(siteSpec + `qos "new" {}`).ok(t)
-	if got := s.run(t, "export").ok(t); !strings.HasSuffix(got, "# End of the specification.\n") {
+	s.applyText(siteSpec + `qos "new" {}`).OK(t)
+	if got := s.Run(t, "export").OK(t); !strings.HasSuffix(got, "# End of the specification.\n") {
 		t.Errorf("after a change the export is\n%s", got)
 	}
 }

@@ -90,14 +90,14 @@ func TestUsageErrorsNameTheNearestThing(t *testing.T) {
 		"--adress x:1 queue":      `unknown option "--adress"; did you mean --address?`,
 		"submit --grse=gpu x.sh":  `submit: unknown option "--grse"; did you mean --gres?`,
 	} {
-		rowel(t, strings.Fields(typed)...).fails(t, 64, want)
+		rowel.Run(t, strings.Fields(typed)...).Fails(t, 64, want)
 	}
 }
 
 func TestHelpOpensWithWhatANewUserNeeds(t *testing.T) {
 	const screen = 24
 	for typed, example := range map[string]string{"--help": "rowel dev ", "submit --help": "--time TIME"} {
-		lines := strings.Split(rowel(t, strings.Fields(typed)...).ok(t), "\n")
+		lines := strings.Split(rowel.Run(t, strings.Fields(typed)...).OK(t), "\n")
 		if first := strings.Join(lines[:screen], "\n"); !strings.Contains(first, example) {
 			t.Errorf("%q opens with:\n%s", typed, first)
 		}
@@ -108,15 +108,15 @@ func TestHelpIsFoundWhereverItIsAskedFor(t *testing.T) {
 	for _, typed := range []string{
 		"submit --help", "submit -h", "help submit", "--help submit", "help sbatch", "submit -n4 --help",
 	} {
-		if out := rowel(t, strings.Fields(typed)...).ok(t); !strings.HasPrefix(out, "rowel submit - ") {
+		if out := rowel.Run(t, strings.Fields(typed)...).OK(t); !strings.HasPrefix(out, "rowel submit - ") {
 			t.Errorf("%q printed %.60q", typed, out)
 		}
 	}
-	if out := rowel(t, "sacct", "--help").ok(t); !strings.HasPrefix(out, "rowel sacct - ") {
+	if out := rowel.Run(t, "sacct", "--help").OK(t); !strings.HasPrefix(out, "rowel sacct - ") {
 		t.Errorf("sacct took --help for --helpformat: %.60q", out)
 	}
 	for _, typed := range []string{"", "--help", "-h", "help"} {
-		if out := rowel(t, strings.Fields(typed)...).ok(t); !strings.HasPrefix(out, "rowel - ") {
+		if out := rowel.Run(t, strings.Fields(typed)...).OK(t); !strings.HasPrefix(out, "rowel - ") {
 			t.Errorf("%q printed %.60q", typed, out)
 		}
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -10,24 +9,22 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// errSaid is an error of the controller.
-var errSaid = errors.New("what the controller said")
-
 func TestNodesPrintsOneLineANode(t *testing.T) {
-	f := populated(t)
-	down := mixedNode()
+	f := rowel.Populated(t)
+	down := clitest.MixedNode()
 	down.Name, down.Down, down.DownReason = "n3", true, "does not answer"
-	f.nodes = append(f.nodes, down)
+	f.Nodes = append(f.Nodes, down)
 	want := `NODELIST STATE   CPUS(A/I/T) MEMORY(A/T) JOBS REASON
 n1       MIXED       4/60/64     2G/256G    1
 n2       DRAINED     0/64/64      0/256G    0 replacing the fan
 n3       DOWN        4/60/64     2G/256G    1 does not answer
 `
-	if diff := cmp.Diff(want, f.run(t, "nodes").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "nodes").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -42,14 +39,14 @@ func TestNodeShowPrintsARecordAsScontrolDoes(t *testing.T) {
    Labels=disk=nvme,rack=r1
    Jobs=7,12_[4-7%2],12_3
 `
-	if diff := cmp.Diff(want, populated(t).run(t, "node", "show", "n1").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, rowel.Populated(t).Run(t, "node", "show", "n1").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestNodeShowSaysWhoDrainedANodeAndWhy(t *testing.T) {
-	f := newFakeAPI(t)
-	f.nodes = []*core.Node{drainedNode()}
+	f := rowel.NewFakeAPI(t)
+	f.Nodes = []*core.Node{clitest.DrainedNode()}
 	want := `NodeName=n2 State=DRAINED
    NodeAddr=10.0.0.2 Version=v1.0.0 OS=
    CPUAlloc=0 CPUTot=64 CPULoad=1.50
@@ -59,18 +56,18 @@ func TestNodeShowSaysWhoDrainedANodeAndWhy(t *testing.T) {
    DrainReason=replacing the fan [root@2026-12-01T11:00:00]
    Jobs=
 `
-	if diff := cmp.Diff(want, f.run(t, "node", "show", "n2").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "node", "show", "n2").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestNodeShowTellsWhatChecksSay(t *testing.T) {
-	f := newFakeAPI(t)
-	node := mixedNode()
-	node.Objections = []core.Objection{{Check: "disk", Reason: "/ is full", At: testNow}}
-	node.Claim = core.Claim{Check: "burn", At: testNow}
-	f.nodes, f.notes = []*core.Node{node}, []string{"node n1 takes no jobs yet: check disk: / is full"}
-	f.checks = []*wire.CheckReport{
+	f := rowel.NewFakeAPI(t)
+	node := clitest.MixedNode()
+	node.Objections = []core.Objection{{Check: "disk", Reason: "/ is full", At: clitest.Now}}
+	node.Claim = core.Claim{Check: "burn", At: clitest.Now}
+	f.Nodes, f.Notes = []*core.Node{node}, []string{"node n1 takes no jobs yet: check disk: / is full"}
+	f.Checks = []*wire.CheckReport{
 		{Check: "disk", Verdict: "unfit", Reason: "/ is full", InARow: 7, Age: durationpb.New(35*time.Second + 1), Took: durationpb.New(410 * time.Microsecond)},
 		{Check: "clock", Fault: "no answer within 5s", InARow: 1, Age: durationpb.New(time.Minute + 1), Took: durationpb.New(5 * time.Second)},
 	}
@@ -79,29 +76,29 @@ func TestNodeShowTellsWhatChecksSay(t *testing.T) {
    Check=disk Verdict=unfit InARow=7 Age=35s Took=410µs Reason=/ is full
    Check=clock Verdict=none InARow=1 Age=1m0s Took=5s Fault=no answer within 5s
 `
-	if got := f.run(t, "node", "show", "n1").ok(t); !strings.Contains(got, want) {
+	if got := f.Run(t, "node", "show", "n1").OK(t); !strings.Contains(got, want) {
 		t.Errorf("want in it\n%s\ngot\n%s", want, got)
 	}
-	if got := f.run(t, "nodes", "--noheader").ok(t); !strings.Contains(got, "DRAINING") || !strings.Contains(got, "check disk: / is full") {
+	if got := f.Run(t, "nodes", "--noheader").OK(t); !strings.Contains(got, "DRAINING") || !strings.Contains(got, "check disk: / is full") {
 		t.Errorf("listed as %s", got)
 	}
-	if got := f.run(t, "node", "resume", "n1"); got.stderr != f.notes[0]+"\n" {
-		t.Errorf("resume says %q", got.stderr)
+	if got := f.Run(t, "node", "resume", "n1"); got.Stderr != f.Notes[0]+"\n" {
+		t.Errorf("resume says %q", got.Stderr)
 	}
 }
 
 func TestNodeDrainNeedsAReason(t *testing.T) {
-	rowel(t, "node", "drain", "n1").fails(t, 64, "node drain: missing --reason")
-	rowel(t, "node", "drain", "--reason", "x").fails(t, 64, "node drain: missing argument NODES...")
-	rowel(t, "node", "resume", "no spaces").fails(t, 64, "node name")
+	rowel.Run(t, "node", "drain", "n1").Fails(t, 64, "node drain: missing --reason")
+	rowel.Run(t, "node", "drain", "--reason", "x").Fails(t, 64, "node drain: missing argument NODES...")
+	rowel.Run(t, "node", "resume", "no spaces").Fails(t, 64, "node name")
 
-	f := newFakeAPI(t)
-	f.run(t, "node", "drain", "n1", "n2", "--reason", "new fan").ok(t)
-	if diff := cmp.Diff(&wire.DrainRequest{Names: []string{"n1", "n2"}, Reason: "new fan"}, f.drained, protocmp.Transform()); diff != "" {
+	f := rowel.NewFakeAPI(t)
+	f.Run(t, "node", "drain", "n1", "n2", "--reason", "new fan").OK(t)
+	if diff := cmp.Diff(&wire.DrainRequest{Names: []string{"n1", "n2"}, Reason: "new fan"}, f.Drained, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}
-	f.run(t, "node", "resume", "n1").ok(t)
-	if diff := cmp.Diff(&wire.ResumeRequest{Names: []string{"n1"}}, f.resumed, protocmp.Transform()); diff != "" {
+	f.Run(t, "node", "resume", "n1").OK(t)
+	if diff := cmp.Diff(&wire.ResumeRequest{Names: []string{"n1"}}, f.Resumed, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -123,14 +120,14 @@ ctl-2  voter     10.0.0.2:6821 10.0.0.2:6817 ctl-2#bbbb
 ctl-3  standby   10.0.0.3:6821 10.0.0.3:6817 ctl-3#cccc
 ctl-4  non-voter 10.0.0.4:6821               ctl-4#dddd
 `
-	if diff := cmp.Diff(want, populated(t).run(t, "status").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, rowel.Populated(t).Run(t, "status").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestStatusOfAFollowerWithoutALeader(t *testing.T) {
-	f := newFakeAPI(t)
-	f.status = &wire.StatusResponse{Cluster: "prod", ClusterId: "c0ffee", Name: "ctl-2", Version: "v1", Live: "ok", Ready: "no-leader", Role: "candidate", Term: 9}
+	f := rowel.NewFakeAPI(t)
+	f.ClusterStatus = &wire.StatusResponse{Cluster: "prod", ClusterId: "c0ffee", Name: "ctl-2", Version: "v1", Live: "ok", Ready: "no-leader", Role: "candidate", Term: 9}
 	want := `Cluster     prod (c0ffee)
 Controller  ctl-2, version v1: live ok, ready no-leader
 Raft        candidate, term 9, applied 0 of 0, snapshot at 0
@@ -139,7 +136,7 @@ Mode        unknown
 Jobs        none
 Nodes       none
 `
-	if diff := cmp.Diff(want, f.run(t, "status").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "status").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -34,7 +34,7 @@ func TestCompletionOffersWhatMayFollow(t *testing.T) {
 		"config check --role co": "controller",
 	} {
 		words := append([]string{"__complete", "--"}, strings.Split(typed, " ")...)
-		if diff := cmp.Diff(want, strings.Join(strings.Fields(rowel(t, words...).ok(t)), " ")); diff != "" {
+		if diff := cmp.Diff(want, strings.Join(strings.Fields(rowel.Run(t, words...).OK(t)), " ")); diff != "" {
 			t.Errorf("%q: %s", typed, diff)
 		}
 	}

@@ -17,7 +17,7 @@ Of 12 nodes
 
 3 jobs of its partition are ahead of it; it is expected to start at 2026-12-01T13:00:00 on n[10,12] if every job runs to its time limit.
 `
-	if diff := cmp.Diff(want, newFakeAPI(t).run(t, "explain", "12").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, rowel.NewFakeAPI(t).Run(t, "explain", "12").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }

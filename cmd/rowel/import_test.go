@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -16,9 +17,9 @@ const smallSlurmConf = "SlurmctldHost=ctl\nNodeName=n[1-2] CPUs=4\nPartitionName
 func TestImportSlurmWritesFilesOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	conf, out := writeFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
+	conf, out := clitest.WriteFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
 	agent := filepath.Join(out, "agent-n1.hcl")
-	text := rowel(t, "import", "slurm", dir, "-o", out).ok(t)
+	text := rowel.Run(t, "import", "slurm", dir, "-o", out).OK(t)
 	saved, _ := os.ReadFile(filepath.Join(out, "report.txt"))
 	if note := conf + ":3: AllocNodes=login1: not enforced"; !strings.Contains(text, note) || !strings.Contains(string(saved), note) ||
 		!strings.Contains(text, agent+" for n[1-2]\n") || !strings.Contains(text, conf+": ReturnToService=0 (Slurm's default): ") {
@@ -28,8 +29,8 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 		t.Errorf("%s is not valid for an agent: %v", agent, err)
 	}
 
-	writeFile(t, agent, "# edited")
-	rowel(t, "import", "slurm", conf, "-o", out).fails(t, core.ExitCannotOpen, "file exists")
+	clitest.WriteFile(t, agent, "# edited")
+	rowel.Run(t, "import", "slurm", conf, "-o", out).Fails(t, core.ExitCannotOpen, "file exists")
 	if kept, _ := os.ReadFile(agent); string(kept) != "# edited" {
 		t.Errorf("the edited file was replaced by:\n%s", kept)
 	}
@@ -40,30 +41,30 @@ func TestImportSlurmWritesFilesOnce(t *testing.T) {
 			Line      int
 		}
 	}
-	err := json.Unmarshal([]byte(rowel(t, "import", "slurm", conf, "-o", out, "--force", "--json").ok(t)), &told)
+	err := json.Unmarshal([]byte(rowel.Run(t, "import", "slurm", conf, "-o", out, "--force", "--json").OK(t)), &told)
 	if err != nil || len(told.Files) != 4 || told.Files[2].Nodes != "n[1-2]" || len(told.Notes) < 2 || told.Notes[0].Line != 3 ||
 		told.Notes[1].Line != 0 {
 		t.Errorf("JSON: %+v, %v", told, err)
 	}
-	rowel(t, "import", "slurm", conf, "--gres", filepath.Join(dir, "absent")).fails(t, core.ExitBadInput, "absent")
+	rowel.Run(t, "import", "slurm", conf, "--gres", filepath.Join(dir, "absent")).Fails(t, core.ExitBadInput, "absent")
 }
 
 func TestSimulateNeedsNodesForSacctOutput(t *testing.T) {
 	t.Parallel()
 	const trace = "internal/slurmformat/sacctfile/testdata/sacct.txt"
-	rowel(t, "simulate", "--trace", trace).fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
-	rowel(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").fails(t, core.ExitUsage, "are mutually exclusive")
+	rowel.Run(t, "simulate", "--trace", trace).Fails(t, core.ExitBadInput, "give --slurm-conf or --nodes")
+	rowel.Run(t, "simulate", "--nodes", "1x1", "--slurm-conf", "slurm.conf").Fails(t, core.ExitUsage, "are mutually exclusive")
 }
 
 func TestImportKeepsOnlyASourceThatTheControllersWouldRead(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	conf, out := writeFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
-	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source", "--gres", conf).fails(t, core.ExitUsage, "--gres conflicts with --keep-source")
-	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source").ok(t)
+	conf, out := clitest.WriteFile(t, filepath.Join(dir, "slurm.conf"), smallSlurmConf), filepath.Join(dir, "out")
+	rowel.Run(t, "import", "slurm", dir, "-o", out, "--keep-source", "--gres", conf).Fails(t, core.ExitUsage, "--gres conflicts with --keep-source")
+	rowel.Run(t, "import", "slurm", dir, "-o", out, "--keep-source").OK(t)
 	if loaded, err := config.Load(filepath.Join(out, "controller.hcl")); err != nil || loaded.Reconfigure.SlurmConf != conf {
 		t.Errorf("controller.hcl has %+v: %v", loaded, err)
 	}
-	writeFile(t, conf, "Colour=red\n"+smallSlurmConf)
-	rowel(t, "import", "slurm", dir, "-o", out, "--keep-source", "--force").fails(t, core.ExitBadInput, conf+":1: unknown key Colour")
+	clitest.WriteFile(t, conf, "Colour=red\n"+smallSlurmConf)
+	rowel.Run(t, "import", "slurm", dir, "-o", out, "--keep-source", "--force").Fails(t, core.ExitBadInput, conf+":1: unknown key Colour")
 }

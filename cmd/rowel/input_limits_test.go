@@ -7,13 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestEndlessInputIsRefused(t *testing.T) {
-	api := newFakeAPI(t)
-	module := writeFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
+	api := rowel.NewFakeAPI(t)
+	module := clitest.WriteFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
 	for _, line := range []string{
 		"apply --yes /dev/zero",
 		"config check /dev/zero",
@@ -30,12 +31,12 @@ func TestEndlessInputIsRefused(t *testing.T) {
 		"tls inspect /dev/zero",
 		"login --ca /dev/zero unix:" + module + ".sock",
 	} {
-		run := api.run
+		run := api.Run
 		if strings.Contains(line, " check ") || strings.HasPrefix(line, "tls") || strings.HasPrefix(line, "login") {
-			run = rowel // these take no --address
+			run = rowel.Run // these take no --address
 		}
 		r := run(t, strings.Fields(line)...)
-		if r.code == 0 || !strings.Contains(r.stderr, "/dev/zero") || !strings.Contains(r.stderr, "the limit") {
+		if r.Code == 0 || !strings.Contains(r.Stderr, "/dev/zero") || !strings.Contains(r.Stderr, "the limit") {
 			t.Errorf("%s: %+v", line, r)
 		}
 	}
@@ -43,15 +44,15 @@ func TestEndlessInputIsRefused(t *testing.T) {
 
 func TestHostFileCannotExpandWithoutLimit(t *testing.T) {
 	testenv.Slow(t)
-	path := writeFile(t, filepath.Join(t.TempDir(), "hosts"), strings.Repeat("n[1-65536]\n", 50_000))
-	if r := newFakeAPI(t).run(t, "scontrol", "show", "hostlist", path); r.code == 0 || !strings.Contains(r.stderr, "the limit") {
-		t.Errorf("got code %d, %.200q", r.code, r.stderr)
+	path := clitest.WriteFile(t, filepath.Join(t.TempDir(), "hosts"), strings.Repeat("n[1-65536]\n", 50_000))
+	if r := rowel.NewFakeAPI(t).Run(t, "scontrol", "show", "hostlist", path); r.Code == 0 || !strings.Contains(r.Stderr, "the limit") {
+		t.Errorf("got code %d, %.200q", r.Code, r.Stderr)
 	}
 }
 
 func TestSyntaxErrorInJSONNamesItsLine(t *testing.T) {
-	api := newFakeAPI(t)
-	module := writeFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
+	api := rowel.NewFakeAPI(t)
+	module := clitest.WriteFile(t, filepath.Join(t.TempDir(), "p.wasm"), "\x00asm")
 	for text, says := range map[string]string{
 		"{\n  \"a\": 1,\n}\n":            "line 2, column 9: trailing comma",
 		"\ufeff{\"a\": [\r\n1,\r\n]}":    "line 2, column 2: trailing comma",
@@ -59,11 +60,11 @@ func TestSyntaxErrorInJSONNamesItsLine(t *testing.T) {
 		"{\n  \"a\": 1\n":                "line 2, column 9: unexpected end",
 		"{}\n# note\n":                   "line 2, column 1: invalid character",
 	} {
-		path := writeFile(t, filepath.Join(t.TempDir(), "config.json"), text)
-		for _, r := range []result{
-			api.run(t, "plugin", "activate", "p@1.0.0", "--config", path), rowel(t, "plugin", "check", "--config", path, module),
+		path := clitest.WriteFile(t, filepath.Join(t.TempDir(), "config.json"), text)
+		for _, r := range []clitest.Result{
+			api.Run(t, "plugin", "activate", "p@1.0.0", "--config", path), rowel.Run(t, "plugin", "check", "--config", path, module),
 		} {
-			if r.code != core.ExitBadInput || !strings.Contains(r.stderr, path+" is not JSON: "+says) {
+			if r.Code != core.ExitBadInput || !strings.Contains(r.Stderr, path+" is not JSON: "+says) {
 				t.Errorf("%q: %+v", text, r)
 			}
 		}
@@ -71,7 +72,7 @@ func TestSyntaxErrorInJSONNamesItsLine(t *testing.T) {
 }
 
 func TestInvisibleCharactersAreNamed(t *testing.T) {
-	api := newFakeAPI(t)
+	api := rowel.NewFakeAPI(t)
 	for _, c := range [][3]string{
 		{"submit", "#!/bin/sh\r#SBATCH -N2\rtrue", "carriage return"},
 		{"submit", "#!/usr/bin/env\u00a0bash\ntrue\n", "no-break space"},
@@ -80,8 +81,8 @@ func TestInvisibleCharactersAreNamed(t *testing.T) {
 		{"simulate --trace", "; MaxProcs: 4\r1 0 0 10 4 0 0 4 300 0 1 3\r", "carriage return"},
 		{"plugin activate p@1.0.0 --config", "{\u00a0}", "no-break space"},
 	} {
-		path := writeFile(t, filepath.Join(t.TempDir(), "input"), c[1])
-		if r := api.run(t, append(strings.Fields(c[0]), path)...); r.code == 0 || !strings.Contains(r.stderr, c[2]) {
+		path := clitest.WriteFile(t, filepath.Join(t.TempDir(), "input"), c[1])
+		if r := api.Run(t, append(strings.Fields(c[0]), path)...); r.Code == 0 || !strings.Contains(r.Stderr, c[2]) {
 			t.Errorf("%q: %+v", c, r)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -16,8 +17,8 @@ var update = flag.Bool("update", false, "write testdata/json anew; fields may be
 
 // The files in testdata/json are the contract of --json: see docs/reference/json.md.
 func TestJSONIsStable(t *testing.T) {
-	f := populated(t)
-	f.payload = &core.Payload{Script: []byte("#!/bin/sh\necho '<&>'\n"), Argv: []string{"a"}, Environment: []string{"SECRET=1"}}
+	f := rowel.Populated(t)
+	f.Payload = &core.Payload{Script: []byte("#!/bin/sh\necho '<&>'\n"), Argv: []string{"a"}, Environment: []string{"SECRET=1"}}
 	for name, words := range map[string]string{
 		"submit":      "submit --json --wrap true",
 		"queue":       "queue --json",
@@ -45,12 +46,12 @@ func TestJSONIsStable(t *testing.T) {
 		"member_remove":   "member remove ctl-3 --json",
 		"member_transfer": "member transfer --json",
 	} {
-		checkGolden(t, name, f.run(t, strings.Fields(words)...).ok(t))
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
 	}
 }
 
 func TestJSONListsAreNeverNull(t *testing.T) {
-	f := newFakeAPI(t)
+	f := rowel.NewFakeAPI(t)
 	for name, words := range map[string]string{
 		"queue_empty":       "queue --json",
 		"history_empty":     "history --json",
@@ -60,9 +61,9 @@ func TestJSONListsAreNeverNull(t *testing.T) {
 		"cancel_empty":      "cancel --me --json",
 		"wait_empty":        "wait 7 --json",
 	} {
-		f.status = leaderStatus()
-		f.status.Members, f.status.Jobs, f.status.Nodes, f.status.Warnings, f.status.Policy = nil, nil, nil, nil, nil
-		checkGolden(t, name, f.run(t, strings.Fields(words)...).ok(t))
+		f.ClusterStatus = clitest.LeaderStatus()
+		f.ClusterStatus.Members, f.ClusterStatus.Jobs, f.ClusterStatus.Nodes, f.ClusterStatus.Warnings, f.ClusterStatus.Policy = nil, nil, nil, nil, nil
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
 	}
 }
 

@@ -26,7 +26,7 @@ var (
 func commandsManual(t *testing.T) string {
 	app := newApp(nil)
 	var list, help strings.Builder
-	options := connectionOptions.FindString(rowel(t, "--help", "queue").ok(t))
+	options := connectionOptions.FindString(rowel.Run(t, "--help", "queue").OK(t))
 	list.WriteString(`# Commands
 
 The output of ` + "`rowel COMMAND --help`" + ` for every command. [cli.md](../cli.md) covers addresses and exit codes, and
@@ -54,7 +54,7 @@ Commands with the status "no controller is reachable or ready" also take these o
 		name := "rowel " + strings.Join(words, " ")
 		fmt.Fprintf(&list, "| [%s](#%s) | %s |\n", strings.TrimPrefix(name, "rowel "), strings.ReplaceAll(name, " ", "-"), c.Usage)
 		fmt.Fprintf(&help, "\n## %s\n\n```text\n", name)
-		text := rowel(t, append([]string{"--help"}, words...)...).ok(t)
+		text := rowel.Run(t, append([]string{"--help"}, words...)...).OK(t)
 		text = strings.TrimPrefix(text, name+" - "+c.Usage+"\n\n") // the heading and the list above say it
 		text = strings.NewReplacer(options, "", "  0    success\n", "", "  64   usage error\n", "").Replace(text)
 		help.WriteString(emptySection.ReplaceAllString(text, "$2") + "```\n")

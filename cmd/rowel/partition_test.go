@@ -7,12 +7,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 )
 
 func TestPartitionIsShownInTheFormOfScontrol(t *testing.T) {
-	f := populated(t)
-	f.spec = []byte(`{"partitions":[{"name":"cpu","default":true,"max_time":"48h","time_limit":"1h","nodes":"n1","max_nodes":4,"priority":10,` +
+	f := rowel.Populated(t)
+	f.Spec = []byte(`{"partitions":[{"name":"cpu","default":true,"max_time":"48h","time_limit":"1h","nodes":"n1","max_nodes":4,"priority":10,` +
 		`"allow":{"accounts":["science"]},"deny":{"users":["bob"]}},{"name":"old","state":"down"}]}`)
 	want := `PartitionName=cpu
    AllowAccounts=science AllowUsers=ALL AllowQos=ALL
@@ -24,18 +25,18 @@ func TestPartitionIsShownInTheFormOfScontrol(t *testing.T) {
    PriorityJobFactor=10 PriorityTier=0 PreemptMode=OFF
    State=UP TotalCPUs=64 TotalNodes=1 TotalMemory=256G
 `
-	if diff := cmp.Diff(want, f.run(t, "partition", "show", "cpu").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "partition", "show", "cpu").OK(t)); diff != "" {
 		t.Error(diff)
 	}
-	if got := f.run(t, "scontrol", "show", "partitions").ok(t); !strings.Contains(got, "PartitionName=cpu") || !strings.Contains(got, "State=DOWN TotalCPUs=") {
+	if got := f.Run(t, "scontrol", "show", "partitions").OK(t); !strings.Contains(got, "PartitionName=cpu") || !strings.Contains(got, "State=DOWN TotalCPUs=") {
 		t.Errorf("got\n%s", got)
 	}
-	f.run(t, "partition", "show", "x").fails(t, core.ExitBadInput, `partition "x" does not exist; this cluster has: cpu, old`)
+	f.Run(t, "partition", "show", "x").Fails(t, core.ExitBadInput, `partition "x" does not exist; this cluster has: cpu, old`)
 }
 
 func TestReservationIsShownInTheFormOfScontrol(t *testing.T) {
-	f := newFakeAPI(t)
-	f.spec = []byte(`{"reservations":[{"name":"course","start":"2026-12-01T08:00:00Z","end":"2026-12-01T18:00:00Z","nodes":"n[1-4]","users":["ann"]},` +
+	f := rowel.NewFakeAPI(t)
+	f.Spec = []byte(`{"reservations":[{"name":"course","start":"2026-12-01T08:00:00Z","end":"2026-12-01T18:00:00Z","nodes":"n[1-4]","users":["ann"]},` +
 		`{"name":"fans","start":"2026-12-24T08:00:00Z","end":"2026-12-26T08:00:00Z","nodes":"ALL","maintenance":true}]}`)
 	want := `ReservationName=course StartTime=2026-12-01T08:00:00 EndTime=2026-12-01T18:00:00 Duration=10:00:00
    Nodes=n[1-4] Flags=
@@ -45,22 +46,22 @@ ReservationName=fans StartTime=2026-12-24T08:00:00 EndTime=2026-12-26T08:00:00 D
    Nodes=ALL Flags=MAINT
    Users= Accounts= State=INACTIVE
 `
-	if diff := cmp.Diff(want, f.run(t, "reservation", "show").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "reservation", "show").OK(t)); diff != "" {
 		t.Error(diff)
 	}
-	f.run(t, "reservation", "show", "x").fails(t, core.ExitFailure, `reservation "x" does not exist`)
+	f.Run(t, "reservation", "show", "x").Fails(t, core.ExitFailure, `reservation "x" does not exist`)
 }
 
 func TestJobIsShownWithItsTerms(t *testing.T) {
-	f := newFakeAPI(t)
-	job := pendingArray()
+	f := rowel.NewFakeAPI(t)
+	job := clitest.PendingArray()
 	job.Spec.Account, job.Spec.QOS, job.Spec.Gres, job.Spec.Exclusive = "physics", "long", "gpu:2", true
 	job.Spec.Terms = &core.Terms{
-		Constraint: "ib", Exclude: "n3", Partitions: "main,long", Begin: testNow, MinTime: time.Hour, MailOn: "END",
+		Constraint: "ib", Exclude: "n3", Partitions: "main,long", Begin: clitest.Now, MinTime: time.Hour, MailOn: "END",
 		Dependencies: []core.Dependency{{Kind: core.AfterOK, On: core.JobRef{ID: 7}}, {Kind: core.Singleton}},
 	}
-	f.jobs = []*core.Job{job}
-	got := f.run(t, "job", "show", "12").ok(t)
+	f.Jobs = []*core.Job{job}
+	got := f.Run(t, "job", "show", "12").OK(t)
 	for _, line := range []string{
 		"Account=physics QOS=long", "Partitions=main,long", "Dependency=afterok:7,singleton", "TresPerNode=gpu:2 OverSubscribe=EXCLUSIVE",
 		"Features=ib ExcNodeList=n3", "MailType=END", "TimeMin=01:00:00",

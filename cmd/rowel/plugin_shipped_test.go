@@ -15,12 +15,12 @@ func TestCommandsTakeShippedPluginsByName(t *testing.T) {
 	t.Chdir(t.TempDir())
 	says := func(want string, args ...string) {
 		t.Helper()
-		if got := rowel(t, args...).ok(t); !strings.Contains(got, want) {
+		if got := rowel.Run(t, args...).OK(t); !strings.Contains(got, want) {
 			t.Errorf("rowel %q does not print %q:\n%s", args, want, got)
 		}
 	}
 	says("limits@", "plugin", "check", "limits")
-	rowel(t, "plugin", "check", "limit").fails(t, core.ExitBadInput, "the shipped plugins are backfill, ")
+	rowel.Run(t, "plugin", "check", "limit").Fails(t, core.ExitBadInput, "the shipped plugins are backfill, ")
 	// A file takes precedence over a shipped plugin of its name.
 	says("Built limits with go1.", "plugin", "build", "disk", "-o", "limits")
 	says("disk@", "plugin", "check", "limits")

@@ -13,12 +13,12 @@ import (
 )
 
 func TestPluginActivateSendsTheConfigurationCompact(t *testing.T) {
-	f := newFakeAPI(t)
+	f := rowel.NewFakeAPI(t)
 	config := filepath.Join(t.TempDir(), "strict.json")
 	if err := os.WriteFile(config, []byte("{\n  \"depth\": 5\n}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := f.run(t, "plugin", "activate", "strict@1.1.0", "--config", config, "-p", "default", "--grant", "read:/proc", "--grant", "read:/sys", "--position", "2").ok(t)
+	got := f.Run(t, "plugin", "activate", "strict@1.1.0", "--config", config, "-p", "default", "--grant", "read:/proc", "--grant", "read:/sys", "--position", "2").OK(t)
 	if got != "Activated strict@1.1.0\n" {
 		t.Errorf("it prints %q", got)
 	}
@@ -27,8 +27,8 @@ func TestPluginActivateSendsTheConfigurationCompact(t *testing.T) {
 		Grants: []string{"read:/proc", "read:/sys"}, Position: 2,
 	}
 	sent := core.ActivatePlugin{
-		Plugin: wire.ToPluginRef(f.activated.GetPlugin()), Partition: f.activated.GetPartition(), Config: f.activated.GetConfig(),
-		Grants: f.activated.GetGrants(), Position: f.activated.GetPosition(),
+		Plugin: wire.ToPluginRef(f.Activated.GetPlugin()), Partition: f.Activated.GetPartition(), Config: f.Activated.GetConfig(),
+		Grants: f.Activated.GetGrants(), Position: f.Activated.GetPosition(),
 	}
 	if diff := cmp.Diff(want, sent); diff != "" {
 		t.Error(diff)
@@ -36,7 +36,7 @@ func TestPluginActivateSendsTheConfigurationCompact(t *testing.T) {
 }
 
 func TestPluginInstallSendsTheSignatureBesideTheFile(t *testing.T) {
-	f := newFakeAPI(t)
+	f := rowel.NewFakeAPI(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -47,8 +47,8 @@ func TestPluginInstallSendsTheSignatureBesideTheFile(t *testing.T) {
 	}
 	module := write("strict.wasm", "module")
 	install := func(words ...string) string {
-		f.run(t, append([]string{"plugin", "install", module}, words...)...).ok(t)
-		return f.installed.GetSignature()
+		f.Run(t, append([]string{"plugin", "install", module}, words...)...).OK(t)
+		return f.Installed.GetSignature()
 	}
 	if got := install(); got != "" {
 		t.Errorf("without a signature it sends %q", got)
@@ -60,32 +60,32 @@ func TestPluginInstallSendsTheSignatureBesideTheFile(t *testing.T) {
 	if got := install("--signature", write("other.minisig", "named")); got != "named" {
 		t.Errorf("it sends %q, want what was named", got)
 	}
-	if code := f.run(t, "plugin", "install", module, "--signature", filepath.Join(dir, "none")).code; code != core.ExitBadInput {
+	if code := f.Run(t, "plugin", "install", module, "--signature", filepath.Join(dir, "none")).Code; code != core.ExitBadInput {
 		t.Errorf("a signature that is not there exits %d", code)
 	}
 }
 
 func TestPluginCommandsSayWhatWasDone(t *testing.T) {
-	f := newFakeAPI(t)
+	f := rowel.NewFakeAPI(t)
 	for words, want := range map[string]string{
 		"plugin deactivate strict":   "Deactivated strict\n",
 		"plugin rollback strict":     "Rolled back to strict@1.1.0\n",
 		"plugin reset strict":        "Reset strict\n",
 		"plugin remove strict@1.1.0": "Removed strict@1.1.0\n",
 	} {
-		if got := f.run(t, strings.Fields(words)...).ok(t); got != want {
+		if got := f.Run(t, strings.Fields(words)...).OK(t); got != want {
 			t.Errorf("%s prints %q, want %q", words, got, want)
 		}
 	}
-	f.nothingBefore = true
-	if got := f.run(t, "plugin", "rollback", "strict").ok(t); got != "Rolled back: the slot has no active plugin now\n" {
+	f.NothingBefore = true
+	if got := f.Run(t, "plugin", "rollback", "strict").OK(t); got != "Rolled back: the slot has no active plugin now\n" {
 		t.Errorf("rollback to nothing prints %q", got)
 	}
 }
 
 func TestPluginListSaysHowEachDoes(t *testing.T) {
-	f := newFakeAPI(t)
-	got := f.run(t, "plugin", "list").ok(t)
+	f := rowel.NewFakeAPI(t)
+	got := f.Run(t, "plugin", "list").OK(t)
 	want := `PLUGIN       KIND      SIZE SHA256       INSTALLED           BY   STATE ACTIVE AS
 limits@1.0.0 admission   4K bbbbbbbbbbbb 2026-11-30T12:00:00 root
 strict@1.1.0 policy    1.8M aaaaaaaaaaaa 2026-12-01T10:00:00 root open  policy of the cluster
@@ -96,8 +96,8 @@ strict@1.1.0 policy    1.8M aaaaaaaaaaaa 2026-12-01T10:00:00 root open  policy o
 }
 
 func TestPluginShowTellsTheLastFault(t *testing.T) {
-	f := newFakeAPI(t)
-	got := f.run(t, "plugin", "show", "strict").ok(t)
+	f := rowel.NewFakeAPI(t)
+	got := f.Run(t, "plugin", "show", "strict").OK(t)
 	for _, want := range []string{
 		"ActiveAs=policy of the cluster By=root", `Config={"depth":5}`, "State=open Calls=120 LastCall=1.5ms LastFuel=81234 Strikes=3",
 		"LastFault=2026-12-01T11:59:00 trap: panic: told to at main.go:12",
@@ -109,16 +109,16 @@ func TestPluginShowTellsTheLastFault(t *testing.T) {
 }
 
 func TestActivateNeedsNoVersionIfOneIsInstalled(t *testing.T) {
-	f := newFakeAPI(t)
-	f.run(t, "plugin", "activate", "strict").ok(t)
-	if got := f.activated.GetPlugin().GetVersion(); got != "1.1.0" {
+	f := rowel.NewFakeAPI(t)
+	f.Run(t, "plugin", "activate", "strict").OK(t)
+	if got := f.Activated.GetPlugin().GetVersion(); got != "1.1.0" {
 		t.Errorf("it activates version %q", got)
 	}
-	f.run(t, "plugin", "activate", "other").fails(t, core.ExitFailure, "plugin other is not installed")
+	f.Run(t, "plugin", "activate", "other").Fails(t, core.ExitFailure, "plugin other is not installed")
 }
 
 func TestPluginJSONIsStable(t *testing.T) {
-	f := newFakeAPI(t)
+	f := rowel.NewFakeAPI(t)
 	file := filepath.Join(t.TempDir(), "strict.wasm")
 	if err := os.WriteFile(file, []byte("module"), 0o600); err != nil {
 		t.Fatal(err)
@@ -134,14 +134,14 @@ func TestPluginJSONIsStable(t *testing.T) {
 		"plugin_history":    "plugin history --json",
 		"plugin_remove":     "plugin remove strict@1.1.0 --json",
 	} {
-		checkGolden(t, name, f.run(t, strings.Fields(words)...).ok(t))
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
 	}
-	f.noPlugins, f.nothingBefore = true, true
+	f.NoPlugins, f.NothingBefore = true, true
 	for name, words := range map[string]string{
 		"plugin_list_empty":     "plugin list --json",
 		"plugin_history_empty":  "plugin history --json",
 		"plugin_rollback_empty": "plugin rollback strict --json",
 	} {
-		checkGolden(t, name, f.run(t, strings.Fields(words)...).ok(t))
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
 	}
 }

@@ -21,7 +21,7 @@ func TestPrioritiesAreShownByFactor(t *testing.T) {
 
 		"sprio -h -M rowel -S -Y -o %c|%B|%T|%y": "rowel|0||0.00024536298594\n",
 	} {
-		if diff := cmp.Diff(want, populated(t).run(t, strings.Fields(words)...).ok(t)); diff != "" {
+		if diff := cmp.Diff(want, rowel.Populated(t).Run(t, strings.Fields(words)...).OK(t)); diff != "" {
 			t.Errorf("%s: %s", words, diff)
 		}
 	}
@@ -45,7 +45,7 @@ root                1 1.000000   2.0  1.000000
 		"sshare -n -u ann -A physics": "physics                                  3    0.750000        7200      1.000000            \n" +
 			" physics                    ann          1    0.500000        7200      1.000000   0.500000 \n",
 	} {
-		if diff := cmp.Diff(want, populated(t).run(t, strings.Fields(words)...).ok(t)); diff != "" {
+		if diff := cmp.Diff(want, rowel.Populated(t).Run(t, strings.Fields(words)...).OK(t)); diff != "" {
 			t.Errorf("%s: %s", words, diff)
 		}
 	}

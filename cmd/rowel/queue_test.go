@@ -8,20 +8,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/testing/protocmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
-
-// populated is a controller with a job of each kind, two nodes and a status.
-func populated(t *testing.T) *fakeAPI {
-	t.Helper()
-	f := newFakeAPI(t)
-	f.jobs = []*core.Job{runningJob(), pendingArray(), failedElement()}
-	f.nodes = []*core.Node{mixedNode(), drainedNode()}
-	f.status = leaderStatus()
-	f.members = fourMembers()
-	return f
-}
 
 func TestQueuePrintsTheColumnsOfSqueue(t *testing.T) {
 	want := `     JOBID PARTITION NAME  USER  ST    TIME NODES NODELIST(REASON)
@@ -29,14 +19,14 @@ func TestQueuePrintsTheColumnsOfSqueue(t *testing.T) {
 12_[4-7%2] main      sweep bob   PD    0:00     1 (Resources)
       12_3 main      sweep bob   F     0:42     1 n1
 `
-	if diff := cmp.Diff(want, populated(t).run(t, "queue").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, rowel.Populated(t).Run(t, "queue").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestQueueHasMoreColumnsOnRequest(t *testing.T) {
 	want := "JOBID PARTITION NAME USER ACCOUNT QOS PRIORITY TIME_LIMIT ST TIME NODES NODELIST(REASON)"
-	lines := strings.Split(populated(t).run(t, "queue", "-l").ok(t), "\n")
+	lines := strings.Split(rowel.Populated(t).Run(t, "queue", "-l").OK(t), "\n")
 	if got := strings.Join(strings.Fields(lines[0]), " "); got != want {
 		t.Errorf("got %s", got)
 	}
@@ -46,28 +36,28 @@ func TestQueueHasMoreColumnsOnRequest(t *testing.T) {
 }
 
 func TestQueueWithoutHeader(t *testing.T) {
-	f := newFakeAPI(t)
-	if got := f.run(t, "queue", "-h").ok(t); got != "" {
+	f := rowel.NewFakeAPI(t)
+	if got := f.Run(t, "queue", "-h").OK(t); got != "" {
 		t.Errorf("an empty queue printed %q", got)
 	}
 }
 
 func TestQueueAsksForWhatItWasAskedFor(t *testing.T) {
-	f := newFakeAPI(t)
-	f.run(t, "queue", "-u", "alice,bob", "-t", "PD,running", "-j", "7,8", "--all", "--stale").ok(t)
+	f := rowel.NewFakeAPI(t)
+	f.Run(t, "queue", "-u", "alice,bob", "-t", "PD,running", "-j", "7,8", "--all", "--stale").OK(t)
 	want := &wire.ListJobsRequest{
 		External: true,
 		Stale:    true, All: true, Users: []string{"alice", "bob"}, Ids: []uint64{7, 8},
 		States: []wire.JobState{wire.JobState_JOB_STATE_PENDING, wire.JobState_JOB_STATE_RUNNING},
 	}
-	if diff := cmp.Diff(want, f.listed, protocmp.Transform()); diff != "" {
+	if diff := cmp.Diff(want, f.Listed, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestQueueRefusesUnknownStatesAndJobs(t *testing.T) {
-	rowel(t, "queue", "-t", "SLEEPING").fails(t, 64, `unknown job state "SLEEPING"`)
-	rowel(t, "queue", "-j", "7_3").fails(t, 64, `"7_3" is an element of an array`)
+	rowel.Run(t, "queue", "-t", "SLEEPING").Fails(t, 64, `unknown job state "SLEEPING"`)
+	rowel.Run(t, "queue", "-j", "7_3").Fails(t, 64, `"7_3" is an element of an array`)
 }
 
 func TestAnErrorOfTheControllerIsOneLineWithItsExitCode(t *testing.T) {
@@ -78,19 +68,19 @@ func TestAnErrorOfTheControllerIsOneLineWithItsExitCode(t *testing.T) {
 		connect.CodeInvalidArgument:    core.ExitBadInput,
 		connect.CodeInternal:           core.ExitFailure,
 	} {
-		f := newFakeAPI(t)
-		f.refuse = connect.NewError(code, errSaid)
-		got := f.run(t, "job", "show", "7")
-		if diff := cmp.Diff(result{want, "", "rowel: what the controller said\n"}, got, cmp.AllowUnexported(result{})); diff != "" {
+		f := rowel.NewFakeAPI(t)
+		f.Refuse = connect.NewError(code, clitest.ErrSaid)
+		got := f.Run(t, "job", "show", "7")
+		if diff := cmp.Diff(clitest.Result{Code: want, Stderr: "rowel: what the controller said\n"}, got); diff != "" {
 			t.Errorf("%s: %s", code, diff)
 		}
 	}
 }
 
 func TestJobShowPrintsARecordAsScontrolDoes(t *testing.T) {
-	f := newFakeAPI(t)
-	f.jobs = []*core.Job{runningJob()}
-	f.payload = &core.Payload{Argv: []string{"python3", "train.py"}}
+	f := rowel.NewFakeAPI(t)
+	f.Jobs = []*core.Job{clitest.RunningJob()}
+	f.Payload = &core.Payload{Argv: []string{"python3", "train.py"}}
 	want := `JobId=7 JobName=train
    UserId=alice(1000) GroupId=100
    Priority=1048576 Nice=0 Partition=main
@@ -107,14 +97,14 @@ func TestJobShowPrintsARecordAsScontrolDoes(t *testing.T) {
    StdOut=slurm-%j.out
    StdErr=slurm-%j.out
 `
-	if diff := cmp.Diff(want, f.run(t, "job", "show", "7").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "job", "show", "7").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestJobShowPrintsEachRecordOfAnArray(t *testing.T) {
-	f := newFakeAPI(t)
-	f.jobs = []*core.Job{pendingArray(), failedElement()}
+	f := rowel.NewFakeAPI(t)
+	f.Jobs = []*core.Job{clitest.PendingArray(), clitest.FailedElement()}
 	want := `JobId=12 JobName=sweep
    ArrayJobId=12 ArrayTaskId=4-7
    UserId=bob(1001) GroupId=100
@@ -146,7 +136,7 @@ JobId=13 JobName=sweep
    StdOut=slurm-%A_%a.out
    StdErr=slurm-%A_%a.out
 `
-	if diff := cmp.Diff(want, f.run(t, "job", "show", "12").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, f.Run(t, "job", "show", "12").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -157,34 +147,34 @@ func TestHistoryPrintsTheColumnsOfSacct(t *testing.T) {
 12_[4-7%2] sweep   bob   main      PENDING      0:0 00:00:00 Unknown             Unknown             None assigned
 12_3       sweep   bob   main      FAILED       0:9 00:00:42 2026-12-01T11:59:10 2026-12-01T11:59:52 n1
 `
-	if diff := cmp.Diff(want, populated(t).run(t, "history").ok(t)); diff != "" {
+	if diff := cmp.Diff(want, rowel.Populated(t).Run(t, "history").OK(t)); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestHistorySaysWhenTheLimitCutSomeOff(t *testing.T) {
-	f := populated(t)
-	f.truncated = true
-	got := f.run(t, "history", "-n", "3")
-	if got.code != 0 || got.stderr != "rowel: output truncated to 3 jobs: add filters, or raise --limit\n" {
-		t.Errorf("exit code %d, stderr %q", got.code, got.stderr)
+	f := rowel.Populated(t)
+	f.Truncated = true
+	got := f.Run(t, "history", "-n", "3")
+	if got.Code != 0 || got.Stderr != "rowel: output truncated to 3 jobs: add filters, or raise --limit\n" {
+		t.Errorf("exit code %d, stderr %q", got.Code, got.Stderr)
 	}
-	if f.asked.GetLimit() != 3 {
-		t.Errorf("asked for %d", f.asked.GetLimit())
+	if f.Asked.GetLimit() != 3 {
+		t.Errorf("asked for %d", f.Asked.GetLimit())
 	}
 }
 
 func TestHistoryAsksForATimeAndStates(t *testing.T) {
-	f := newFakeAPI(t)
-	f.run(t, "history", "-S", "2026-11-30", "-E", "now-1hour", "-s", "F", "-u", "bob").ok(t)
-	since, until := f.asked.GetSince().AsTime(), f.asked.GetUntil().AsTime()
+	f := rowel.NewFakeAPI(t)
+	f.Run(t, "history", "-S", "2026-11-30", "-E", "now-1hour", "-s", "F", "-u", "bob").OK(t)
+	since, until := f.Asked.GetSince().AsTime(), f.Asked.GetUntil().AsTime()
 	if since.Format("01-02 15:04") != "11-30 00:00" || until.Format("01-02 15:04") != "12-01 11:00" {
 		t.Errorf("asked from %v to %v", since, until)
 	}
-	if diff := cmp.Diff([]string{"bob"}, f.asked.GetUsers()); diff != "" {
+	if diff := cmp.Diff([]string{"bob"}, f.Asked.GetUsers()); diff != "" {
 		t.Error(diff)
 	}
-	rowel(t, "history", "-n", "0").fails(t, 64, "--limit must be at least 1")
-	rowel(t, "history", "-n", "x").fails(t, 64, "history: invalid value \"x\"")
-	rowel(t, "history", "-E", "soon").fails(t, 64, `--endtime: invalid time "soon"`)
+	rowel.Run(t, "history", "-n", "0").Fails(t, 64, "--limit must be at least 1")
+	rowel.Run(t, "history", "-n", "x").Fails(t, 64, "history: invalid value \"x\"")
+	rowel.Run(t, "history", "-E", "soon").Fails(t, 64, `--endtime: invalid time "soon"`)
 }

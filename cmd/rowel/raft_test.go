@@ -54,7 +54,7 @@ func stoppedController(t *testing.T) string {
 	t.Helper()
 	address, stop := runningController(t)
 	for range 3 {
-		rowel(t, "submit", "--address", address, "--wrap", "true").ok(t)
+		rowel.Run(t, "submit", "--address", address, "--wrap", "true").OK(t)
 	}
 	return stop()
 }
@@ -62,7 +62,7 @@ func stoppedController(t *testing.T) string {
 func TestRaftInspectPrintsAStoppedController(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
-	text := rowel(t, "raft", "inspect", dir, "--entries", "100").ok(t)
+	text := rowel.Run(t, "raft", "inspect", dir, "--entries", "100").OK(t)
 	for _, want := range []string{"Server         ctl-1#", "Log            entries 1 to ", "founding member", "ctl-1  voter 127.0.0.1:", "submit_jobs"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
@@ -73,7 +73,7 @@ func TestRaftInspectPrintsAStoppedController(t *testing.T) {
 		Entries []struct{ Type string }
 		Damage  []any
 	}
-	if err := json.Unmarshal([]byte(rowel(t, "raft", "inspect", filepath.Join(dir, "raft"), "--from", "1", "--entries", "1", "--json").ok(t)), &out); err != nil {
+	if err := json.Unmarshal([]byte(rowel.Run(t, "raft", "inspect", filepath.Join(dir, "raft"), "--from", "1", "--entries", "1", "--json").OK(t)), &out); err != nil {
 		t.Fatal(err)
 	}
 	if out.Name == nil || *out.Name != "ctl-1" || len(out.Entries) != 1 || out.Entries[0].Type != "configuration" || len(out.Damage) != 0 {
@@ -92,10 +92,10 @@ func TestRaftInspectExitsWith65OnDamage(t *testing.T) {
 	if err := os.WriteFile(path, []byte(strings.ReplaceAll(string(b), `"incarnation":"`, `"Incarnation":"`)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := rowel(t, "raft", "inspect", dir)
-	got.fails(t, core.ExitBadInput, ": identity: corrupt: checksum mismatch")
-	if !strings.Contains(got.stdout, "Log ") {
-		t.Errorf("what is whole is not printed: %s", got.stdout)
+	got := rowel.Run(t, "raft", "inspect", dir)
+	got.Fails(t, core.ExitBadInput, ": identity: corrupt: checksum mismatch")
+	if !strings.Contains(got.Stdout, "Log ") {
+		t.Errorf("what is whole is not printed: %s", got.Stdout)
 	}
 }
 
@@ -114,11 +114,11 @@ type verifyJSON struct {
 func TestRaftVerifyReplaysAStoppedController(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
-	if text := rowel(t, "raft", "verify", dir).ok(t); !strings.Contains(text, "is intact.") {
+	if text := rowel.Run(t, "raft", "verify", dir).OK(t); !strings.Contains(text, "is intact.") {
 		t.Error(text)
 	}
 	var out verifyJSON
-	if err := json.Unmarshal([]byte(rowel(t, "raft", "verify", dir, "--json").ok(t)), &out); err != nil {
+	if err := json.Unmarshal([]byte(rowel.Run(t, "raft", "verify", dir, "--json").OK(t)), &out); err != nil {
 		t.Fatal(err)
 	}
 	if !out.Whole || out.FirstIndex != 1 || out.StateIndex != out.LastIndex || out.LastIndex < 4 || out.Damage == nil {
@@ -133,10 +133,10 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 	if err := os.Truncate(path, 3*4096); err != nil {
 		t.Fatal(err)
 	}
-	got := rowel(t, "raft", "verify", dir, "--json")
-	got.fails(t, core.ExitBadInput, "raft.db at byte 12288: corrupt: the file is truncated")
+	got := rowel.Run(t, "raft", "verify", dir, "--json")
+	got.Fails(t, core.ExitBadInput, "raft.db at byte 12288: corrupt: the file is truncated")
 	var out verifyJSON
-	if err := json.Unmarshal([]byte(got.stdout), &out); err != nil {
+	if err := json.Unmarshal([]byte(got.Stdout), &out); err != nil {
 		t.Fatal(err)
 	}
 	if out.Whole || len(out.Damage) == 0 || out.Damage[0].File != "raft.db" || *out.Damage[0].Offset != 12288 {
@@ -147,8 +147,8 @@ func TestRaftVerifyExitsWith65OnDamage(t *testing.T) {
 func TestRaftRecoverRefusesAControllerThatIsAlone(t *testing.T) {
 	t.Parallel()
 	dir := stoppedController(t)
-	rowel(t, "raft", "recover", dir, "--accept-data-loss").fails(t, core.ExitFailure, "no recovery is needed, start it")
-	rowel(t, "raft", "recover", filepath.Join(dir, "mistyped"), "--dry-run").fails(t, core.ExitCannotOpen, "no such file")
+	rowel.Run(t, "raft", "recover", dir, "--accept-data-loss").Fails(t, core.ExitFailure, "no recovery is needed, start it")
+	rowel.Run(t, "raft", "recover", filepath.Join(dir, "mistyped"), "--dry-run").Fails(t, core.ExitCannotOpen, "no such file")
 }
 
 func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
@@ -163,27 +163,27 @@ func TestRaftRecoverKeepsWhatCanBeReadOfADamagedStore(t *testing.T) {
 	if err := os.WriteFile(path, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	planned := rowel(t, "raft", "recover", dir)
-	planned.fails(t, core.ExitFailure, "not kept: raft.db at byte 0: corrupt: first meta page")
-	planned.fails(t, core.ExitFailure, "nothing was changed: give --accept-data-loss to run the recovery")
+	planned := rowel.Run(t, "raft", "recover", dir)
+	planned.Fails(t, core.ExitFailure, "not kept: raft.db at byte 0: corrupt: first meta page")
+	planned.Fails(t, core.ExitFailure, "nothing was changed: give --accept-data-loss to run the recovery")
 	var out struct {
 		Done         bool
 		Backup       *string
 		NewClusterID *string `json:"new_cluster_id"`
 		LeftBehind   []any   `json:"left_behind"`
 	}
-	done := rowel(t, "raft", "recover", dir, "--accept-data-loss", "--json")
-	if err := json.Unmarshal([]byte(done.stdout), &out); err != nil || done.code != 0 {
+	done := rowel.Run(t, "raft", "recover", dir, "--accept-data-loss", "--json")
+	if err := json.Unmarshal([]byte(done.Stdout), &out); err != nil || done.Code != 0 {
 		t.Fatal(done, err)
 	}
 	if !out.Done || out.NewClusterID == nil || out.Backup == nil || len(out.LeftBehind) != 0 {
 		t.Errorf("%+v", out)
 	}
-	rowel(t, "raft", "verify", dir).ok(t)
-	rowel(t, "raft", "inspect", *out.Backup).fails(t, core.ExitBadInput, "first meta page")
+	rowel.Run(t, "raft", "verify", dir).OK(t)
+	rowel.Run(t, "raft", "inspect", *out.Backup).Fails(t, core.ExitBadInput, "first meta page")
 }
 
 func TestRaftInspectExitsWith73WhereNothingCanBeOpened(t *testing.T) {
-	rowel(t, "raft", "inspect", filepath.Join(t.TempDir(), "mistyped")).fails(t, core.ExitCannotOpen, "no such file or directory")
-	rowel(t, "raft", "inspect", t.TempDir()).fails(t, core.ExitCannotOpen, "contains no controller data")
+	rowel.Run(t, "raft", "inspect", filepath.Join(t.TempDir(), "mistyped")).Fails(t, core.ExitCannotOpen, "no such file or directory")
+	rowel.Run(t, "raft", "inspect", t.TempDir()).Fails(t, core.ExitCannotOpen, "contains no controller data")
 }

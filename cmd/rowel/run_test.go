@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core"
@@ -28,17 +29,17 @@ func stderrChunk(text string) *wire.LogsResponse {
 }
 
 func TestRunShowsOutputAndExitsAsTheJobDid(t *testing.T) {
-	f := newFakeAPI(t)
-	f.output = []*wire.LogsResponse{stdoutChunk("out\n"), stderrChunk("err\n")}
-	f.jobs = []*core.Job{endedJob(core.JobFailed, 3, 0)}
-	f.jobs[0].Reason = core.ReasonNonZeroExitCode
+	f := rowel.NewFakeAPI(t)
+	f.Output = []*wire.LogsResponse{stdoutChunk("out\n"), stderrChunk("err\n")}
+	f.Jobs = []*core.Job{clitest.EndedJob(core.JobFailed, 3, 0)}
+	f.Jobs[0].Reason = core.ReasonNonZeroExitCode
 
-	got := f.run(t, "run", "-c2", "make", "-j4")
+	got := f.Run(t, "run", "-c2", "make", "-j4")
 
-	if diff := cmp.Diff(result{3, "out\n", "err\n"}, got, cmp.AllowUnexported(result{})); diff != "" {
+	if diff := cmp.Diff(clitest.Result{Code: 3, Stdout: "out\n", Stderr: "err\n"}, got); diff != "" {
 		t.Error(diff)
 	}
-	sent := f.submission(t)
+	sent := submission(t, f)
 	if diff := cmp.Diff([]string{"make", "-j4"}, sent.Payload.Argv); diff != "" {
 		t.Error(diff)
 	}
@@ -65,20 +66,20 @@ func TestRunTellsHowAJobEndedThatDidNotExit(t *testing.T) {
 		{core.JobCancelled, 15, core.ReasonNone, "", 1, "job 7 ended as CANCELLED by alice"},
 		{core.JobNodeFail, 0, core.ReasonNodeDown, "n1 does not answer", 1, "job 7 ended as NODE_FAIL: NodeDown (n1 does not answer)"},
 	} {
-		f := newFakeAPI(t)
-		j := endedJob(c.state, 0, c.signal)
+		f := rowel.NewFakeAPI(t)
+		j := clitest.EndedJob(c.state, 0, c.signal)
 		j.Reason, j.Message, j.CancelledBy = c.reason, c.message, "alice"
-		f.jobs = []*core.Job{j}
-		got := f.run(t, "run", "--", "true")
-		if told := strings.TrimSpace(strings.TrimPrefix(got.stderr, "rowel: ")); got.code != c.code || told != c.told {
-			t.Errorf("%s: exit code %d, told %q; want %d, %q", c.state, got.code, told, c.code, c.told)
+		f.Jobs = []*core.Job{j}
+		got := f.Run(t, "run", "--", "true")
+		if told := strings.TrimSpace(strings.TrimPrefix(got.Stderr, "rowel: ")); got.Code != c.code || told != c.told {
+			t.Errorf("%s: exit code %d, told %q; want %d, %q", c.state, got.Code, told, c.code, c.told)
 		}
 	}
 }
 
 // attached runs follow on a job that is not over until its channel is closed.
 type attached struct {
-	*fakeAPI
+	*clitest.FakeAPI
 	interrupts chan os.Signal
 	stderr     *watchedBuffer
 	outcome    chan error
@@ -86,15 +87,15 @@ type attached struct {
 
 func attach(t *testing.T, j *core.Job) *attached {
 	t.Helper()
-	f := newFakeAPI(t)
-	f.jobs = []*core.Job{j}
-	f.ended = make(chan struct{})
-	client, err := api.NewClient([]string{f.address}, time.Second)
+	f := rowel.NewFakeAPI(t)
+	f.Jobs = []*core.Job{j}
+	f.JobsEnded = make(chan struct{})
+	client, err := api.NewClient([]string{f.Address}, time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	a := &attached{fakeAPI: f, interrupts: make(chan os.Signal), stderr: newWatchedBuffer(), outcome: make(chan error, 1)}
+	a := &attached{FakeAPI: f, interrupts: make(chan os.Signal), stderr: newWatchedBuffer(), outcome: make(chan error, 1)}
 	job := &core.Submission{Spec: *j.Spec, Payload: core.Payload{Argv: []string{"true"}}}
 	go func() {
 		a.outcome <- runcmd.Follow(context.Background(), client, job, &runcmd.Attachment{
@@ -118,40 +119,40 @@ func (a *attached) exitCode(t *testing.T) int {
 }
 
 func TestRunSaysWhyAJobWaits(t *testing.T) {
-	waiting := runningJob()
+	waiting := clitest.RunningJob()
 	waiting.State, waiting.Placements = core.JobPending, nil
 	waiting.Reason, waiting.Message = core.ReasonResources, "4 CPUs are not free"
 	a := attach(t, waiting)
 	a.stderr.until(t, "rowel: job 7 is pending: Resources (4 CPUs are not free)\n")
 
-	unlock := a.lock()
-	a.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0)}
+	unlock := a.Lock()
+	a.Jobs = []*core.Job{clitest.EndedJob(core.JobCompleted, 0, 0)}
 	unlock()
-	close(a.ended)
+	close(a.JobsEnded)
 	if code := a.exitCode(t); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
 }
 
 func TestRunCancelsTheJobAtTheFirstInterrupt(t *testing.T) {
-	a := attach(t, runningJob())
-	a.onCancel = func() { // holds the lock
-		a.jobs = []*core.Job{endedJob(core.JobCancelled, 0, 15)}
-		close(a.ended)
+	a := attach(t, clitest.RunningJob())
+	a.OnCancel = func() { // holds the lock
+		a.Jobs = []*core.Job{clitest.EndedJob(core.JobCancelled, 0, 15)}
+		close(a.JobsEnded)
 	}
-	<-a.shown
+	<-a.Shown
 	a.interrupts <- unix.SIGINT
 	if code := a.exitCode(t); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
-	if diff := cmp.Diff([]string{"7"}, a.cancelled); diff != "" {
+	if diff := cmp.Diff([]string{"7"}, a.Cancelled); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
-	a := attach(t, runningJob())
-	<-a.shown
+	a := attach(t, clitest.RunningJob())
+	<-a.Shown
 	a.interrupts <- unix.SIGINT
 	a.stderr.until(t, "rowel: cancelling job 7; interrupt again to detach\n")
 	a.interrupts <- unix.SIGINT
@@ -161,23 +162,23 @@ func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
 }
 
 func TestRunTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
-	f := newFakeAPI(t)
-	f.loseOutput = true
-	f.jobs = []*core.Job{endedJob(core.JobCompleted, 0, 0)}
-	if got := f.run(t, "run", "true"); got.code != 1 || got.stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
+	f := rowel.NewFakeAPI(t)
+	f.LoseOutput = true
+	f.Jobs = []*core.Job{clitest.EndedJob(core.JobCompleted, 0, 0)}
+	if got := f.Run(t, "run", "true"); got.Code != 1 || got.Stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
 		t.Errorf("got %+v", got)
 	}
-	if got := f.run(t, "attach", "7"); got.code != 1 {
+	if got := f.Run(t, "attach", "7"); got.Code != 1 {
 		t.Errorf("attach: got %+v", got)
 	}
 
-	f.jobs[0].State, f.jobs[0].Reason = core.JobFailed, core.ReasonJobLaunchFailure
-	if got := f.run(t, "run", "true"); got.code != 1 || got.stderr != "rowel: job 7 ended as FAILED: JobLaunchFailure\n" {
+	f.Jobs[0].State, f.Jobs[0].Reason = core.JobFailed, core.ReasonJobLaunchFailure
+	if got := f.Run(t, "run", "true"); got.Code != 1 || got.Stderr != "rowel: job 7 ended as FAILED: JobLaunchFailure\n" {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestRunRefusesNothingToRun(t *testing.T) {
-	rowel(t, "run").fails(t, 64, "run: missing command")
-	rowel(t, "run", "--array=1-3", "x").fails(t, 64, `run: unknown option "--array"`)
+	rowel.Run(t, "run").Fails(t, 64, "run: missing command")
+	rowel.Run(t, "run", "--array=1-3", "x").Fails(t, 64, `run: unknown option "--array"`)
 }

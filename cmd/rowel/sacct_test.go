@@ -1,68 +1,20 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// wantOutput compares what a command line prints. Its words are separated by spaces.
-func (f *fakeAPI) wantOutput(t *testing.T, line, want string) {
-	t.Helper()
-	if got := f.run(t, strings.Fields(line)...).ok(t); got != want {
-		t.Errorf("%s:\n got %q\nwant %q", line, got, want)
-	}
-}
-
-// wantJSON compares the values at paths such as "jobs.0.name" in what a command line prints. A missing one is nil.
-func (f *fakeAPI) wantJSON(t *testing.T, line string, want map[string]any) {
-	t.Helper()
-	var document any
-	if err := json.Unmarshal([]byte(f.run(t, strings.Fields(line)...).ok(t)), &document); err != nil {
-		t.Fatalf("%s: %v", line, err)
-	}
-	for path, value := range want {
-		got := document
-		for key := range strings.SplitSeq(path, ".") {
-			list, _ := got.([]any)
-			members, _ := got.(map[string]any)
-			if i, err := strconv.Atoi(key); err == nil && i < len(list) {
-				got = list[i]
-			} else {
-				got = members[key]
-			}
-		}
-		if got != value {
-			t.Errorf("%s: %s is %#v, want %#v", line, path, got, value)
-		}
-	}
-}
-
-// accounted returns a controller with a running job 7, an array 12 and job 20, which its owner cancelled.
-func accounted(t *testing.T) *fakeAPI {
-	f := populated(t)
-	running, cancelled := f.jobs[0], endedJob(core.JobCancelled, 0, 15)
-	running.Placements[0].Gres, running.Placements[1].Gres = "gpu:a100:1", "gpu:a100:2"
-	running.Spec.Terms = &core.Terms{Constraint: "[ib|eth]&nvme", WCKey: "key"}
-	cancelled.ID, cancelled.CancelledBy, cancelled.Spec.UID = 20, "alice", 1234567
-	cancelled.Spec.Name, cancelled.Spec.Comment = "a|b\nc", "x,y\x1b"
-	cancelled.Usage = core.Usage{CPUTime: 2 * time.Hour, MaxRSS: 1 << 30}
-	f.jobs = append(f.jobs, cancelled)
-	f.payload = &core.Payload{Script: []byte("#!/bin/sh\n"), Environment: []string{"A=1", "B=2"}}
-	return f
-}
-
 func TestSacctPrintsFields(t *testing.T) {
-	f := accounted(t)
-	f.wantOutput(t, "sacct -a", `JobID           JobName  Partition    Account  AllocCPUS      State ExitCode 
+	f := rowel.Accounted(t)
+	f.WantOutput(t, "sacct -a", `JobID           JobName  Partition    Account  AllocCPUS      State ExitCode 
 ------------ ---------- ---------- ---------- ---------- ---------- -------- 
 7                 train       main                     8    RUNNING      0:0 
 20                a|b?c       main                     8 CANCELLED+     0:15 
@@ -72,7 +24,7 @@ func TestSacctPrintsFields(t *testing.T) {
 	for options, want := range map[string]string{
 		"-P -j 12_3 -o jobid,state,elapsed":                   "12_3|FAILED|00:00:42\n",
 		"-j 7 --format=jobname%3,state%-9":                    "tr+ RUNNING   \n",
-		"-j 20 -o uid,end%4":                                  "1234567 " + testNow.Local().Format("2006") + " \n",
+		"-j 20 -o uid,end%4":                                  "1234567 " + clitest.Now.Local().Format("2006") + " \n",
 		"-b -j 7":                                             "7               RUNNING      0:0 \n",
 		"-P -j 7 -o ntasks,alloctres":                         "4|billing=8,cpu=8,gres/gpu:a100=3,gres/gpu=3,mem=4G,node=2\n",
 		"-P -j 12_5 -o allocnodes,alloctres,planned,resvcpur": "0||00:01:00|3840\n",
@@ -90,11 +42,11 @@ func TestSacctPrintsFields(t *testing.T) {
 		"-B -j 7,20":      "#!/bin/sh\n\nNONE\n",
 		"--env-vars -j 7": "A=1\nB=2\n\n",
 	} {
-		f.wantOutput(t, "sacct -n "+options, want)
+		f.WantOutput(t, "sacct -n "+options, want)
 	}
 	t.Setenv("SLURM_TIME_FORMAT", "%s")
 	t.Setenv("SACCT_FORMAT", "end")
-	f.wantOutput(t, "sacct -P -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", testNow.Unix()))
+	f.WantOutput(t, "sacct -P -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", clitest.Now.Unix()))
 }
 
 func TestSacctSelectsJobs(t *testing.T) {
@@ -117,18 +69,18 @@ func TestSacctSelectsJobs(t *testing.T) {
 		"-j 7,12,20 -g 101":               {"", ""},
 	} {
 		for i, spec := range []string{`{}`, `{"slurm": {"strict": true}}`} {
-			f := accounted(t)
-			f.spec = []byte(spec)
-			out := f.run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).ok(t)
+			f := rowel.Accounted(t)
+			f.Spec = []byte(spec)
+			out := f.Run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).OK(t)
 			if got := strings.Join(strings.Fields(out), " "); got != want[i] {
 				t.Errorf("sacct %s with %s: got %q, want %q", options, spec, got, want[i])
 			}
 		}
 	}
-	f := accounted(t)
+	f := rowel.Accounted(t)
 	for options, wantStart := range map[string]bool{"-a": true, "-j 7": false} {
-		f.run(t, strings.Fields("sacct "+options)...).ok(t)
-		if since := f.asked.GetSince(); (since != nil) != wantStart {
+		f.Run(t, strings.Fields("sacct "+options)...).OK(t)
+		if since := f.Asked.GetSince(); (since != nil) != wantStart {
 			t.Errorf("sacct %s asks for jobs since %v", options, since)
 		}
 	}
@@ -147,13 +99,13 @@ func TestSacctRejectsInvalidOptions(t *testing.T) {
 		"-B":                  "require --jobs",
 		"-f jobs.log":         "--file is not supported",
 	} {
-		rowel(t, strings.Fields("sacct "+options)...).fails(t, core.ExitUsage, message)
+		rowel.Run(t, strings.Fields("sacct "+options)...).Fails(t, core.ExitUsage, message)
 	}
-	accounted(t).run(t, "sacct", "-M", "other").fails(t, core.ExitFailure, `No cluster "other" known`)
+	rowel.Accounted(t).Run(t, "sacct", "-M", "other").Fails(t, core.ExitFailure, `No cluster "other" known`)
 }
 
 func TestSacctPrintsJSON(t *testing.T) {
-	accounted(t).wantJSON(t, "sacct --json -j 20,12", map[string]any{
+	rowel.Accounted(t).WantJSON(t, "sacct --json -j 20,12", map[string]any{
 		"jobs.0.name": "a|b\nc", "jobs.0.state.current.0": "CANCELLED", "jobs.0.kill_request_user": "alice",
 		"jobs.0.time.elapsed": 3605.0, "jobs.0.time.limit.number": 90.0, "jobs.0.exit_code.signal.name": "TERM",
 		"jobs.0.steps.0.step.id": "20.batch", "jobs.0.steps.0.tres.requested.max.0.count": float64(1 << 30),
@@ -163,7 +115,7 @@ func TestSacctPrintsJSON(t *testing.T) {
 
 // The command lines are those in the tools' sources.
 func TestSacctAnswersTools(t *testing.T) {
-	f := accounted(t)
+	f := rowel.Accounted(t)
 	for line, want := range map[string]string{
 		// Snakemake's executor plugin
 		"sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State --starttime 2020-01-01T10:00 " +
@@ -179,22 +131,22 @@ func TestSacctAnswersTools(t *testing.T) {
 		// prometheus-slurm-exporter
 		"sacct -a -X --format=Allocgres --state=RUNNING --noheader --parsable2": "gpu:a100:3\n",
 	} {
-		f.wantOutput(t, line, want)
+		f.WantOutput(t, line, want)
 	}
 
 	// AiiDA asks for every field, and requires as many values as titles.
-	all := strings.Join(strings.Fields(rowel(t, "sacct", "--helpformat").ok(t)), ",") + ","
-	lines := strings.Split(f.run(t, "sacct", "--format="+all, "--parsable", "--jobs=20").ok(t), "\n")
+	all := strings.Join(strings.Fields(rowel.Run(t, "sacct", "--helpformat").OK(t)), ",") + ","
+	lines := strings.Split(f.Run(t, "sacct", "--format="+all, "--parsable", "--jobs=20").OK(t), "\n")
 	titles, values := strings.Split(lines[0], "|"), strings.Split(lines[1], "|")
 	if len(titles) != len(values) || values[slices.Index(titles, "State")] != "CANCELLED by 1234567" {
 		t.Errorf("AiiDA reads %q", lines)
 	}
-	f.wantOutput(t, "sacct -o ALL -p -j 20", strings.Join(lines, "\n"))
+	f.WantOutput(t, "sacct -o ALL -p -j 20", strings.Join(lines, "\n"))
 
 	// Open OnDemand
-	out := f.run(t, "sacct", "-P", "--delimiter", "\x1f", "-n", "--units", "G", "--allocations", "-o",
+	out := f.Run(t, "sacct", "-P", "--delimiter", "\x1f", "-n", "--units", "G", "--allocations", "-o",
 		"User,Group,JobId,JobName,Elapsed,ReqMem,AllocCPUS,ReqCPUS,Timelimit,State,TotalCPU,MaxRSS,Partition,"+
-			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01").ok(t)
+			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01").OK(t)
 	const want = "20 a|b?c 01:00:05 4G 8 8 01:30:00 CANCELLED by 1234567 02:00:00 1G main"
 	if values := strings.Split(out, "\x1f"); len(values) != 17 || strings.Join(values[2:13], " ") != want {
 		t.Errorf("Open OnDemand reads %q", values)
@@ -202,8 +154,8 @@ func TestSacctAnswersTools(t *testing.T) {
 }
 
 func TestSeffComparesUsageWithTheAllocation(t *testing.T) {
-	f := accounted(t)
-	f.wantOutput(t, "seff 20", `Job ID: 20
+	f := rowel.Accounted(t)
+	f.WantOutput(t, "seff 20", `Job ID: 20
 Cluster: rowel
 User/Group: alice/`+slurmfmt.GroupName(100)+`
 State: CANCELLED (exit code 0)
@@ -218,24 +170,24 @@ Memory Efficiency: 25.00% of 4.00 GB (2.00 GB/node)
 	for job, want := range map[string]string{
 		"7": "WARNING: the job has not finished", "12_3": "Job ID: 13\nArray Job ID: 12_3\n", "12": "not available",
 	} {
-		if out := f.run(t, "seff", job).ok(t); !strings.Contains(out, want) {
+		if out := f.Run(t, "seff", job).OK(t); !strings.Contains(out, want) {
 			t.Errorf("seff %s lacks %q:\n%s", job, want, out)
 		}
 	}
-	f.run(t, "seff", "99").fails(t, 2, "Job not found.")
+	f.Run(t, "seff", "99").Fails(t, 2, "Job not found.")
 }
 
 func TestSdiagHasTheLinesThatExportersParse(t *testing.T) {
-	f := populated(t)
-	f.run(t, "sdiag").fails(t, core.ExitFailure, "upgrade it")
-	f.status.Statistics = &wire.ControllerStatistics{
+	f := rowel.Populated(t)
+	f.Run(t, "sdiag").Fails(t, core.ExitFailure, "upgrade it")
+	f.ClusterStatus.Statistics = &wire.ControllerStatistics{
 		Threads: 9, HistoryLag: 4, JobsEnded: map[string]uint64{"COMPLETED": 5, "FAILED": 1, "NODE_FAIL": 2},
 		Cycles: 2880, LastCycleMicroseconds: 70, TotalCycleMicroseconds: 288_000,
 		Calls: []*wire.CallStatistics{
 			{Method: "JobService/Get", Count: 2, TotalMicroseconds: 900}, {Method: "JobService/List", Count: 5},
 		},
 	}
-	out := f.run(t, "sdiag").ok(t)
+	out := f.Run(t, "sdiag").OK(t)
 	for _, want := range []string{
 		"\nServer thread count:  9\nAgent queue size:     0\n", "\nDBD Agent queue size: 4\n",
 		"\nJobs completed: 6\nJobs canceled:  0\nJobs failed:    2\n", "\nJobs pending:   2\n",
@@ -246,8 +198,8 @@ func TestSdiagHasTheLinesThatExportersParse(t *testing.T) {
 			t.Errorf("sdiag lacks %q:\n%s", want, out)
 		}
 	}
-	f.wantJSON(t, "sdiag -t --json", map[string]any{
-		"statistics.schedule_cycle_mean": 100.0, "statistics.req_time.number": float64(testNow.Unix()),
+	f.WantJSON(t, "sdiag -t --json", map[string]any{
+		"statistics.schedule_cycle_mean": 100.0, "statistics.req_time.number": float64(clitest.Now.Unix()),
 		"statistics.rpcs_by_message_type.0.count": 2.0,
 	})
 }

@@ -39,58 +39,58 @@ func TestSacctmgrPrintsWhatSlurmPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := populated(t)
-	f.spec = []byte(accountingSpec)
+	f := rowel.Populated(t)
+	f.Spec = []byte(accountingSpec)
 	for _, entry := range strings.Split(string(recording), "$ ")[1:] {
 		line, want, _ := strings.Cut(entry, "\n")
-		f.wantOutput(t, line, want)
+		f.WantOutput(t, line, want)
 	}
 }
 
 func TestSacctmgrShowsTheCluster(t *testing.T) {
-	f := populated(t)
-	f.spec, f.nodes[0].Capacity.Gres = []byte(accountingSpec), "gpu:a100:4"
-	f.status.Members = []*wire.MemberStatus{{Name: "ctl-1", ApiAddress: "10.0.0.9:6817"}}
-	f.wantOutput(t, "sacctmgr -nP show cluster format=cluster,controlhost,controlport,nodecount,qos",
+	f := rowel.Populated(t)
+	f.Spec, f.Nodes[0].Capacity.Gres = []byte(accountingSpec), "gpu:a100:4"
+	f.ClusterStatus.Members = []*wire.MemberStatus{{Name: "ctl-1", ApiAddress: "10.0.0.9:6817"}}
+	f.WantOutput(t, "sacctmgr -nP show cluster format=cluster,controlhost,controlport,nodecount,qos",
 		"ref|10.0.0.9|6817|2|high,normal\n")
-	f.wantOutput(t, "sacctmgr -nP show tres type=gres", "gres|gpu|1001\ngres|gpu:a100|1002\n")
-	if out := f.run(t, "sacctmgr", "show", "config").ok(t); !strings.Contains(out, "\nDbdHost                = 10.0.0.9\n") {
+	f.WantOutput(t, "sacctmgr -nP show tres type=gres", "gres|gpu|1001\ngres|gpu:a100|1002\n")
+	if out := f.Run(t, "sacctmgr", "show", "config").OK(t); !strings.Contains(out, "\nDbdHost                = 10.0.0.9\n") {
 		t.Error(out)
 	}
-	f.wantJSON(t, "sacctmgr --json show user daemon withassoc", map[string]any{
+	f.WantJSON(t, "sacctmgr --json show user daemon withassoc", map[string]any{
 		"users.0.default.account": "phys", "users.0.associations.1.account": "phys", "users.1": nil,
 	})
-	f.wantJSON(t, "sacctmgr show qos high --json", map[string]any{
+	f.WantJSON(t, "sacctmgr show qos high --json", map[string]any{
 		"qos.0.limits.max.wall_clock.per.job.number": 60.0, "qos.0.limits.max.tres.per.user.2.count": 8192.0,
 	})
-	f.wantJSON(t, "sacctmgr --json show assoc user=bin", map[string]any{"associations.0.max.jobs.active.number": 2.0})
-	f.wantJSON(t, "sacctmgr --json show account sci", map[string]any{"accounts.0.coordinators.0.name": "bin"})
-	f.wantJSON(t, "sacctmgr --json show cluster", map[string]any{"clusters.0.controller.port": 6817.0})
-	f.wantJSON(t, "sacctmgr --json show tres", map[string]any{"TRES.1.type": "mem"})
+	f.WantJSON(t, "sacctmgr --json show assoc user=bin", map[string]any{"associations.0.max.jobs.active.number": 2.0})
+	f.WantJSON(t, "sacctmgr --json show account sci", map[string]any{"accounts.0.coordinators.0.name": "bin"})
+	f.WantJSON(t, "sacctmgr --json show cluster", map[string]any{"clusters.0.controller.port": 6817.0})
+	f.WantJSON(t, "sacctmgr --json show tres", map[string]any{"TRES.1.type": "mem"})
 }
 
 func TestExactNameSelectsNoUserWhoDiffersInCase(t *testing.T) {
-	f := populated(t)
-	f.spec = []byte(`{"accounts": [{"name": "a"}], "users": [
+	f := rowel.Populated(t)
+	f.Spec = []byte(`{"accounts": [{"name": "a"}], "users": [
 		{"name": "Solo", "accounts": [{"account": "a"}]},
 		{"name": "Twin", "accounts": [{"account": "a"}]},
 		{"name": "twin", "accounts": [{"account": "a"}]}
 	]}`)
 	for typed, want := range map[string]string{"Twin": "Twin\n", "twin": "twin\n", "solo": "Solo\n"} {
-		f.wantOutput(t, "sacctmgr -nP show user "+typed+" format=user", want)
+		f.WantOutput(t, "sacctmgr -nP show user "+typed+" format=user", want)
 	}
 }
 
 // Snakemake refuses an account that is missing from the first list or, if that is empty, from the second.
 func TestAccountListsFollowWhoMaySubmit(t *testing.T) {
-	f := populated(t)
-	f.wantOutput(t, "sacctmgr -n -s list user alice format=account%256", "")
-	f.shares = []*wire.FairShare{{}, {User: "alice", Depth: 1}}
-	f.wantOutput(t, "sshare -U -u alice --format Account%256 --noheader", "")
+	f := rowel.Populated(t)
+	f.WantOutput(t, "sacctmgr -n -s list user alice format=account%256", "")
+	f.FairShares = []*wire.FairShare{{}, {User: "alice", Depth: 1}}
+	f.WantOutput(t, "sshare -U -u alice --format Account%256 --noheader", "")
 
-	f = populated(t)
-	f.spec = []byte(`{"accounts": [{"name": "root"}, {"name": "sci", "parent": "root"}]}`)
-	f.wantOutput(t, "sacctmgr -nP -s list user alice format=account", "root\nsci\n")
+	f = rowel.Populated(t)
+	f.Spec = []byte(`{"accounts": [{"name": "root"}, {"name": "sci", "parent": "root"}]}`)
+	f.WantOutput(t, "sacctmgr -nP -s list user alice format=account", "root\nsci\n")
 }
 
 func TestSacctmgrRefusesByName(t *testing.T) {
@@ -111,6 +111,6 @@ func TestSacctmgrRefusesByName(t *testing.T) {
 		"show assoc ann":            `invalid condition "ann"`,
 		"show user format=colour":   `Invalid field requested: "colour"`,
 	} {
-		rowel(t, strings.Fields("sacctmgr "+line)...).fails(t, core.ExitUsage, message)
+		rowel.Run(t, strings.Fields("sacctmgr "+line)...).Fails(t, core.ExitUsage, message)
 	}
 }

@@ -355,7 +355,7 @@ func TestJobThatRanIsExemptFromPlugins(t *testing.T) {
 		t.Run(c.name, c.run)
 	}
 	dir := (&replayCase{files: closed, jobs: "ann 0 10\nbob 0 10"}).write(t)
-	rowel(t, "simulate", "--trace", dir, "--rule", dir+"/closed.lua", "--waits", dir+"/waits")
+	rowel.Run(t, "simulate", "--trace", dir, "--rule", dir+"/closed.lua", "--waits", dir+"/waits")
 	if waits := readWaits(t, dir+"/waits"); waits != "1:- 2:0" {
 		t.Errorf("a rule that is named without a comparison gives the waits %q", waits)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -14,12 +15,12 @@ import (
 func TestSimulateRunsAnAutomationOnFaults(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
-	file := func(name, text string) string { return writeFile(t, filepath.Join(t.TempDir(), name), text) }
+	file := func(name, text string) string { return clitest.WriteFile(t, filepath.Join(t.TempDir(), name), text) }
 	heal := file("heal.wasm", string(testguest.Module(t, "plugins/automation/heal")))
 	faults := file("faults.json", `[{"node_id": "a", "event_time": 0.125, "event_type": "fault_start"},
 		{"node_id": "a", "event_time": 1, "event_type": "fault_end"}]`)
-	out := rowel(t, "simulate", "--trace", file("job.swf", "1 0 0 21600 1 0 0 1 -1 0 1 3\n"), "--nodes", "2x1", "--faults", faults,
-		"--automation", heal+"="+file("heal.json", `{"max_reboots": 0, "settle_seconds": 1799}`), "--checkpoint-interval", "2h", "--restart-time", "1h", "--json").ok(t)
+	out := rowel.Run(t, "simulate", "--trace", file("job.swf", "1 0 0 21600 1 0 0 1 -1 0 1 3\n"), "--nodes", "2x1", "--faults", faults,
+		"--automation", heal+"="+file("heal.json", `{"max_reboots": 0, "settle_seconds": 1799}`), "--checkpoint-interval", "2h", "--restart-time", "1h", "--json").OK(t)
 	var told struct {
 		Policies []struct{ Operations map[string]any }
 	}
@@ -35,7 +36,7 @@ func TestSimulateRunsAnAutomationOnFaults(t *testing.T) {
 
 func TestSimulateAddsOutagesAndFailingJobs(t *testing.T) {
 	t.Parallel()
-	out := rowel(t, "simulate", "--jobs", "20", "--nodes", "4x1", "--outages", "2", "--outage-nodes", "3", "--failing-jobs", "7", "--json").ok(t)
+	out := rowel.Run(t, "simulate", "--jobs", "20", "--nodes", "4x1", "--outages", "2", "--outage-nodes", "3", "--failing-jobs", "7", "--json").OK(t)
 	var told struct {
 		Policies []struct{ Operations map[string]any }
 	}
@@ -57,8 +58,8 @@ func TestSimulateRefusesInvalidOperations(t *testing.T) {
 		"--outage-nodes 2":             "require --outages",
 		"--outages 1 --outage-time 0s": "at least 1s",
 	} {
-		rowel(t, append([]string{"simulate"}, strings.Fields(flags)...)...).fails(t, core.ExitUsage, want)
+		rowel.Run(t, append([]string{"simulate"}, strings.Fields(flags)...)...).Fails(t, core.ExitUsage, want)
 	}
-	empty := writeFile(t, filepath.Join(t.TempDir(), "faults.json"), "[]")
-	rowel(t, "simulate", "--faults", empty).fails(t, core.ExitBadInput, "the file has no fault")
+	empty := clitest.WriteFile(t, filepath.Join(t.TempDir(), "faults.json"), "[]")
+	rowel.Run(t, "simulate", "--faults", empty).Fails(t, core.ExitBadInput, "the file has no fault")
 }

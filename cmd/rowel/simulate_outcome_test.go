@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/comparison"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -188,7 +189,7 @@ func TestTimeStepMovesWaitsLessThanChance(t *testing.T) {
 	}
 	for _, flags := range [][]string{{"--time-step=-1s"}, {"--time-step=0.5s"}, {"--time-step=1m", "--outages=1"}, {"--parallel=0"}} {
 		name, _, _ := strings.Cut(flags[0], "=")
-		rowel(t, append(words, flags...)...).fails(t, core.ExitUsage, name)
+		rowel.Run(t, append(words, flags...)...).Fails(t, core.ExitUsage, name)
 	}
 }
 
@@ -204,7 +205,7 @@ func TestLaterComparisonUsesTheKeptRuns(t *testing.T) {
 		return names
 	}
 	policyTime := func(flags ...string) string {
-		out := rowel(t, append([]string{"simulate", "--trace", dir, "--runs=2", "--json"}, flags...)...).stdout
+		out := rowel.Run(t, append([]string{"simulate", "--trace", dir, "--runs=2", "--json"}, flags...)...).Stdout
 		_, rest, _ := strings.Cut(out, `"policy_seconds"`)
 		return rest[:strings.IndexByte(rest, ',')]
 	}
@@ -226,7 +227,7 @@ func TestLaterComparisonUsesTheKeptRuns(t *testing.T) {
 		}
 	}
 	before := policyTime()
-	writeFile(t, dir+"/jobs.tsv.gz", strings.Replace(week.export(), "|u1|", "|u2|", 1))
+	clitest.WriteFile(t, dir+"/jobs.tsv.gz", strings.Replace(week.export(), "|u1|", "|u2|", 1))
 	if policyTime() == before {
 		t.Error("other jobs give the kept run")
 	}

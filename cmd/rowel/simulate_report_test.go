@@ -43,9 +43,9 @@ func TestReferenceComparison(t *testing.T) {
 		text = strings.ReplaceAll(text, dir, "DIR")
 		return regexp.MustCompile(`(?s)<style>.*?</style>|@\d+\.\d+\.\d+|Rowel (dev|v?\d)\S*`).ReplaceAllString(text, "")
 	}
-	got := rowel(t, flags...)
-	_, tables, _ := strings.Cut(got.stdout, "\nUnder ")
-	testenv.Reference(t, "testdata/comparison/text.txt", stable(got.stderr+"Under "+tables))
+	got := rowel.Run(t, flags...)
+	_, tables, _ := strings.Cut(got.Stdout, "\nUnder ")
+	testenv.Reference(t, "testdata/comparison/text.txt", stable(got.Stderr+"Under "+tables))
 	page, err := os.ReadFile(dir + "/page.html")
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/comparison"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -65,12 +66,12 @@ func (c *replayCase) write(t *testing.T) string {
 	if !strings.Contains(spec, `partition "main"`) {
 		spec = mainPartition + spec
 	}
-	writeFile(t, dir+"/spec.hcl", withTimes(spec, time.RFC3339))
-	writeFile(t, dir+"/agent-n1.hcl", "# For the nodes n[1-2]\nagent {\n cpus = 4\n memory = \"4000MiB\"\n gres = \"none\"\n}\n")
-	writeFile(t, dir+"/jobs.tsv.gz", c.export())
-	writeFile(t, dir+"/assessment.json", withTimes(`{"version": 1, "time_zone": "UTC0", `+cmp.Or(c.assessment, `"cluster": "site"`)+"}", time.RFC3339))
+	clitest.WriteFile(t, dir+"/spec.hcl", withTimes(spec, time.RFC3339))
+	clitest.WriteFile(t, dir+"/agent-n1.hcl", "# For the nodes n[1-2]\nagent {\n cpus = 4\n memory = \"4000MiB\"\n gres = \"none\"\n}\n")
+	clitest.WriteFile(t, dir+"/jobs.tsv.gz", c.export())
+	clitest.WriteFile(t, dir+"/assessment.json", withTimes(`{"version": 1, "time_zone": "UTC0", `+cmp.Or(c.assessment, `"cluster": "site"`)+"}", time.RFC3339))
 	for name, text := range c.files {
-		writeFile(t, filepath.Join(dir, name), withTimes(text, time.RFC3339))
+		clitest.WriteFile(t, filepath.Join(dir, name), withTimes(text, time.RFC3339))
 	}
 	return dir
 }
@@ -105,12 +106,12 @@ func (c *replayCase) run(t *testing.T) {
 	for _, flag := range c.flags {
 		words = append(words, withTimes(flag, "2006-01-02T15:04:05"))
 	}
-	got := rowel(t, words...)
-	if got.code != 0 {
-		t.Fatalf("status %d: %s", got.code, got.stderr)
+	got := rowel.Run(t, words...)
+	if got.Code != 0 {
+		t.Fatalf("status %d: %s", got.Code, got.Stderr)
 	}
-	if waits := readWaits(t, dir+"/waits"); waits != c.waits || !strings.Contains(got.stderr, c.says) {
-		t.Errorf("the waits are %q, want %q and the words %q in:\n%s", waits, c.waits, c.says, got.stderr)
+	if waits := readWaits(t, dir+"/waits"); waits != c.waits || !strings.Contains(got.Stderr, c.says) {
+		t.Errorf("the waits are %q, want %q and the words %q in:\n%s", waits, c.waits, c.says, got.Stderr)
 	}
 }
 
@@ -349,9 +350,9 @@ func lighterLimit(t *testing.T) (dir string, flags []string) {
 func comparisonOf(t *testing.T, words ...string) comparison.Report {
 	t.Helper()
 	var printed struct{ Comparison comparison.Report }
-	got := rowel(t, append(words, "--json")...)
-	if err := json.Unmarshal([]byte(got.stdout), &printed); err != nil {
-		t.Fatal(err, got.stderr)
+	got := rowel.Run(t, append(words, "--json")...)
+	if err := json.Unmarshal([]byte(got.Stdout), &printed); err != nil {
+		t.Fatal(err, got.Stderr)
 	}
 	return printed.Comparison
 }
@@ -396,14 +397,14 @@ func TestEqualInputsGiveEqualComparisons(t *testing.T) {
 
 func TestReplayNamesInvalidInputs(t *testing.T) {
 	dir, _ := lighterLimit(t)
-	broken := writeFile(t, dir+"/broken.hcl", mainPartition+"\nqos \"q\" { prioritty = 1 }\n")
-	rowel(t, "simulate", "--trace", dir, "--against-spec", broken).fails(t, core.ExitBadInput, "broken.hcl:3")
-	rowel(t, "simulate", "--trace", dir, "--since", "2027-01-01").fails(t, core.ExitBadInput, "has no job that started and ended in the period")
-	rowel(t, "simulate", "--trace", dir, "--time-zone", "Mars").fails(t, core.ExitUsage, "unknown --time-zone")
-	rowel(t, "simulate", "--trace", t.TempDir()).fails(t, core.ExitBadInput, `is no directory of "rowel assess"`)
-	rowel(t, "simulate", "--against-spec", dir).fails(t, core.ExitUsage, "give --spec")
-	writeFile(t, dir+"/assessment.json", `{"version": 2}`)
-	rowel(t, "simulate", "--trace", dir).fails(t, core.ExitBadInput, "has format version 2")
+	broken := clitest.WriteFile(t, dir+"/broken.hcl", mainPartition+"\nqos \"q\" { prioritty = 1 }\n")
+	rowel.Run(t, "simulate", "--trace", dir, "--against-spec", broken).Fails(t, core.ExitBadInput, "broken.hcl:3")
+	rowel.Run(t, "simulate", "--trace", dir, "--since", "2027-01-01").Fails(t, core.ExitBadInput, "has no job that started and ended in the period")
+	rowel.Run(t, "simulate", "--trace", dir, "--time-zone", "Mars").Fails(t, core.ExitUsage, "unknown --time-zone")
+	rowel.Run(t, "simulate", "--trace", t.TempDir()).Fails(t, core.ExitBadInput, `is no directory of "rowel assess"`)
+	rowel.Run(t, "simulate", "--against-spec", dir).Fails(t, core.ExitUsage, "give --spec")
+	clitest.WriteFile(t, dir+"/assessment.json", `{"version": 2}`)
+	rowel.Run(t, "simulate", "--trace", dir).Fails(t, core.ExitBadInput, "has format version 2")
 }
 
 func TestSlurmsBackfillLimitsExplainTheRecord(t *testing.T) {
@@ -413,7 +414,7 @@ func TestSlurmsBackfillLimitsExplainTheRecord(t *testing.T) {
 		3|bob|@2|@700|@710|1|srun -n1 -t1 x
 		4|cy|@3|@30|@40|1|srun -n1 -t1 x`}
 	dir := c.write(t)
-	conf := writeFile(t, dir+"/slurm.conf", "ClusterName=site\nSlurmctldHost=ctl\nSchedulerParameters=bf_max_job_user=1\n"+
+	conf := clitest.WriteFile(t, dir+"/slurm.conf", "ClusterName=site\nSlurmctldHost=ctl\nSchedulerParameters=bf_max_job_user=1\n"+
 		"NodeName=n[1-2] CPUs=4\nPartitionName=main Nodes=ALL Default=YES\n")
 	words := []string{"simulate", "--trace", dir + "/jobs.tsv.gz", "--spec", dir, "--time-zone", "UTC", "--runs", "1"}
 	r := comparisonOf(t, append(words, "--slurm-conf", conf, "--report", dir+"/page.html")...)
@@ -421,7 +422,7 @@ func TestSlurmsBackfillLimitsExplainTheRecord(t *testing.T) {
 		t.Errorf("recorded %+v, simulated %+v, at Slurm's pace %+v", r.All.Recorded, r.All.Simulated, r.Paced)
 	}
 	for flags, want := range map[string]string{"--seed=1": "Give --slurm-conf", "--slurm-conf=" + conf: "only the first 1 pending jobs of each user"} {
-		if text := rowel(t, append(words, flags)...).stdout; !strings.Contains(text, want) {
+		if text := rowel.Run(t, append(words, flags)...).Stdout; !strings.Contains(text, want) {
 			t.Errorf("it does not say %q:\n%s", want, text)
 		}
 	}
@@ -455,7 +456,7 @@ func TestSlurmConfReplaysEveryJobThatFitsItsNodes(t *testing.T) {
 		11_5000|@1000|60|1|main|5|||
 		12|@1100|60|9|main|5|||`}
 	dir := c.write(t)
-	conf := writeFile(t, dir+"/slurm.conf", `ClusterName=site
+	conf := clitest.WriteFile(t, dir+"/slurm.conf", `ClusterName=site
 SlurmctldHost=ctl
 MaxMemPerNode=2000
 MaxArraySize=10
@@ -464,16 +465,16 @@ NodeName=n[1-2] CPUs=4 RealMemory=4000
 PartitionName=main Nodes=n1 Default=YES MaxTime=10
 PartitionName=down Nodes=n2 State=DOWN
 `)
-	got := rowel(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
+	got := rowel.Run(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
 	const want = "1:0 2:60 3:0 4:0 5:0 6:0 7:0 8:0 9:0 10:0 11_5000:0 12:-" // job 2 still waits for its partition's node
-	if waits := readWaits(t, dir+"/waits"); waits != want || !strings.Contains(got.stderr, "a partition of all nodes") {
-		t.Errorf("the waits are %q, want %q:\n%s", waits, want, got.stderr)
+	if waits := readWaits(t, dir+"/waits"); waits != want || !strings.Contains(got.Stderr, "a partition of all nodes") {
+		t.Errorf("the waits are %q, want %q:\n%s", waits, want, got.Stderr)
 	}
 }
 
 func TestSlurmConfWithAPartitionsQOSReplaysJobsOfOthers(t *testing.T) {
 	dir := (&replayCase{jobs: "JobID|Submit|ElapsedRaw|NCPUS|Partition|QOS\n1|@0|60|1|main|normal\n2|@100|60|1|main|high"}).write(t)
-	conf := writeFile(t, dir+"/slurm.conf", `ClusterName=site
+	conf := clitest.WriteFile(t, dir+"/slurm.conf", `ClusterName=site
 SlurmctldHost=ctl
 AccountingStorageType=accounting_storage/slurmdbd
 AccountingStorageEnforce=associations,limits,qos
@@ -481,16 +482,16 @@ NodeName=n1 CPUs=4 RealMemory=4000
 PartitionName=main Nodes=n1 Default=YES
 PartitionName=short Nodes=n1 QOS=short
 `)
-	got := rowel(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
+	got := rowel.Run(t, "simulate", "--trace", dir+"/jobs.tsv.gz", "--slurm-conf", conf, "--waits", dir+"/waits")
 	if waits := readWaits(t, dir+"/waits"); waits != "1:0 2:0" {
-		t.Errorf("the waits are %q:\n%s", waits, got.stderr)
+		t.Errorf("the waits are %q:\n%s", waits, got.Stderr)
 	}
 }
 
 func TestExportsUsersAreThoseOfTheSpecification(t *testing.T) {
 	c := replayCase{jobs: "ann.lee 0 60", spec: "account \"lab\" {}\nuser \"Ann.Lee@ad.test\" {\n account \"lab\" {}\n}\n"}
 	dir := c.write(t)
-	rowel(t, "simulate", "--trace", dir, "--waits", dir+"/waits")
+	rowel.Run(t, "simulate", "--trace", dir, "--waits", dir+"/waits")
 	if waits := readWaits(t, dir+"/waits"); waits != "1:0" {
 		t.Errorf("the waits are %q", waits)
 	}
@@ -499,6 +500,6 @@ func TestExportsUsersAreThoseOfTheSpecification(t *testing.T) {
 func TestSimulationThatRefusesEveryJobFails(t *testing.T) {
 	lacking := (&replayCase{jobs: "ann 0 60 -p old"}).write(t)
 	having := (&replayCase{jobs: "ann 0 60 -p old", spec: `partition "old" {}`}).write(t)
-	rowel(t, "simulate", "--trace", lacking, "--spec", lacking, "--json").fails(t, core.ExitBadInput, "no job ran under "+lacking)
-	rowel(t, "simulate", "--trace", having, "--against-spec", lacking).fails(t, core.ExitBadInput, "no job ran under "+lacking)
+	rowel.Run(t, "simulate", "--trace", lacking, "--spec", lacking, "--json").Fails(t, core.ExitBadInput, "no job ran under "+lacking)
+	rowel.Run(t, "simulate", "--trace", having, "--against-spec", lacking).Fails(t, core.ExitBadInput, "no job ran under "+lacking)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
@@ -16,10 +17,10 @@ import (
 func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 	testenv.Slow(t)
 	dir := t.TempDir()
-	strict := writeFile(t, filepath.Join(dir, "strict.json"), `{"backfill": "none"}`)
+	strict := clitest.WriteFile(t, filepath.Join(dir, "strict.json"), `{"backfill": "none"}`)
 	picture := filepath.Join(dir, "out.svg")
 	trace := "../../core/simulation/testdata/archive.swf"
-	text := rowel(t, "simulate", "--trace", trace, "--against", "backfill", "--against-config", strict, "--plot", picture).ok(t)
+	text := rowel.Run(t, "simulate", "--trace", trace, "--against", "backfill", "--against-config", strict, "--plot", picture).OK(t)
 	for _, want := range []string{"wait, p99 ", "wait, longest ", "3 jobs (" + trace + ") on 4 nodes with 16 CPUs\n", "jobs that ran                        3              3\n", "USER  JOBS CPU-HOURS     WAIT SLOWDOWN     WAIT SLOWDOWN\n"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("it does not say %q:\n%s", want, text)
@@ -35,7 +36,7 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 		Jobs, CPUs int
 		Policies   []struct{ Jobs int }
 	}
-	if err := json.Unmarshal([]byte(rowel(t, "simulate", "--jobs", "20", "--nodes", "2x8x16G", "--json").ok(t)), &told); err != nil {
+	if err := json.Unmarshal([]byte(rowel.Run(t, "simulate", "--jobs", "20", "--nodes", "2x8x16G", "--json").OK(t)), &told); err != nil {
 		t.Fatal(err)
 	}
 	if told.Jobs != 20 || told.Policies[0].Jobs != 20 || told.CPUs != 16 || !strings.HasPrefix(told.Workload, "synthetic") {
@@ -46,24 +47,24 @@ func TestSimulateComparesPoliciesOnATrace(t *testing.T) {
 func TestSimulateReportsHeterogeneousJobs(t *testing.T) {
 	testenv.Slow(t)
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
-	trace := writeFile(t, filepath.Join(t.TempDir(), "sacct.txt"), "JobID|Submit|Elapsed|Timelimit|NCPUS\n1|9|60|5|8\n2+0|9|60|5|1\n2+1|9|60|5|1\n")
+	trace := clitest.WriteFile(t, filepath.Join(t.TempDir(), "sacct.txt"), "JobID|Submit|Elapsed|Timelimit|NCPUS\n1|9|60|5|8\n2+0|9|60|5|1\n2+1|9|60|5|1\n")
 	for split, want := range map[string]string{"0": "heterogeneous jobs 1 heterogeneous wait, mean 00:01:00", "1": "heterogeneous jobs 2"} {
-		text := strings.Join(strings.Fields(rowel(t, "simulate", "--trace", trace, "--nodes", "2x4", "--heterogeneous", split).stdout), " ")
+		text := strings.Join(strings.Fields(rowel.Run(t, "simulate", "--trace", trace, "--nodes", "2x4", "--heterogeneous", split).Stdout), " ")
 		if !strings.Contains(text, "jobs that ran 2") || !strings.Contains(text, want) {
 			t.Errorf("it does not say %q: %s", want, text)
 		}
 	}
-	rowel(t, "simulate", "--heterogeneous", "2").fails(t, core.ExitUsage, "must be from 0 to 1")
+	rowel.Run(t, "simulate", "--heterogeneous", "2").Fails(t, core.ExitUsage, "must be from 0 to 1")
 }
 
 func TestSimulateRefusesWhatItCannotDo(t *testing.T) {
 	t.Parallel()
-	small := writeFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")
-	rowel(t, "simulate", "--trace", small).fails(t, core.ExitBadInput, "does not give the size of its machine: give --nodes")
-	rowel(t, "simulate", "--node-labels", "rack").fails(t, core.ExitUsage, "such as rack=32")
-	rowel(t, "simulate", "--nodes", "12").fails(t, core.ExitUsage, `invalid node group "12"`)
-	rowel(t, "simulate", "--trace", small, "--from-history").fails(t, core.ExitUsage, "are mutually exclusive")
-	rowel(t, "simulate", "--policy", small).fails(t, core.ExitBadInput, "this is not a valid WebAssembly module")
+	small := clitest.WriteFile(t, filepath.Join(t.TempDir(), "small.swf"), "1 0 0 10 4 0 0 4 300 0 1 3\n")
+	rowel.Run(t, "simulate", "--trace", small).Fails(t, core.ExitBadInput, "does not give the size of its machine: give --nodes")
+	rowel.Run(t, "simulate", "--node-labels", "rack").Fails(t, core.ExitUsage, "such as rack=32")
+	rowel.Run(t, "simulate", "--nodes", "12").Fails(t, core.ExitUsage, `invalid node group "12"`)
+	rowel.Run(t, "simulate", "--trace", small, "--from-history").Fails(t, core.ExitUsage, "are mutually exclusive")
+	rowel.Run(t, "simulate", "--policy", small).Fails(t, core.ExitBadInput, "this is not a valid WebAssembly module")
 }
 
 func TestSimulateTakesADirectoryForNoPolicy(t *testing.T) {
@@ -71,27 +72,27 @@ func TestSimulateTakesADirectoryForNoPolicy(t *testing.T) {
 	if err := os.Mkdir("strict", 0o700); err != nil { // as rowel plugin new leaves one behind
 		t.Fatal(err)
 	}
-	address := refusingAddress(t)
-	rowel(t, "simulate", "--policy", "strict", "--address", address, "--patience", "100ms").fails(t, core.ExitUnavailable, address)
+	address := clitest.RefusingAddress(t)
+	rowel.Run(t, "simulate", "--policy", "strict", "--address", address, "--patience", "100ms").Fails(t, core.ExitUnavailable, address)
 }
 
 func TestAFileThatHidesAShippedPluginIsNamed(t *testing.T) {
 	t.Chdir(t.TempDir())
-	writeFile(t, "predict", "earlier results")
-	rowel(t, "simulate", "--policy", "predict").fails(t, core.ExitBadInput, "the file ./predict is not")
-	rowel(t, "plugin", "check", "predict").fails(t, core.ExitBadInput, "the file ./predict is not")
+	clitest.WriteFile(t, "predict", "earlier results")
+	rowel.Run(t, "simulate", "--policy", "predict").Fails(t, core.ExitBadInput, "the file ./predict is not")
+	rowel.Run(t, "plugin", "check", "predict").Fails(t, core.ExitBadInput, "the file ./predict is not")
 }
 
 func TestCodeCacheVariableNamesTheCacheDirectory(t *testing.T) {
-	module := writeFile(t, filepath.Join(t.TempDir(), "empty.wasm"), "\x00asm")
+	module := clitest.WriteFile(t, filepath.Join(t.TempDir(), "empty.wasm"), "\x00asm")
 	cache := filepath.Join(t.TempDir(), "cache")
 	t.Setenv("ROWEL_CODE_CACHE", cache)
-	rowel(t, "plugin", "check", module).fails(t, core.ExitBadInput, "load plugin")
+	rowel.Run(t, "plugin", "check", module).Fails(t, core.ExitBadInput, "load plugin")
 	if info, err := os.Stat(cache); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("cache directory: %v, %v; want mode 0700", info, err)
 	}
 	t.Setenv("ROWEL_CODE_CACHE", module)
-	rowel(t, "plugin", "check", module).fails(t, core.ExitUsage, "ROWEL_CODE_CACHE: ")
+	rowel.Run(t, "plugin", "check", module).Fails(t, core.ExitUsage, "ROWEL_CODE_CACHE: ")
 }
 
 func TestSimulateRunsAndPacksAPodList(t *testing.T) {
@@ -99,7 +100,7 @@ func TestSimulateRunsAndPacksAPodList(t *testing.T) {
 	t.Setenv("ROWEL_CODE_CACHE", testguest.CodeCache(t))
 	args := []string{"simulate", "--trace", "internal/replay/podfile/testdata/pods.csv", "--inventory", "internal/replay/podfile/testdata/nodes.csv"}
 	// Best fit puts the first pod on the only T4, which the other two require.
-	if text := rowel(t, args...).ok(t); !strings.Contains(strings.Join(strings.Fields(text), " "), "GPU allocation 15.00%") {
+	if text := rowel.Run(t, args...).OK(t); !strings.Contains(strings.Join(strings.Fields(text), " "), "GPU allocation 15.00%") {
 		t.Errorf("want 225 of 1500 GPU-seconds:\n%s", text)
 	}
 	var told struct {
@@ -108,13 +109,13 @@ func TestSimulateRunsAndPacksAPodList(t *testing.T) {
 			Runs []struct{ Seed, Placed, Dropped int }
 		}
 	}
-	if err := json.Unmarshal([]byte(rowel(t, append(args, "--fill=1.3", "--seed=7", "--runs=2", "--json")...).ok(t)), &told); err != nil {
+	if err := json.Unmarshal([]byte(rowel.Run(t, append(args, "--fill=1.3", "--seed=7", "--runs=2", "--json")...).OK(t)), &told); err != nil {
 		t.Fatal(err)
 	}
 	if last := told.Packing[0].Runs[1]; told.GPUs != 5 || last.Seed != 8 || last.Placed == 0 || last.Dropped == 0 {
 		t.Errorf("got %+v", told)
 	}
-	rowel(t, "simulate", "--runs=0").fails(t, core.ExitUsage, "must be from 1 to 1000")
-	rowel(t, "simulate", "--fill=130").fails(t, core.ExitUsage, "such as 1.3")
-	rowel(t, "simulate", "--fill=1").fails(t, core.ExitBadInput, "no GPUs to pack")
+	rowel.Run(t, "simulate", "--runs=0").Fails(t, core.ExitUsage, "must be from 1 to 1000")
+	rowel.Run(t, "simulate", "--fill=130").Fails(t, core.ExitUsage, "such as 1.3")
+	rowel.Run(t, "simulate", "--fill=1").Fails(t, core.ExitBadInput, "no GPUs to pack")
 }

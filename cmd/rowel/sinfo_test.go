@@ -4,39 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
-// withNodeStates returns a controller with a node in each of the states mixed (n1), drained (n2), idle (n3 and the
-// smaller n10), down (n4), reserved (n5), under maintenance (n6) and completing (n7).
-func withNodeStates(t *testing.T, strict bool) *fakeAPI {
-	f := populated(t)
-	f.nodes[0].Capacity.Gres, f.nodes[0].Allocated.Gres = "gpu:a100:4,nic:1", "gpu:a100:1"
-	f.nodes[1].DrainReason = "fan|disk\n"
-	for _, name := range strings.Fields("n10 n3 n4 n5 n6 n7") {
-		f.nodes = append(f.nodes, &core.Node{Name: name, Capacity: core.Resources{CPUs: 64, MemoryMiB: 1000}})
-	}
-	f.nodes[2].Capacity.CPUs, f.nodes[4].Down, f.nodes[7].Jobs = 8, true, 1
-	f.jobs[0].State, f.jobs[0].Placements = core.JobCompleting, []core.Placement{{Node: "n7"}}
-	f.loads = map[string]*wire.NodeLoad{"n3": {LoadAverage: 0.5, FreeMemoryMib: 700}, "n10": {LoadAverage: 12}}
-	period := fmt.Sprintf(`"start": %q, "end": %q`,
-		testNow.Format(time.RFC3339), testNow.Add(time.Hour).Format(time.RFC3339))
-	f.spec = fmt.Appendf(nil, `{
-		"slurm": {"strict": %t},
-		"partitions": [{"name": "long_running", "nodes": "n1", "max_time": "48h"}, {"name": "main", "default": true}],
-		"reservations": [
-			{"name": "class", "nodes": "n5", "users": ["ann"], %s}, {"name": "repair", "nodes": "n6", "maintenance": true, %[2]s}
-		]
-	}`, strict, period)
-	return f
-}
-
 func TestSinfoGroupsNodes(t *testing.T) {
-	f := withNodeStates(t, false)
-	f.wantOutput(t, "sinfo", `PARTITION    AVAIL  TIMELIMIT  NODES  STATE NODELIST
+	f := rowel.WithNodeStates(t, false)
+	f.WantOutput(t, "sinfo", `PARTITION    AVAIL  TIMELIMIT  NODES  STATE NODELIST
 long_running    up 2-00:00:00      1    mix n1
 main*           up   infinite      1  maint n6
 main*           up   infinite      1  down* n4
@@ -63,14 +37,14 @@ main*           up   infinite      2   idle n[3,10]
 		"-n n1 -S -l -o %R":                   "main\nlong_running\n",
 		"-n n1 -M rowel -o %V":                "rowel\n",
 	} {
-		f.wantOutput(t, "sinfo -h "+options, want)
+		f.WantOutput(t, "sinfo -h "+options, want)
 	}
 	t.Setenv("SLURM_TIME_FORMAT", "%%")
-	f.wantOutput(t, "sinfo -hT", fmt.Sprintf("class        ACTIVE  %19s  %19[1]s     01:00:00  n5\n"+
+	f.WantOutput(t, "sinfo -hT", fmt.Sprintf("class        ACTIVE  %19s  %19[1]s     01:00:00  n5\n"+
 		"repair       ACTIVE  %19[1]s  %19[1]s     01:00:00  n6\n", "%"))
 	t.Setenv("SINFO_PARTITION", "long_running")
 	t.Setenv("SINFO_FORMAT", "%N")
-	f.wantOutput(t, "sinfo -M all", "CLUSTER: rowel\nNODELIST\nn1\n")
+	f.WantOutput(t, "sinfo -M all", "CLUSTER: rowel\nNODELIST\nn1\n")
 }
 
 func TestSinfoFollowsSlurmInStrictMode(t *testing.T) {
@@ -80,13 +54,13 @@ func TestSinfoFollowsSlurmInStrictMode(t *testing.T) {
 		"-t idle -o %N":         {"n[3,5-6,10]\n", "n[2-3,5-6,10]\n"},
 		"-t alloc -o %N":        {"", "n[1,7]\n"},
 	} {
-		withNodeStates(t, false).wantOutput(t, "sinfo -h "+options, want[0])
-		withNodeStates(t, true).wantOutput(t, "sinfo -h "+options, want[1])
+		rowel.WithNodeStates(t, false).WantOutput(t, "sinfo -h "+options, want[0])
+		rowel.WithNodeStates(t, true).WantOutput(t, "sinfo -h "+options, want[1])
 	}
 }
 
 func TestSinfoPrintsJSON(t *testing.T) {
-	withNodeStates(t, true).wantJSON(t, "sinfo --json -p main -n n2,n3", map[string]any{
+	rowel.WithNodeStates(t, true).WantJSON(t, "sinfo --json -p main -n n2,n3", map[string]any{
 		"sinfo.0.node.state.1": "DRAIN", "sinfo.0.reason.description": "fan|disk\n", "sinfo.0.cpus.other": 64.0,
 		"sinfo.1.nodes.nodes.0": "n3", "sinfo.1.partition.name": "main", "sinfo.1.cpus.load.maximum": 50.0,
 		"sinfo.1.memory.free.minimum.number": 700.0,
@@ -98,14 +72,14 @@ func TestSinfoRejectsInvalidOptions(t *testing.T) {
 		"-t blue": `Bad state string: "blue"`, "-o %y": "unknown format letter", "-O colour": `unknown field "colour"`,
 		"-S y": "unknown sort key", "-n n[": "--nodes",
 	} {
-		rowel(t, strings.Fields("sinfo "+options)...).fails(t, core.ExitUsage, message)
+		rowel.Run(t, strings.Fields("sinfo "+options)...).Fails(t, core.ExitUsage, message)
 	}
 }
 
 // The arguments are those in the sources of Open OnDemand and prometheus-slurm-exporter.
 func TestSinfoAnswersTools(t *testing.T) {
-	f := populated(t)
-	f.nodes[0].Capacity.Gres, f.nodes[0].Allocated.Gres = "gpu:4", "gpu:1"
+	f := rowel.Populated(t)
+	f.Nodes[0].Capacity.Gres, f.Nodes[0].Allocated.Gres = "gpu:4", "gpu:1"
 	for _, call := range []struct {
 		args []string
 		want string // with single spaces
@@ -122,7 +96,7 @@ func TestSinfoAnswersTools(t *testing.T) {
 		{[]string{"-h", "-o %D,%T"}, "1,drained 1,mixed"},
 		{[]string{"-h", "-o%R,%C"}, "main,4/60/64/128"},
 	} {
-		out := f.run(t, append([]string{"sinfo"}, call.args...)...).ok(t)
+		out := f.Run(t, append([]string{"sinfo"}, call.args...)...).OK(t)
 		if got := strings.Join(strings.Fields(out), " "); got != call.want {
 			t.Errorf("sinfo %q: got %q, want %q", call.args, got, call.want)
 		}
@@ -131,8 +105,8 @@ func TestSinfoAnswersTools(t *testing.T) {
 
 // The allocation bank sbank passes its cluster's name.
 func TestSinfoIgnoresArguments(t *testing.T) {
-	got := withNodeStates(t, false).run(t, strings.Fields("sinfo -h -n n10 -o %c site")...)
-	if got.code != 0 || got.stdout != "8\n" || !strings.Contains(got.stderr, `"site" is ignored`) {
+	got := rowel.WithNodeStates(t, false).Run(t, strings.Fields("sinfo -h -n n10 -o %c site")...)
+	if got.Code != 0 || got.Stdout != "8\n" || !strings.Contains(got.Stderr, `"site" is ignored`) {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -8,19 +8,20 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 )
 
-func (f *fakeAPI) scontrol(t *testing.T, request string) result {
+func runScontrol(t *testing.T, f *clitest.FakeAPI, request string) clitest.Result {
 	t.Helper()
-	return f.run(t, append([]string{"scontrol"}, strings.Fields(request)...)...)
+	return f.Run(t, append([]string{"scontrol"}, strings.Fields(request)...)...)
 }
 
 func TestScontrolChanges(t *testing.T) {
-	f := populated(t)
-	rival := *pendingArray()
+	f := rowel.Populated(t)
+	rival := *clitest.PendingArray()
 	rival.ID, rival.ArrayID = 15, 15
-	f.jobs = append(f.jobs, &rival)
+	f.Jobs = append(f.Jobs, &rival)
 	for request, want := range map[string]string{
 		"hold 7": "hold releasable=false 7", "uhold 7": "hold releasable=true 7", "REL 7 12_3": "release 7 12_3",
 		"requeue 7,8": "requeue hold=false 7 8", "requeuehold Incomplete 7": "requeue hold=true 7",
@@ -29,29 +30,29 @@ func TestScontrolChanges(t *testing.T) {
 		"update JobId=7 TimeLimit=1:00:00 JobName=x": "update name=x time=3600 priority=0 limit=0 7",
 		"upd jobname=train time=2":                   "update name= time=120 priority=0 limit=0 7",
 	} {
-		f.controls = nil
-		f.scontrol(t, request).ok(t)
-		if diff := cmp.Diff([]string{want}, f.controls); diff != "" {
+		f.Controls = nil
+		runScontrol(t, f, request).OK(t)
+		if diff := cmp.Diff([]string{want}, f.Controls); diff != "" {
 			t.Errorf("scontrol %s: %s", request, diff)
 		}
 	}
 	input := "update NodeName=n[1-2] State=DRAIN Reason='new fan' # remark\nbogus\noneliner\nshow lic\nquit\nversion\n"
-	got := rowelReading(t, input, "scontrol", "--address", f.address)
-	got.fails(t, 1, "invalid keyword")
-	if got.stdout != "LicenseName=matlab Total=25 Used=0 Free=25 Reserved=0 Remote=no\n" {
-		t.Errorf("interactive output: %q", got.stdout)
+	got := rowel.RunReading(t, input, "scontrol", "--address", f.Address)
+	got.Fails(t, 1, "invalid keyword")
+	if got.Stdout != "LicenseName=matlab Total=25 Used=0 Free=25 Reserved=0 Remote=no\n" {
+		t.Errorf("interactive output: %q", got.Stdout)
 	}
-	if got := f.drained; got.GetReason() != "new fan" || len(got.GetNames()) != 2 {
+	if got := f.Drained; got.GetReason() != "new fan" || len(got.GetNames()) != 2 {
 		t.Errorf("drained %v", got)
 	}
-	f.scontrol(t, "update nodename=n1 state=resume").ok(t)
-	if got := f.resumed.GetNames(); !slices.Equal(got, []string{"n1"}) {
+	runScontrol(t, f, "update nodename=n1 state=resume").OK(t)
+	if got := f.Resumed.GetNames(); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("resumed %v", got)
 	}
-	if got = f.scontrol(t, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1"); got.code != 0 || !strings.Contains(got.stderr, "not stored") {
+	if got = runScontrol(t, f, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1"); got.Code != 0 || !strings.Contains(got.Stderr, "not stored") {
 		t.Errorf("a ResumeProgram's update of the address: %+v", got)
 	}
-	f.scontrol(t, "delete NodeName=n1").fails(t, 1, "node n1 has jobs")
+	runScontrol(t, f, "delete NodeName=n1").Fails(t, 1, "node n1 has jobs")
 	for request, want := range map[string]string{
 		"notify 7": "too few arguments", "show colour": "invalid entity", "write x 7": "write batch_script JOB",
 		"update JobId=7 Shared=1": `not supported: "shared"`, "update State=DRAIN": "no valid entity",
@@ -62,15 +63,15 @@ func TestScontrolChanges(t *testing.T) {
 		"power": "invalid power request", "power up asap n1": "invalid power request", "power up n1 Reason=x": "invalid power request",
 		"power down n1 Action=x": "takes only Reason", "update NodeName=n1 NodeAddr=": "cannot be empty",
 	} {
-		f.scontrol(t, request).fails(t, 64, want)
+		runScontrol(t, f, request).Fails(t, 64, want)
 	}
 }
 
 func TestScontrolShow(t *testing.T) {
-	f := populated(t)
-	f.payload = &core.Payload{Script: []byte("#!/bin/sh\ntrue\n")}
-	f.jobs[0].Spec.Account, f.jobs[0].Spec.QOS = "optics", "gold"
-	f.spec = []byte(`{"accounts":[{"name":"optics","parent":"physics"},{"name":"physics","limits":{"group":{"cpus":100}}}],
+	f := rowel.Populated(t)
+	f.Payload = &core.Payload{Script: []byte("#!/bin/sh\ntrue\n")}
+	f.Jobs[0].Spec.Account, f.Jobs[0].Spec.QOS = "optics", "gold"
+	f.Spec = []byte(`{"accounts":[{"name":"optics","parent":"physics"},{"name":"physics","limits":{"group":{"cpus":100}}}],
 		"qos":[{"name":"gold","limits":{"per_user":{"cpus":20},"per_account":{"jobs":3}}},{"name":"idle"}],
 		"reservations":[{"name":"fans","start":"2026-12-01T08:00:00Z","end":"2026-12-01T18:00:00Z","nodes":"n2","maintenance":true}]}`)
 	for request, want := range map[string][]string{
@@ -98,20 +99,20 @@ func TestScontrolShow(t *testing.T) {
 		"write batch_script 7 -":  {"#!/bin/sh\n"},
 		"wait_job 7":              nil,
 	} {
-		got := f.scontrol(t, request).ok(t)
+		got := runScontrol(t, f, request).OK(t)
 		for _, part := range want {
 			if !strings.Contains(got, part) {
 				t.Errorf("scontrol %s: no %q in:\n%s", request, part, got)
 			}
 		}
 	}
-	if got := f.scontrol(t, "show node n1,n9"); got.code != 1 || !strings.HasSuffix(got.stdout,
+	if got := runScontrol(t, f, "show node n1,n9"); got.Code != 1 || !strings.HasSuffix(got.Stdout,
 		"\n\nNode n9 not found\n") {
 		t.Errorf("an unknown node: %+v", got)
 	}
 	t.Chdir(t.TempDir())
-	writeFile(t, "slurm-7.sh", "an older and longer script")
-	f.scontrol(t, "write batch_script 7").ok(t)
+	clitest.WriteFile(t, "slurm-7.sh", "an older and longer script")
+	runScontrol(t, f, "write batch_script 7").OK(t)
 	if script, err := os.ReadFile("slurm-7.sh"); err != nil || string(script) != "#!/bin/sh\ntrue\n" {
 		t.Errorf("the file has %q, %v", script, err)
 	}
@@ -122,23 +123,23 @@ func TestScancelSelects(t *testing.T) {
 		"7 8_3": {"7", "8_3"}, "-b 7": {"7"}, "-u 1001 -t PD": {"12"}, "--wckey=k": {"7"}, "--wckey=k 12": nil,
 		"-u 4242": nil, "-t CF": nil, "-i -t R,PD": {"12"},
 	} {
-		f := populated(t)
-		f.jobs[0].Spec.Terms = &core.Terms{WCKey: "k"}
-		rowelReading(t, "what\nn\ny\n", append([]string{"scancel", "--address", f.address},
-			strings.Fields(options)...)...).ok(t)
-		if !slices.Equal(f.cancelled, want) || want == nil && f.filter != nil {
-			t.Errorf("scancel %s cancelled %q with the filter %v, want %q", options, f.cancelled, f.filter, want)
+		f := rowel.Populated(t)
+		f.Jobs[0].Spec.Terms = &core.Terms{WCKey: "k"}
+		rowel.RunReading(t, "what\nn\ny\n", append([]string{"scancel", "--address", f.Address},
+			strings.Fields(options)...)...).OK(t)
+		if !slices.Equal(f.Cancelled, want) || want == nil && f.Filter != nil {
+			t.Errorf("scancel %s cancelled %q with the filter %v, want %q", options, f.Cancelled, f.Filter, want)
 		}
 	}
-	rowel(t, "scancel").fails(t, 64, "No job identification provided")
-	rowel(t, "scancel", "--me", "").fails(t, 64, "No job identification provided")
+	rowel.Run(t, "scancel").Fails(t, 64, "No job identification provided")
+	rowel.Run(t, "scancel", "--me", "").Fails(t, 64, "No job identification provided")
 }
 
 func TestScancelOfAnUnknownJob(t *testing.T) {
-	f := newFakeAPI(t)
-	f.unknown = "9"
-	f.run(t, "scancel", "9").fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
-	f.run(t, "scancel", "--quiet", "9").ok(t)
-	f.spec = []byte(`{"slurm":{"strict":true}}`)
-	f.run(t, "scancel", "9").ok(t)
+	f := rowel.NewFakeAPI(t)
+	f.Unknown = "9"
+	f.Run(t, "scancel", "9").Fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
+	f.Run(t, "scancel", "--quiet", "9").OK(t)
+	f.Spec = []byte(`{"slurm":{"strict":true}}`)
+	f.Run(t, "scancel", "9").OK(t)
 }

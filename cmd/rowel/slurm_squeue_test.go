@@ -8,23 +8,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 )
 
-// wantOutputs runs a command with each set of options against f.
-func wantOutputs(t *testing.T, f *fakeAPI, name string, outputs map[string]string) {
-	t.Helper()
-	for options, want := range outputs {
-		if diff := cmp.Diff(want, f.run(t, append([]string{name}, strings.Fields(options)...)...).ok(t)); diff != "" {
-			t.Errorf("%s %s: %s", name, options, diff)
-		}
-	}
-}
-
 func TestSqueueOptions(t *testing.T) {
-	f := populated(t)
-	f.jobs[1].Spec.Terms = &core.Terms{Partitions: "main,long", Licenses: "matlab:2"}
-	wantOutputs(t, f, "squeue", map[string]string{
+	f := rowel.Populated(t)
+	f.Jobs[1].Spec.Terms = &core.Terms{Partitions: "main,long", Licenses: "matlab:2"}
+	clitest.WantOutputs(t, f, "squeue", map[string]string{
 		"-p main -j 7,13": `             JOBID PARTITION     NAME     USER ST       TIME  NODES NODELIST(REASON)
                  7      main    train    alice  R    1:00:05      2 n[1-2]
 `,
@@ -55,12 +46,12 @@ func TestSqueueOptions(t *testing.T) {
 		"-h --only-job-state -j 7":                      "                 7  R\n",
 		"-l -h -j 7":                                    "                 7      main    train    alice  RUNNING    1:00:05   1:30:00      2 n[1-2]\n",
 	})
-	f.run(t, "squeue", "-M", "other").fails(t, 1, `No cluster "other"`)
-	rowel(t, "squeue", "-o", "%!").fails(t, 64, "a letter must follow %")
-	rowel(t, "squeue", "--sort=!").fails(t, 64, `unknown sort key "!": use %i`)
-	rowel(t, "squeue", "-O", "jobs").fails(t, 64, `unknown field "jobs": use JobArrayID`)
-	rowel(t, "squeue", "-t", "asleep").fails(t, 64, `invalid job state "asleep"`)
-	rowel(t, "squeue", "-j", "x").fails(t, 64, "Invalid job id")
+	f.Run(t, "squeue", "-M", "other").Fails(t, 1, `No cluster "other"`)
+	rowel.Run(t, "squeue", "-o", "%!").Fails(t, 64, "a letter must follow %")
+	rowel.Run(t, "squeue", "--sort=!").Fails(t, 64, `unknown sort key "!": use %i`)
+	rowel.Run(t, "squeue", "-O", "jobs").Fails(t, 64, `unknown field "jobs": use JobArrayID`)
+	rowel.Run(t, "squeue", "-t", "asleep").Fails(t, 64, `invalid job state "asleep"`)
+	rowel.Run(t, "squeue", "-j", "x").Fails(t, 64, "Invalid job id")
 }
 
 func TestSqueueVariables(t *testing.T) {
@@ -68,16 +59,16 @@ func TestSqueueVariables(t *testing.T) {
 	t.Setenv("SQUEUE_STATES", "all")
 	t.Setenv("SQUEUE_USERS", "bob")
 	t.Setenv("SLURM_TIME_FORMAT", "%H.%M")
-	wantOutputs(t, populated(t), "squeue", map[string]string{
+	clitest.WantOutputs(t, rowel.Populated(t), "squeue", map[string]string{
 		"-h": "12_3|11.59\n12_[4-7%2]|11.59\n", "-h -u alice -t R -o %i": "7\n",
 	})
 }
 
 func TestSqueueFormatsEveryField(t *testing.T) {
-	f := populated(t)
-	f.jobs = f.jobs[:2]
-	names := strings.Fields(rowel(t, "squeue", "--helpFormat").ok(t))
-	for line := range strings.Lines(f.run(t, "squeue", "-O", strings.Join(names, ":|,")+":").ok(t)) {
+	f := rowel.Populated(t)
+	f.Jobs = f.Jobs[:2]
+	names := strings.Fields(rowel.Run(t, "squeue", "--helpFormat").OK(t))
+	for line := range strings.Lines(f.Run(t, "squeue", "-O", strings.Join(names, ":|,")+":").OK(t)) {
 		if got := strings.Count(line, "|") + 1; got != len(names) || got < 110 {
 			t.Errorf("%d columns for %d fields: %s", got, len(names), line)
 		}
@@ -85,8 +76,8 @@ func TestSqueueFormatsEveryField(t *testing.T) {
 }
 
 func TestSqueueDocuments(t *testing.T) {
-	f := populated(t)
-	f.jobs[0].Spec.Name = "a|b\n\"c\""
+	f := rowel.Populated(t)
+	f.Jobs[0].Spec.Name = "a|b\n\"c\""
 	type number struct {
 		Set, Infinite bool
 		Number        int64
@@ -102,7 +93,7 @@ func TestSqueueDocuments(t *testing.T) {
 		Jobs []job
 		Meta struct{ Slurm struct{ Release string } }
 	}
-	if err := json.Unmarshal([]byte(f.run(t, "squeue", "--json", "-S", "i").ok(t)), &document); err != nil {
+	if err := json.Unmarshal([]byte(f.Run(t, "squeue", "--json", "-S", "i").OK(t)), &document); err != nil {
 		t.Fatal(err)
 	}
 	want := []job{
@@ -112,11 +103,11 @@ func TestSqueueDocuments(t *testing.T) {
 	if diff := cmp.Diff(want, document.Jobs); diff != "" || document.Meta.Slurm.Release != "24.11.0" {
 		t.Errorf("release %q, jobs: %s", document.Meta.Slurm.Release, diff)
 	}
-	got := f.run(t, "squeue", "--yaml", "--only-job-state", "-j", "7").ok(t)
+	got := f.Run(t, "squeue", "--yaml", "--only-job-state", "-j", "7").OK(t)
 	if want := "---\nerrors: []\njobs:\n  -\n    job_id: \"7\"\n    state:\n      - \"RUNNING\"\n"; !strings.HasPrefix(got, want) {
 		t.Errorf("YAML:\n%s", got)
 	}
-	f.run(t, "squeue", "--json=v0.0.38").fails(t, 64, "unsupported data parser")
+	f.Run(t, "squeue", "--json=v0.0.38").Fails(t, 64, "unsupported data parser")
 }
 
 func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {
@@ -126,15 +117,15 @@ func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {
 		age       time.Duration
 		forgotten bool
 	}{{true, 3600, 6, true}, {true, 3600, 4, false}, {true, 600, 6, false}, {false, 3600, 6, false}} {
-		f := withNodeStates(t, test.strict)
-		job := runningJob()
+		f := rowel.WithNodeStates(t, test.strict)
+		job := clitest.RunningJob()
 		now := job.StartedAt.Add(time.Hour + 5*time.Second)
 		job.State, job.EndedAt = core.JobCancelled, now.Add(-test.age*time.Minute)
-		f.jobs, f.status.JobRetentionSeconds = []*core.Job{job}, test.retention
-		if result := f.run(t, "squeue", "-j7"); test.forgotten {
-			result.fails(t, 1, "Invalid job id specified")
+		f.Jobs, f.ClusterStatus.JobRetentionSeconds = []*core.Job{job}, test.retention
+		if result := f.Run(t, "squeue", "-j7"); test.forgotten {
+			result.Fails(t, 1, "Invalid job id specified")
 		} else {
-			result.ok(t)
+			result.OK(t)
 		}
 	}
 }

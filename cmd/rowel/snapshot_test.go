@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/core"
 )
 
@@ -26,10 +27,10 @@ func savedSnapshot(t *testing.T) (path string, saved snapshotJSON) {
 	t.Helper()
 	address, _ := runningController(t)
 	for range 3 {
-		rowel(t, "submit", "--address", address, "--wrap", "true").ok(t)
+		rowel.Run(t, "submit", "--address", address, "--wrap", "true").OK(t)
 	}
 	path = filepath.Join(t.TempDir(), "state.snap")
-	if err := json.Unmarshal([]byte(rowel(t, "snapshot", "save", path, "--address", address, "--json").ok(t)), &saved); err != nil {
+	if err := json.Unmarshal([]byte(rowel.Run(t, "snapshot", "save", path, "--address", address, "--json").OK(t)), &saved); err != nil {
 		t.Fatal(err)
 	}
 	return path, saved
@@ -48,7 +49,7 @@ func TestSnapshotSaveWritesWhatInspectReads(t *testing.T) {
 	if !saved.Whole || saved.Jobs["PENDING"] != 3 || saved.NextJob != 4 || saved.Format != 2 || saved.Version != "test" {
 		t.Errorf("saved %+v", saved)
 	}
-	out := rowel(t, "snapshot", "inspect", path).ok(t)
+	out := rowel.Run(t, "snapshot", "inspect", path).OK(t)
 	for _, want := range []string{"Cluster   rowel (" + saved.ClusterID + ")", "Checksum  valid, SHA-256 " + saved.SHA256, "Jobs      3 PENDING; the next job ID is 4"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s", want, out)
@@ -65,21 +66,21 @@ func TestSnapshotInspectNoticesDamage(t *testing.T) {
 	}
 	damaged := []byte(string(whole))
 	damaged[len(damaged)/2] ^= 1
-	file := writeFile(t, filepath.Join(t.TempDir(), "x.snap"), string(damaged))
-	got := rowel(t, "snapshot", "inspect", file)
-	got.fails(t, core.ExitBadInput, "corrupt")
-	if !strings.Contains(got.stdout, "Checksum  WRONG") || !strings.Contains(got.stdout, "Cluster   rowel") {
-		t.Errorf("what can be read is not shown:\n%s", got.stdout)
+	file := clitest.WriteFile(t, filepath.Join(t.TempDir(), "x.snap"), string(damaged))
+	got := rowel.Run(t, "snapshot", "inspect", file)
+	got.Fails(t, core.ExitBadInput, "corrupt")
+	if !strings.Contains(got.Stdout, "Checksum  WRONG") || !strings.Contains(got.Stdout, "Cluster   rowel") {
+		t.Errorf("what can be read is not shown:\n%s", got.Stdout)
 	}
-	rowel(t, "snapshot", "inspect", writeFile(t, file, string(whole[:len(whole)-1]))).fails(t, core.ExitBadInput, "corrupt")
-	rowel(t, "snapshot", "inspect", writeFile(t, file, "#!/bin/sh\necho\n")).fails(t, core.ExitBadInput, "not a snapshot")
+	rowel.Run(t, "snapshot", "inspect", clitest.WriteFile(t, file, string(whole[:len(whole)-1]))).Fails(t, core.ExitBadInput, "corrupt")
+	rowel.Run(t, "snapshot", "inspect", clitest.WriteFile(t, file, "#!/bin/sh\necho\n")).Fails(t, core.ExitBadInput, "not a snapshot")
 }
 
 func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
 	dir := t.TempDir()
-	path := writeFile(t, filepath.Join(dir, "state.snap"), "yesterday's")
-	address := refusingAddress(t)
-	rowel(t, "snapshot", "save", path, "--address", address, "--patience", "100ms").fails(t, core.ExitUnavailable, address)
+	path := clitest.WriteFile(t, filepath.Join(dir, "state.snap"), "yesterday's")
+	address := clitest.RefusingAddress(t)
+	rowel.Run(t, "snapshot", "save", path, "--address", address, "--patience", "100ms").Fails(t, core.ExitUnavailable, address)
 	if kept, err := os.ReadFile(path); err != nil || string(kept) != "yesterday's" {
 		t.Errorf("the file has %q, %v", kept, err)
 	}
@@ -91,23 +92,25 @@ func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
 func TestSnapshotRestoreReplacesTheQueue(t *testing.T) {
 	t.Parallel()
 	address, _ := runningController(t)
-	on := func(words ...string) result { return rowel(t, append([]string{"--address", address}, words...)...) }
-	on("submit", "--wrap", "true").ok(t)
+	on := func(words ...string) clitest.Result {
+		return rowel.Run(t, append([]string{"--address", address}, words...)...)
+	}
+	on("submit", "--wrap", "true").OK(t)
 	path := filepath.Join(t.TempDir(), "state.snap")
-	on("snapshot", "save", path).ok(t)
-	on("cancel", "1").ok(t)
-	on("submit", "--wrap", "true").ok(t)
-	out := on("snapshot", "restore", path).ok(t)
+	on("snapshot", "save", path).OK(t)
+	on("cancel", "1").OK(t)
+	on("submit", "--wrap", "true").OK(t)
+	out := on("snapshot", "restore", path).OK(t)
 	if want := "Restored " + path + ": 1 jobs; the next job ID is 3\n"; out != want {
 		t.Errorf("said %q, want %q", out, want)
 	}
-	if queue := on("queue", "--json").ok(t); !strings.Contains(queue, `"job_id": 1`) || strings.Contains(queue, `"job_id": 2`) {
+	if queue := on("queue", "--json").OK(t); !strings.Contains(queue, `"job_id": 1`) || strings.Contains(queue, `"job_id": 2`) {
 		t.Errorf("queued are\n%s", queue)
 	}
 	other, _ := runningController(t)
-	rowel(t, "--address", other, "snapshot", "restore", path).fails(t, core.ExitFailure, "the file belongs to another cluster")
-	rowel(t, "--address", other, "snapshot", "restore", path, "--foreign", "--next-job", "500").ok(t)
-	if out := rowel(t, "--address", other, "submit", "--wrap", "true").ok(t); !strings.Contains(out, "500") {
+	rowel.Run(t, "--address", other, "snapshot", "restore", path).Fails(t, core.ExitFailure, "the file belongs to another cluster")
+	rowel.Run(t, "--address", other, "snapshot", "restore", path, "--foreign", "--next-job", "500").OK(t)
+	if out := rowel.Run(t, "--address", other, "submit", "--wrap", "true").OK(t); !strings.Contains(out, "500") {
 		t.Errorf("the next job is %s", out)
 	}
 }

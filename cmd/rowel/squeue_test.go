@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/slurmcmd"
 	"github.com/rowelhq/rowel/core"
 )
 
 func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
-	rowel(t, "slurm-links", dir).ok(t)
-	rowel(t, "slurm-links", dir).ok(t) // they are there
+	rowel.Run(t, "slurm-links", dir).OK(t)
+	rowel.Run(t, "slurm-links", dir).OK(t) // they are there
 	for _, name := range strings.Fields("sbatch srun salloc squeue sinfo scancel scontrol sacct sstat sprio sshare") {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
@@ -25,6 +26,6 @@ func TestSlurmLinksMakeTheNamesOfSlurm(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "squeue")); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, filepath.Join(dir, "squeue"), "Slurm's own")
-	rowel(t, "slurm-links", dir).fails(t, core.ExitCannotOpen, "squeue exists and is not a link to")
+	clitest.WriteFile(t, filepath.Join(dir, "squeue"), "Slurm's own")
+	rowel.Run(t, "slurm-links", dir).Fails(t, core.ExitCannotOpen, "squeue exists and is not a link to")
 }

@@ -24,7 +24,7 @@ func TestRunInsideAJobStartsItsTasks(t *testing.T) {
 		"-N1 -n1": "0/1",
 	} {
 		words := slices.Concat([]string{"run"}, strings.Fields(options), []string{"sh", "-c", "echo $SLURM_PROCID/$SLURM_NTASKS"})
-		lines := strings.Split(strings.TrimSpace(rowel(t, words...).ok(t)), "\n")
+		lines := strings.Split(strings.TrimSpace(rowel.Run(t, words...).OK(t)), "\n")
 		slices.Sort(lines)
 		if got := strings.Join(lines, " "); got != want {
 			t.Errorf("run %s printed %q, want %q", options, got, want)
@@ -34,15 +34,15 @@ func TestRunInsideAJobStartsItsTasks(t *testing.T) {
 
 func TestRunInsideAJobExitsWithTheHighestCode(t *testing.T) {
 	inJob(t, "4")
-	rowel(t, "run", "sh", "-c", "exit $SLURM_PROCID").fails(t, 3, "")
-	rowel(t, "run", "-n1", "sh", "-c", "kill -9 $$").fails(t, 137, "")
+	rowel.Run(t, "run", "sh", "-c", "exit $SLURM_PROCID").Fails(t, 3, "")
+	rowel.Run(t, "run", "-n1", "sh", "-c", "kill -9 $$").Fails(t, 137, "")
 }
 
 func TestRunInsideAJobRefusesWhatTheJobDoesNotHave(t *testing.T) {
 	inJob(t, "1")
-	rowel(t, "run", "-n5", "true").fails(t, 1, "5 tasks need 5 CPUs on node n1, where the job has 4")
-	rowel(t, "run", "-N2", "-n2", "true").fails(t, 1, "the step needs 2 nodes, and can use 1")
-	rowel(t, "run", "-o", "/etc/passwd/out", "true").fails(t, 65, "--output: open /etc/passwd/out")
-	rowel(t, "run", "/missing").fails(t, 65, "start task 0")
-	rowel(t, "run", "--mpi=pmix", "true").fails(t, 1, "the job has no step manager")
+	rowel.Run(t, "run", "-n5", "true").Fails(t, 1, "5 tasks need 5 CPUs on node n1, where the job has 4")
+	rowel.Run(t, "run", "-N2", "-n2", "true").Fails(t, 1, "the step needs 2 nodes, and can use 1")
+	rowel.Run(t, "run", "-o", "/etc/passwd/out", "true").Fails(t, 65, "--output: open /etc/passwd/out")
+	rowel.Run(t, "run", "/missing").Fails(t, 65, "start task 0")
+	rowel.Run(t, "run", "--mpi=pmix", "true").Fails(t, 1, "the job has no step manager")
 }

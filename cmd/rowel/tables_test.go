@@ -24,14 +24,14 @@ var headingLine = regexp.MustCompile(`^([A-Z][^ \d]* ?)+$`)
 // TestTableHeadingsAreFrozen guards the headings and the column order, on which scripts rely. -update only adds tables.
 func TestTableHeadingsAreFrozen(t *testing.T) {
 	tables := declaredTables(t)
-	f := populated(t)
+	f := rowel.Populated(t)
 	for _, words := range []string{
 		"queue", "queue --long", "queue --start", "history", "history --parsable2", "priority", "report", "nodes", "limits", "shares",
 		"member list", "squeue", "squeue -l", "sinfo", "sinfo -l", "sinfo -N", "sinfo -N -l", "sacct", "sprio", "sprio -l", "sshare",
 		"sshare -l",
 	} {
 		var headers []string
-		for line := range strings.Lines(f.run(t, strings.Fields(words)...).ok(t)) {
+		for line := range strings.Lines(f.Run(t, strings.Fields(words)...).OK(t)) {
 			if header := strings.Join(strings.Fields(line), " "); headingLine.MatchString(header) {
 				headers = append(headers, header)
 			}

@@ -1,0 +1,146 @@
+package clitest
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/wire/wireconnect"
+)
+
+// FakeAPI answers as a controller would, with what a test put there, and remembers what
+// it was asked.
+type FakeAPI struct {
+	Address string
+	program Program
+
+	mu            sync.Mutex // guards all below
+	Jobs          []*core.Job
+	Payload       *core.Payload
+	Nodes         []*core.Node
+	loads         map[string]*wire.NodeLoad
+	Checks        []*wire.CheckReport // about the node that is shown
+	Notes         []string            // of a node that is resumed
+	ClusterStatus *wire.StatusResponse
+	Members       []*wire.MemberStatus
+	Output        []*wire.LogsResponse
+	Truncated     bool
+	Refuse        error         // by every call, if set
+	JobsEnded     chan struct{} // closed: the jobs are over
+	Shown         chan struct{} // closed at the first call for output
+
+	LoseOutput bool // the output of every job is gone
+
+	Submitted []*wire.Submission
+	Listed    *wire.ListJobsRequest
+	Asked     *wire.HistoryRequest
+	Cancelled []string
+	Controls  []string        // the other calls about jobs, in short
+	Filter    *wire.JobFilter // of the last call about jobs
+	Unknown   string          // the job that cannot be cancelled
+	Drained   *wire.DrainRequest
+	Resumed   *wire.ResumeRequest
+
+	MemberCalls []string
+
+	OnCancel func()
+
+	Installed     *wire.InstallPluginHeader
+	Activated     *wire.ActivatePluginRequest
+	NothingBefore bool // rollback finds nothing to bring back
+	NoPlugins     bool
+
+	Spec []byte // the cluster's specification as JSON; nil: none
+
+	Level, specLevel uint32 // the cluster's feature level, now and when Spec was replaced
+
+	FairShares []*wire.FairShare // nil: one account with two users
+}
+
+// NewFakeAPI starts an empty controller, which serves until the test ends.
+func (p Program) NewFakeAPI(t *testing.T) *FakeAPI {
+	t.Helper()
+	f := &FakeAPI{program: p, JobsEnded: make(chan struct{}), Shown: make(chan struct{})}
+	close(f.JobsEnded)
+	mux := http.NewServeMux()
+	mux.Handle(wireconnect.NewJobServiceHandler(fakeJobs{FakeAPI: f}))
+	mux.Handle(wireconnect.NewNodeServiceHandler(fakeNodes{f}))
+	mux.Handle(wireconnect.NewClusterServiceHandler(fakeCluster{f}))
+	mux.Handle(wireconnect.NewMemberServiceHandler(fakeMembers{f}))
+	mux.Handle(wireconnect.NewPluginServiceHandler(fakePlugins{FakeAPI: f}))
+	mux.Handle(wireconnect.NewCycleServiceHandler(fakeCycles{FakeAPI: f}))
+	mux.Handle(wireconnect.NewSpecServiceHandler(fakeSpec{FakeAPI: f}))
+	server := httptest.NewUnstartedServer(mux)
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	server.Start()
+	t.Cleanup(server.Close)
+	f.Address = strings.TrimPrefix(server.URL, "http://")
+	return f
+}
+
+// Run runs the program against this controller.
+func (f *FakeAPI) Run(t *testing.T, words ...string) Result {
+	t.Helper()
+	return f.program.Run(t, append([]string{"--address", f.Address}, words...)...)
+}
+
+// Lock locks the fields, and returns the function that unlocks them.
+func (f *FakeAPI) Lock() func() {
+	f.mu.Lock()
+	return f.mu.Unlock
+}
+
+// ErrSaid is an error of the controller.
+var ErrSaid = errors.New("what the controller said")
+
+// WantOutput compares what a command line prints. Its words are separated by spaces.
+func (f *FakeAPI) WantOutput(t *testing.T, line, want string) {
+	t.Helper()
+	if got := f.Run(t, strings.Fields(line)...).OK(t); got != want {
+		t.Errorf("%s:\n got %q\nwant %q", line, got, want)
+	}
+}
+
+// WantJSON compares the values at paths such as "jobs.0.name" in what a command line prints. A missing one is nil.
+func (f *FakeAPI) WantJSON(t *testing.T, line string, want map[string]any) {
+	t.Helper()
+	var document any
+	if err := json.Unmarshal([]byte(f.Run(t, strings.Fields(line)...).OK(t)), &document); err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	for path, value := range want {
+		got := document
+		for key := range strings.SplitSeq(path, ".") {
+			list, _ := got.([]any)
+			members, _ := got.(map[string]any)
+			if i, err := strconv.Atoi(key); err == nil && i < len(list) {
+				got = list[i]
+			} else {
+				got = members[key]
+			}
+		}
+		if got != value {
+			t.Errorf("%s: %s is %#v, want %#v", line, path, got, value)
+		}
+	}
+}
+
+// WantOutputs runs a command with each set of options against f.
+func WantOutputs(t *testing.T, f *FakeAPI, name string, outputs map[string]string) {
+	t.Helper()
+	for options, want := range outputs {
+		if diff := cmp.Diff(want, f.Run(t, append([]string{name}, strings.Fields(options)...)...).OK(t)); diff != "" {
+			t.Errorf("%s %s: %s", name, options, diff)
+		}
+	}
+}
