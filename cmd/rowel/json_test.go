@@ -84,3 +84,32 @@ func checkGolden(t *testing.T, name, got string) {
 		t.Errorf("%s: %s", path, diff)
 	}
 }
+
+func TestPluginJSONIsStable(t *testing.T) {
+	f := rowel.NewFakeAPI(t)
+	file := filepath.Join(t.TempDir(), "strict.wasm")
+	if err := os.WriteFile(file, []byte("module"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, words := range map[string]string{
+		"plugin_install":    "plugin install " + file + " --json",
+		"plugin_activate":   "plugin activate strict@1.1.0 --json",
+		"plugin_deactivate": "plugin deactivate strict --json",
+		"plugin_rollback":   "plugin rollback strict --json",
+		"plugin_reset":      "plugin reset strict --json",
+		"plugin_list":       "plugin list --json",
+		"plugin_show":       "plugin show strict --json",
+		"plugin_history":    "plugin history --json",
+		"plugin_remove":     "plugin remove strict@1.1.0 --json",
+	} {
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
+	}
+	f.NoPlugins, f.NothingBefore = true, true
+	for name, words := range map[string]string{
+		"plugin_list_empty":     "plugin list --json",
+		"plugin_history_empty":  "plugin history --json",
+		"plugin_rollback_empty": "plugin rollback strict --json",
+	} {
+		checkGolden(t, name, f.Run(t, strings.Fields(words)...).OK(t))
+	}
+}

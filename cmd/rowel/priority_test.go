@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestPrioritiesAreShownByFactor(t *testing.T) {
@@ -49,4 +51,16 @@ root                1 1.000000   2.0  1.000000
 			t.Errorf("%s: %s", words, diff)
 		}
 	}
+}
+
+// Snakemake refuses an account that is missing from the first list or, if that is empty, from the second.
+func TestAccountListsFollowWhoMaySubmit(t *testing.T) {
+	f := rowel.Populated(t)
+	f.WantOutput(t, "sacctmgr -n -s list user alice format=account%256", "")
+	f.FairShares = []*wire.FairShare{{}, {User: "alice", Depth: 1}}
+	f.WantOutput(t, "sshare -U -u alice --format Account%256 --noheader", "")
+
+	f = rowel.Populated(t)
+	f.Spec = []byte(`{"accounts": [{"name": "root"}, {"name": "sci", "parent": "root"}]}`)
+	f.WantOutput(t, "sacctmgr -nP -s list user alice format=account", "root\nsci\n")
 }

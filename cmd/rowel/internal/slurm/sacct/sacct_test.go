@@ -1,0 +1,152 @@
+package sacct_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
+	"github.com/rowelhq/rowel/core"
+)
+
+func TestSacctPrintsFields(t *testing.T) {
+	f := rowel.Accounted(t)
+	f.WantOutput(t, "sacct -a", `JobID           JobName  Partition    Account  AllocCPUS      State ExitCode 
+------------ ---------- ---------- ---------- ---------- ---------- -------- 
+7                 train       main                     8    RUNNING      0:0 
+20                a|b?c       main                     8 CANCELLED+     0:15 
+12_3              sweep       main                    64     FAILED      0:9 
+12_[4-7%2]        sweep       main                     0    PENDING      0:0 
+`)
+	for options, want := range map[string]string{
+		"-P -j 12_3 -o jobid,state,elapsed":                   "12_3|FAILED|00:00:42\n",
+		"-j 7 --format=jobname%3,state%-9":                    "tr+ RUNNING   \n",
+		"-j 20 -o uid,end%4":                                  "1234567 " + clitest.Now.Local().Format("2006") + " \n",
+		"-b -j 7":                                             "7               RUNNING      0:0 \n",
+		"-P -j 7 -o ntasks,alloctres":                         "4|billing=8,cpu=8,gres/gpu:a100=3,gres/gpu=3,mem=4G,node=2\n",
+		"-P -j 12_5 -o allocnodes,alloctres,planned,resvcpur": "0||00:01:00|3840\n",
+		"-P -j 12_5 --array -o jobid":                         "12_5\n",
+		"-P -j 20 -o jobname,comment,state":                   "a_b?c|x,y?|CANCELLED by 1234567\n",
+		"-p -j 20 --delimiter=, -o jobname,comment":           "a|b?c,x_y?,\n",
+		"-P -j 20 -o maxrss,reqmem,cluster":                   "1048576K|4G|rowel\n",
+		"-P -j 20 -o maxrss,reqmem --units=T":                 "0.00T|0.00T\n",
+		"-P -j 20 -o maxrss,reqmem --noconvert":               "1073741824|4096M\n",
+		"-P -j 20.batch -o jobid,averss":                      "20.batch|1048576K\n",
+		"-P -j 20.extern":                                     "",
+		"-P -j 7 -o stdout":                                   "slurm-%j.out\n",
+		"-P -j 7 -o stdout,stdin --expand-patterns":           "/home/alice/slurm-7.out|/dev/null\n",
+		"-P -j 7 -T -S now-30minutes -E now-60 -o elapsed":    "00:29:00\n",
+		"-B -j 7,20":      "#!/bin/sh\n\nNONE\n",
+		"--env-vars -j 7": "A=1\nB=2\n\n",
+	} {
+		f.WantOutput(t, "sacct -n "+options, want)
+	}
+	t.Setenv("SLURM_TIME_FORMAT", "%s")
+	t.Setenv("SACCT_FORMAT", "end")
+	f.WantOutput(t, "sacct -P -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", clitest.Now.Unix()))
+}
+
+func TestSacctSelectsJobs(t *testing.T) {
+	// The fake controller applies no filter, so these are the command's own.
+	for options, want := range map[string][2]string{ // by default, and in strict mode
+		"-s R":                            {"7", "7 20"},
+		"-s F":                            {"13", ""},
+		"-s F -S now-1hour":               {"13", ""},
+		"-s F -S now-1hour -E now":        {"13", "13"},
+		"-s PD -S now-90minutes":          {"12", "7 20"},
+		"-s RESIZING":                     {"", ""},
+		"-S now-3hours -E now-90minutes":  {"7 20 13 12", "7 20"},
+		"-j 7,12 -c":                      {"13", "13"},
+		"-j 7,12,20 -C nvme,ib -W key":    {"7", "7"},
+		"-j 7,12,20 -C nvme,ssd":          {"", ""},
+		"-j 7,12,20 -I 9-1k -R resources": {"12", "12"},
+		"-j 7,12,20 -i 1 -F SchedMain":    {"13", "13"},
+		"-j 7,12,20 -k 60 -K 2:00:00":     {"7 20", "7 20"},
+		"-j 7,12,20 -u 1234567,bob":       {"20 13 12", "20 13 12"},
+		"-j 7,12,20 -g 101":               {"", ""},
+	} {
+		for i, spec := range []string{`{}`, `{"slurm": {"strict": true}}`} {
+			f := rowel.Accounted(t)
+			f.Spec = []byte(spec)
+			out := f.Run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).OK(t)
+			if got := strings.Join(strings.Fields(out), " "); got != want[i] {
+				t.Errorf("sacct %s with %s: got %q, want %q", options, spec, got, want[i])
+			}
+		}
+	}
+	f := rowel.Accounted(t)
+	for options, wantStart := range map[string]bool{"-a": true, "-j 7": false} {
+		f.Run(t, strings.Fields("sacct "+options)...).OK(t)
+		if since := f.Asked.GetSince(); (since != nil) != wantStart {
+			t.Errorf("sacct %s asks for jobs since %v", options, since)
+		}
+	}
+}
+
+func TestSacctRejectsInvalidOptions(t *testing.T) {
+	for options, message := range map[string]string{
+		"-o colour":           `sacct: error: Invalid field requested: "colour"`,
+		"-o jobid%x":          "invalid width",
+		"-j abc":              "Bad job/step specified",
+		"-s blue":             "invalid job state",
+		"--units=X":           "invalid unit",
+		"-i 4-2":              "invalid range",
+		"-k soon":             "--timelimit-min",
+		"-S now -E now-1hour": "invalid time window",
+		"-B":                  "require --jobs",
+		"-f jobs.log":         "--file is not supported",
+	} {
+		rowel.Run(t, strings.Fields("sacct "+options)...).Fails(t, core.ExitUsage, message)
+	}
+	rowel.Accounted(t).Run(t, "sacct", "-M", "other").Fails(t, core.ExitFailure, `No cluster "other" known`)
+}
+
+func TestSacctPrintsJSON(t *testing.T) {
+	rowel.Accounted(t).WantJSON(t, "sacct --json -j 20,12", map[string]any{
+		"jobs.0.name": "a|b\nc", "jobs.0.state.current.0": "CANCELLED", "jobs.0.kill_request_user": "alice",
+		"jobs.0.time.elapsed": 3605.0, "jobs.0.time.limit.number": 90.0, "jobs.0.exit_code.signal.name": "TERM",
+		"jobs.0.steps.0.step.id": "20.batch", "jobs.0.steps.0.tres.requested.max.0.count": float64(1 << 30),
+		"jobs.1.array.task_id.number": 3.0, "jobs.2.array.task": "4-7", "jobs.2.time.start": 0.0,
+	})
+}
+
+// The command lines are those in the tools' sources.
+func TestSacctAnswersTools(t *testing.T) {
+	f := rowel.Accounted(t)
+	for line, want := range map[string]string{
+		// Snakemake's executor plugin
+		"sacct -X --parsable2 --clusters all --noheader --format=JobIdRaw,State --starttime 2020-01-01T10:00 " +
+			"--endtime now --name run": "7|RUNNING\n20|CANCELLED by 1234567\n13|FAILED\n12|PENDING\n",
+		"sacct -j 20.0 --format=Reason --noheader": "",
+		// submitit
+		"sacct -o JobID,State,NodeList --parsable2 -j 7 -j 12": "JobID|State|NodeList\n7|RUNNING|n[1-2]\n" +
+			"12_3|FAILED|n1\n12_[4-7%2]|PENDING|None assigned\n",
+		// Toil
+		"sacct -n -j 7,13 --format JobIDRaw,State,ExitCode -P -S 1970-01-01": "7|RUNNING|0:0\n13|FAILED|0:9\n",
+		// Parsl
+		"sacct -X --noheader --format=jobid,state%20 --job 7": "7                         RUNNING \n",
+		// prometheus-slurm-exporter
+		"sacct -a -X --format=Allocgres --state=RUNNING --noheader --parsable2": "gpu:a100:3\n",
+	} {
+		f.WantOutput(t, line, want)
+	}
+
+	// AiiDA asks for every field, and requires as many values as titles.
+	all := strings.Join(strings.Fields(rowel.Run(t, "sacct", "--helpformat").OK(t)), ",") + ","
+	lines := strings.Split(f.Run(t, "sacct", "--format="+all, "--parsable", "--jobs=20").OK(t), "\n")
+	titles, values := strings.Split(lines[0], "|"), strings.Split(lines[1], "|")
+	if len(titles) != len(values) || values[slices.Index(titles, "State")] != "CANCELLED by 1234567" {
+		t.Errorf("AiiDA reads %q", lines)
+	}
+	f.WantOutput(t, "sacct -o ALL -p -j 20", strings.Join(lines, "\n"))
+
+	// Open OnDemand
+	out := f.Run(t, "sacct", "-P", "--delimiter", "\x1f", "-n", "--units", "G", "--allocations", "-o",
+		"User,Group,JobId,JobName,Elapsed,ReqMem,AllocCPUS,ReqCPUS,Timelimit,State,TotalCPU,MaxRSS,Partition,"+
+			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01").OK(t)
+	const want = "20 a|b?c 01:00:05 4G 8 8 01:30:00 CANCELLED by 1234567 02:00:00 1G main"
+	if values := strings.Split(out, "\x1f"); len(values) != 17 || strings.Join(values[2:13], " ") != want {
+		t.Errorf("Open OnDemand reads %q", values)
+	}
+}

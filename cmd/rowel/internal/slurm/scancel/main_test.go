@@ -1,0 +1,19 @@
+package scancel_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/clitest"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/slurm/scancel"
+)
+
+// rowel is the program with only this package's command.
+var rowel = clitest.NewProgram(func(command.Clock) []*cli.Command {
+	return []*cli.Command{scancel.Command()}
+})
+
+func TestMain(m *testing.M) { os.Exit(clitest.Main(m)) }
