@@ -49,7 +49,8 @@ func TestScontrolChanges(t *testing.T) {
 	if got := f.Resumed.GetNames(); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("resumed %v", got)
 	}
-	if got = runScontrol(t, f, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1"); got.Code != 0 || !strings.Contains(got.Stderr, "not stored") {
+	got = runScontrol(t, f, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1")
+	if got.Code != 0 || !strings.Contains(got.Stderr, "not stored") {
 		t.Errorf("a ResumeProgram's update of the address: %+v", got)
 	}
 	runScontrol(t, f, "delete NodeName=n1").Fails(t, 1, "node n1 has jobs")
