@@ -64,7 +64,7 @@ test-timed: plugins ## run the tests that assert a duration, one at a time; the 
 
 reference: plugins ## generate the pages of docs/reference from the source
 	ROWEL_UPDATE_REFERENCE=1 go $(GOTEST) -run 'Reference|ManualIsMade' ./cmd/rowel ./cmd/rowel/internal/slurm/slurmcmd ./cmd/rowel/internal/slurm/slurmrest \
-		./core/controller ./sdk/abi ./test/differential ./test/structure
+		./cmd/rowel/internal/replay/simulatecmd ./core/controller ./sdk/abi ./test/differential ./test/structure
 
 LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/scripts/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release node) \

@@ -1,4 +1,4 @@
-package sdiag_test
+package main
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package scancel_test
+package main
 
 import (
 	"slices"

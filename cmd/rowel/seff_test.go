@@ -1,4 +1,4 @@
-package seff_test
+package main
 
 import (
 	"strings"

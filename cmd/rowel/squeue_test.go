@@ -1,4 +1,4 @@
-package squeue_test
+package main
 
 import (
 	"encoding/json"
