@@ -168,8 +168,8 @@ func TestUserCannotTakeEveryConnection(t *testing.T) {
 	if err := ask(r.clientAs(s.as(pki.User, "ann", time.Now()))); err != nil {
 		t.Errorf("somebody else: %v", err)
 	}
-	first.Close()
-	for ask(third) != nil { // the server hears of it a moment later
+	for ask(third) != nil {
+		first.Close() // has no effect until the transport has cleaned up after the last call
 		time.Sleep(time.Millisecond)
 	}
 }
