@@ -41,7 +41,7 @@ func TestSkipsAreListed(t *testing.T) {
 	for _, c := range [][2]string{{"a", "root"}, {"b", "two\nlines"}, {"c", "root"}} {
 		t.Run(c[0], func(t *testing.T) { Missing(&outcome{TB: t}, "%s", c[1]) })
 	}
-	list := exec.Command("sh", "../list-skips.sh", "sh", "-c", `cp "$0" "$ROWEL_SKIP_LOG"; exit 3`, log)
+	list := exec.Command("sh", "../scripts/list-skips.sh", "sh", "-c", `cp "$0" "$ROWEL_SKIP_LOG"; exit 3`, log)
 	out, _ := list.CombinedOutput()
 	const want = `
 Skipped tests: 3
