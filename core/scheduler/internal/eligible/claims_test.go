@@ -229,3 +229,32 @@ func TestEachAlternativeHasItsOwnReservationAndPriority(t *testing.T) {
 	sitetest.Equal(t, "priorities and numbers", []uint32{first.Priority - second.Priority, first.Alternative, second.Alternative}, []uint32{50, 1, 2})
 	sitetest.Equal(t, "has lists", []bool{q.HasLists, q.HasComponents}, []bool{true, true})
 }
+
+func TestOnlyTheFirstClaimsByRankAreEnforced(t *testing.T) {
+	s := newSite(t, 3)
+	s.Submit()
+	s.given.Claims = []Claim{{ExpectedStart: expected(9, 0, "n1"), Rank: Rank{Tier: 8}}}
+	for range maxClaims {
+		s.given.Claims = append(s.given.Claims, Claim{ExpectedStart: expected(8, 0, "n2"), Rank: Rank{Tier: 9}})
+	}
+	c := s.offers("1@n1,n3")[0]
+	sitetest.Equal(t, "the latest end on n1", s.Queue.LatestEnd(c, []string{"n1"}), time.Time{})
+}
+
+func TestOwnClaimOfAJobDoesNotBoundItsEnd(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	s.given.Claims = []Claim{{ExpectedStart: expected(1, time.Minute, "n1"), Rank: Rank{Tier: 9}}}
+	c := s.offers("1@n1")[0]
+	sitetest.Equal(t, "the latest end", s.Queue.LatestEnd(c, []string{"n1"}), time.Time{})
+}
+
+func TestRequeuedJobKeepsItsNodesFromTheJobsOfItsTier(t *testing.T) {
+	s := newSite(t, 2)
+	s.tiered()
+	s.SubmitMany(2, sitetest.In("high"))
+	recovery := core.Recovery{Nodes: "n1", Until: epoch.Add(time.Hour)}
+	s.given.Source = &editedView{pauses: map[core.JobID]core.Pause{2: {Recovery: recovery}}}
+	s.offers("1/high@n2 2/high@n1,n2")
+	sitetest.Equal(t, "the rank of its claim", s.Queue.Kept[0].Rank, Rank{Tier: 2, Priority: keepPriority, ID: 2})
+}

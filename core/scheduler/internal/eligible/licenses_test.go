@@ -181,3 +181,72 @@ func TestPlanTakesEachLicenseFromOneVictim(t *testing.T) {
 	r = s.update()[0].Request
 	sitetest.Equal(t, "a job is exiting", victims(new(Reclaimed), nil, nil), []any{[]core.JobID(nil), true})
 }
+
+func (s *site) claimants() (ids []core.JobID) {
+	for _, wait := range s.Queue.Claimants() {
+		ids = append(ids, wait.Rank.ID)
+	}
+	return ids
+}
+
+func TestOnlyLicensesAreClaimed(t *testing.T) {
+	s := licensed(t)
+	s.limit(core.Limits{PerUser: core.Bounds{CPUs: bound(4)}})
+	s.Submit(needs("b:1"), sitetest.CPUs(3))
+	s.Submit(needs("a:5"))
+	s.Submit(needs("b:1"), sitetest.CPUs(2), sitetest.Lasts(9*time.Hour))
+	s.Submit(needs("b:1"), sitetest.CPUs(2))
+	jobs := s.offers("5@n1,n2 6@n1,n2")
+	sitetest.Equal(t, "claimants", s.claimants(), []core.JobID{4})
+	sitetest.Equal(t, "the latest end", s.Queue.LatestEnd(jobs[1], nil), time.Time{})
+}
+
+func TestClaimOfAnotherPolicyMayNameLicensesThatNoJobHereNeeds(t *testing.T) {
+	s := licensed(t)
+	s.Run("n1", needs("b:1"), sitetest.Lasts(5*time.Hour))
+	s.Submit(needs("a:1"), sitetest.Lasts(5*time.Hour))
+	s.Submit(needs("a:1"), sitetest.Lasts(6*time.Hour))
+	other := sitetest.Submission(needs("a:5,b:1"))
+	s.given.LicenseWaits = []LicenseWait{{Rank: Rank{Tier: 9, ID: 70}, Spec: &other.Spec}}
+	s.offers("4@n1,n2")
+}
+
+func TestClaimantOfMoreLicensesThanExistLetsShortJobsPass(t *testing.T) {
+	s := licensed(t)
+	s.Submit(needs("a:1"))
+	other := sitetest.Submission(needs("a:6"))
+	s.given.LicenseWaits = []LicenseWait{{Rank: Rank{Tier: 9, ID: 70}, Spec: &other.Spec}}
+	s.offers("3@n1,n2")
+}
+
+func TestClaimantCountsOnJobsWithoutALimitOnlyAsFarAsItMust(t *testing.T) {
+	forEver := sitetest.Lasts(core.Unlimited)
+	for _, test := range []struct {
+		holds, claims core.Gres
+		want          string
+	}{
+		{holds: "a:1", claims: "a:4"},
+		{holds: "a:2", claims: "a:2", want: "4@n1"},
+	} {
+		s := newSite(t, 1)
+		s.Specify(func(spec *core.ClusterSpec) { spec.Licenses = "a:5" })
+		s.Run("n1", needs(test.holds), forEver)
+		s.Run("n1", needs(test.holds), forEver)
+		s.Submit(needs(test.claims))
+		s.Submit(needs("a:1"), forEver)
+		s.offers(test.want)
+	}
+}
+
+func TestArrayTakesOnlyTheLicensesOfTheStartsThatItsLimitsAllow(t *testing.T) {
+	s := licensed(t)
+	s.Run("n1", needs("b:1"), sitetest.Lasts(3*time.Hour))
+	s.limit(core.Limits{PerUser: core.Bounds{Jobs: bound(4)}})
+	s.Submit(needs("a:3,b:1"))
+	s.Submit(needs("a:1"), sitetest.Lasts(4*time.Hour), sitetest.Array("1-9"))
+	s.offers("5@n1,n2")
+
+	s.Cancel(4)
+	s.preempt(s.Submit(needs("a:2")), Rank{Tier: 9}, "n2")
+	s.offers("5@n1,n2 6@n1,n2")
+}

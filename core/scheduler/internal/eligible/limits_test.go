@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 )
 
@@ -243,4 +244,86 @@ func TestExclusiveJobDrawsOnItsAllowancesForWholeNodes(t *testing.T) {
 		sizes = append(sizes, []uint64{size.CPUs, size.MemoryMiB, uint64(size.Gres.Count("gpu"))})
 	}
 	sitetest.Equal(t, "CPUs, memory and GPUs", sizes, [][]uint64{{4, 400, 2}, {1, 10, 1}})
+}
+
+func TestRoundingUpChargesEachNodeTheLargestShare(t *testing.T) {
+	for name, test := range map[string]struct {
+		threads  int
+		roundsUp bool
+		want     uint64
+	}{
+		"single threads":             {threads: 1, want: 5},
+		"single threads, rounded up": {threads: 1, roundsUp: true, want: 6},
+		"whole cores":                {threads: 2, want: 6},
+		"whole cores, rounded up":    {threads: 2, roundsUp: true, want: 8},
+	} {
+		s := newSite(t, 0)
+		s.threaded("n1", test.threads)
+		s.threaded("n2", test.threads)
+		s.limit(core.Limits{PerUser: core.Bounds{CPUs: bound(99)}})
+		s.given.RoundUp = test.roundsUp
+		s.Submit(sitetest.Wide(2), tasks(5, 2))
+		sitetest.Equal(t, name, amounts(s.update()[0].Takes), []uint64{test.want})
+	}
+}
+
+func TestRoundingUpCountsANodeForEachOfItsJobs(t *testing.T) {
+	s := newSite(t, 2)
+	s.Run("n1")
+	s.Run("n1")
+	s.Submit()
+	s.limit(core.Limits{PerUser: core.Bounds{Nodes: bound(2)}})
+	s.offers("3@n1,n2")
+	s.given.RoundUp = true
+	s.offers("")
+}
+
+func TestUncountedMemoryTakesNothingOfALimit(t *testing.T) {
+	s := newSite(t, 1)
+	s.Specify(func(spec *core.ClusterSpec) { spec.Jobs.CountMemory = new(false) })
+	s.limit(core.Limits{PerUser: core.Bounds{MemoryMiB: new(uint64(300))}})
+	s.Submit(func(spec *core.JobSpec) { spec.MemoryMiB = 200 }, sitetest.Array("1-3"))
+	s.offers("1x3@n1")
+}
+
+func TestJobMayBePreemptedOnlyAfterItsShortestRun(t *testing.T) {
+	s := newSite(t, 1)
+	rules := core.JobRules{MinRunTime: core.Duration(time.Minute)}
+	s.Partitions(
+		core.Partition{Name: "main", Preempt: core.PreemptCancel, PreemptPeers: true, Jobs: rules},
+		core.Partition{Name: "high", Tier: 2},
+	)
+	job, limits := s.Job(s.Run("n1")), &s.Queue.Limits
+	s.update()
+	level, until := limits.RunningLevel(job)
+	sitetest.Equal(t, "its level", []any{level.Preempt, until}, []any{"", epoch.Add(time.Minute)})
+	sitetest.Equal(t, "at first", []any{limits.MayBePreempted(job), limits.VictimGroup(job)}, []any{false, uint32(0)})
+	s.Now = until
+	s.update()
+	peers := limits.Rules.PeerGroup("main")
+	sitetest.Equal(t, "then", []any{limits.MayBePreempted(job), limits.VictimGroup(job)}, []any{true, peers})
+}
+
+func TestAllJobsHaveOneLevelIfNoneMayBePreempted(t *testing.T) {
+	s := newSite(t, 1)
+	s.Specify(func(spec *core.ClusterSpec) { spec.QOS = []core.QOS{{Name: "gold"}} })
+	job := s.Job(s.Run("n1", func(spec *core.JobSpec) { spec.QOS = "gold" }))
+	s.Partitions(core.Partition{Name: "main", Tier: 2})
+	s.update()
+	running, _ := s.Queue.Limits.RunningLevel(job)
+	sitetest.Equal(t, "levels", []cluster.Level{s.Queue.Limits.Level(job.Spec), running}, []cluster.Level{{}, {}})
+}
+
+func TestQueueChangesWithTheUsageOfALimit(t *testing.T) {
+	s := newSite(t, 1)
+	s.limit(core.Limits{Group: core.Bounds{Minutes: "cpu=180"}, PerUser: core.Bounds{CPUs: bound(9)}})
+	s.Specify(func(spec *core.ClusterSpec) { spec.Licenses = "a:9" })
+	s.Run("n1")
+	s.Submit(sitetest.Array("1-9"), needs("a:1"), sitetest.Lasts(10*time.Minute))
+	s.update()
+	s.update()
+	sitetest.Equal(t, "is unchanged at once", s.Queue.Unchanged, true)
+	s.Now = epoch.Add(time.Minute)
+	s.update()
+	sitetest.Equal(t, "is unchanged a minute later", s.Queue.Unchanged, false)
 }

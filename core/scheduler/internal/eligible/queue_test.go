@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/core/scheduler/internal/synthetic"
 )
 
@@ -40,4 +41,71 @@ func TestQueueSeparatesEligibleJobsAndExplainsTheOthers(t *testing.T) {
 	drained.Down, source.NodeList[3] = true, &drained
 	check(now.Add(time.Hour), time.Time{}, []core.JobID{4, 5, 6, 7},
 		map[core.JobID]core.Reason{2: core.ReasonBadConstraints, 3: core.ReasonNodesNotAvailable})
+}
+
+func TestQueueIsUnchangedUnlessACandidateMayDiffer(t *testing.T) {
+	rename := func(s *site) {
+		s.Apply(core.UpdateJobs{JobSelection: sitetest.Selecting(1), Changes: core.JobChanges{Name: new("b")}, By: "root"})
+	}
+	wait := func(s *site) { s.Now = s.Now.Add(time.Second) }
+	for name, test := range map[string]struct {
+		edit        sitetest.Edit
+		change      func(*site)
+		isUnchanged bool
+	}{
+		"an eligible job is renamed":   {edit: sitetest.CPUs(1), change: rename},
+		"an ineligible job is renamed": {edit: sitetest.CPUs(9), change: rename, isUnchanged: true},
+		"a held job is cancelled":      {edit: hold, change: func(s *site) { s.Cancel(1) }},
+		"a job depends on the load":    {edit: terms(core.Terms{Spread: true}), change: wait},
+		"a job takes a license":        {edit: needs("a:1"), change: wait, isUnchanged: true},
+		"a job has several partitions": {edit: sitetest.In("main,other"), change: wait, isUnchanged: true},
+	} {
+		s := apart(t, 4, 4)
+		s.Specify(func(spec *core.ClusterSpec) { spec.Licenses = "a:1" })
+		s.Submit(test.edit)
+		s.update()
+		test.change(s)
+		s.update()
+		sitetest.Equal(t, name, s.Queue.Unchanged, test.isUnchanged)
+	}
+}
+
+func TestQueueChangesWhenAClaimEnds(t *testing.T) {
+	s := newSite(t, 2)
+	s.Submit()
+	s.given.Claims = []Claim{{ExpectedStart: expected(9, 0, "n1"), Rank: Rank{Tier: 9}}}
+	s.offers("1@n2")
+	s.given.Claims = nil
+	s.offers("1@n1,n2")
+	sitetest.Equal(t, "is unchanged", s.Queue.Unchanged, false)
+}
+
+func TestPrioritiesFollowTheWeightsAndTheSizeOfTheCluster(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit(sitetest.CPUs(4))
+	before := s.update()[0].Priority
+	s.Specify(func(spec *core.ClusterSpec) { spec.Priority.JobSize = 100 })
+	sitetest.Equal(t, "for all of the cluster", s.update()[0].Priority-before, 100)
+	s.Register("n2", core.Resources{CPUs: 4, MemoryMiB: 400})
+	sitetest.Equal(t, "for half of it", s.update()[0].Priority-before, 50)
+}
+
+func TestQueueHasComponentsWhateverFollowsThem(t *testing.T) {
+	s := newSite(t, 2)
+	s.SubmitHet(sitetest.Submission(), sitetest.Submission())
+	s.Submit()
+	s.update()
+	sitetest.Equal(t, "has components", s.Queue.HasComponents, true)
+}
+
+func TestCachesOfALargeQueueAreKeptWhileItStays(t *testing.T) {
+	s := newSite(t, 1)
+	var jobs []core.Submission
+	for i := range 100 {
+		jobs = append(jobs, sitetest.Submission(sitetest.Lasts(time.Duration(i+1)*time.Minute)))
+	}
+	s.SubmitAll(jobs)
+	s.update()
+	s.update()
+	sitetest.Equal(t, "is unchanged", s.Queue.Unchanged, true)
 }

@@ -162,3 +162,137 @@ func TestJobWithItsOwnBlocksGetsIdleOnesOrClaimsTheFirstToBeIdle(t *testing.T) {
 	s.Finish(running)
 	s.offers("2@n3,n4 3@n1,n2,n3,n4,n5,n6 4@n1,n2,n3,n4,n5,n6")
 }
+
+func TestJobThatFitsOnlyInUnequalSharesWaitsForTheUndividedNodes(t *testing.T) {
+	s := divided(t, 2)
+	s.Register("n3", core.Resources{CPUs: 8})
+	s.Register("n4", core.Resources{CPUs: 2})
+	s.given.Splits = true
+	s.Run("n3", sitetest.By("bob"))
+	s.Submit(sitetest.By("bob"), tasks(10, 2))
+	s.Submit(sitetest.By("bob"), tasks(11, 2))
+	sitetest.Equal(t, "is uneven", s.offers("2@n3,n4")[0].Uneven, true)
+	sitetest.Equal(t, "its start", s.explain(2).Expected, expected(2, time.Hour, "n3", "n4"))
+}
+
+func TestUnequalSharesTakeFewerNodesBesidePartlyReservedOnes(t *testing.T) {
+	s := divided(t, 2)
+	s.Register("n3", core.Resources{CPUs: 5})
+	s.Register("n4", core.Resources{CPUs: 2})
+	s.given.Splits = true
+	s.Submit(sitetest.By("bob"), tasks(7, 4))
+	c := s.offers("1@n3,n4")[0]
+	sitetest.Equal(t, "nodes and CPUs", []uint32{c.Nodes, c.Need.CPUs}, []uint32{2, 4})
+}
+
+func TestUnequalSharesAreNotForcedAwayFromReservedParts(t *testing.T) {
+	s := divided(t, 4)
+	s.given.Splits = true
+	s.Submit(sitetest.By("bob"), tasks(4, 2), terms(core.Terms{Exclude: "n[1-2]"}))
+	sitetest.Equal(t, "is uneven", s.offers("1@n3,n4")[0].Uneven, false)
+}
+
+func TestClaimOnAPartIsForTheFirstEndThatLeavesRoom(t *testing.T) {
+	bob := sitetest.By("bob")
+	s := divided(t, 2)
+	s.Run("n1", bob, sitetest.Lasts(2*time.Hour))
+	s.Run("n2", bob, sitetest.Lasts(4*time.Hour))
+	s.Run("n2", bob)
+	s.Submit(bob, terms(core.Terms{NodeList: "n2"}))
+	s.Submit(bob)
+	c := s.offers("5@n1")[0]
+	sitetest.Equal(t, "the latest end", s.Queue.LatestEnd(c, []string{"n2"}), epoch.Add(time.Hour))
+}
+
+func TestClaimOnAPartBindsByRankAndLeavesEachJobItsOtherNodes(t *testing.T) {
+	bob, long := sitetest.By("bob"), sitetest.Lasts(9*time.Hour)
+	s := divided(t, 4)
+	s.tiered()
+	s.Run("n1", bob, sitetest.Lasts(2*time.Hour))
+	s.Run("n2", bob)
+	s.Submit(bob, long)
+	s.Submit(bob, long, terms(core.Terms{Exclude: "n4"}))
+	s.Submit(bob, long, sitetest.In("high"), terms(core.Terms{NodeList: "n2"}))
+	s.Submit(bob, sitetest.In("high"), sitetest.CPUs(2), terms(core.Terms{Exclude: "n[3-4]"}), nice(1))
+	s.offers("5/high@n2 3@n1,n3,n4 4@n1,n3")
+}
+
+func TestJobWithAnotherPartitionStaysEligibleBehindTheClaimOnAPart(t *testing.T) {
+	bob := sitetest.By("bob")
+	s := divided(t, 3)
+	s.Partitions(core.Partition{Name: "main", Nodes: "n1"}, core.Partition{Name: "other", Nodes: "n3"})
+	s.Run("n1", bob)
+	s.Submit(bob, sitetest.CPUs(2))
+	s.Submit(bob, sitetest.Lasts(2*time.Hour), sitetest.In("main,other"))
+	others := s.Queue.OtherPartitions(s.offers("3@")[0])
+	sitetest.Equal(t, "its other partition", s.Queue.describe(&others[0]), "3/other@n3")
+}
+
+func TestJobBeyondALimitClaimsNoPart(t *testing.T) {
+	bob := sitetest.By("bob")
+	s := divided(t, 2)
+	s.Run("n1", bob)
+	s.Submit(bob, tasks(4, 2))
+	s.Submit(bob, sitetest.Lasts(2*time.Hour))
+	s.Partitions(core.Partition{Name: "main", MaxNodes: 1})
+	s.offers("3@n1,n2")
+}
+
+func TestMagneticReservationAttractsAJobOnceItBegins(t *testing.T) {
+	s := newSite(t, 2)
+	magnet := reservation("n2", 2*time.Hour, 9*time.Hour)
+	magnet.Magnetic = true
+	s.reserve(magnet)
+	s.Submit()
+	s.Submit(sitetest.Wide(2))
+	s.update()
+	s.Now = magnet.Start
+	s.offers("1@n2")
+	sitetest.Equal(t, "time alone may help", s.Queue.Timed, true)
+	s.explains("1 Priority", "2 ReqNodeNotAvail")
+}
+
+func TestJobThatLacksALicenseAnywayDoesNotBlameAReservation(t *testing.T) {
+	s := newSite(t, 1)
+	s.Specify(func(spec *core.ClusterSpec) { spec.Licenses = "a:3" })
+	s.Run("n1", sitetest.By("bob"), needs("a:2"))
+	r := reservation("", 0, 9*time.Hour)
+	r.Licenses = "a:1"
+	s.reserve(r)
+	s.Submit(sitetest.By("bob"), needs("a:2"))
+	s.offers("")
+	sitetest.Equal(t, "claimants", s.claimants(), []core.JobID{2})
+}
+
+func TestForecastWaitsForTheFirstEndsThatReturnEnoughLicenses(t *testing.T) {
+	bob := sitetest.By("bob")
+	for _, ends := range [][]time.Duration{{1, 2, 3, 0}, {3, 0, 2, 1}, {0, 2, 1, 3}} {
+		s := newSite(t, 2)
+		s.Specify(func(spec *core.ClusterSpec) { spec.Licenses = "a:7" })
+		r := reservation("", 0, 9*time.Hour)
+		r.Licenses = "a:3"
+		s.reserve(r)
+		for _, hours := range ends {
+			s.Run("n2", bob, needs("a:1"), sitetest.Lasts(hours*time.Hour))
+		}
+		s.Submit(bob, needs("a:2"))
+		s.settles("5 Licenses")
+		sitetest.Equal(t, "forecasts", AfterReservations(s.scope()), []core.ExpectedStart{expected(5, 2*time.Hour, "n1")})
+	}
+}
+
+func TestForecastsAfterReservationsAreMadeForOnlySoManyRequests(t *testing.T) {
+	s := newSite(t, 1)
+	s.reserve(reservation("n1", 0, time.Hour))
+	var jobs []core.Submission
+	for i := range maxForecastRequests + 1 {
+		jobs = append(jobs, sitetest.Submission(sitetest.By("bob"), sitetest.Lasts(time.Duration(i+1)*time.Minute)))
+	}
+	s.SubmitAll(append(jobs, jobs[0]))
+	s.update()
+	s.reasons()
+	s.Apply(core.ApplyPlan{Plan: core.Plan{Waits: s.Queue.Waits}})
+	starts := AfterReservations(s.scope())
+	sitetest.Equal(t, "forecasts", len(starts), maxForecastRequests+1)
+	sitetest.Equal(t, "the last, of a known request", starts[len(starts)-1], expected(maxForecastRequests+2, time.Hour, "n1"))
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
@@ -91,7 +92,8 @@ func exclusive(spec *core.JobSpec) { spec.Exclusive = true }
 func (s *site) limit(limits core.Limits) {
 	s.T.Helper()
 	s.Specify(func(spec *core.ClusterSpec) {
-		spec.QOS, spec.Partitions[0].QOS = []core.QOS{{Name: "limits", Limits: limits}}, "limits"
+		main := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == "main" })
+		spec.QOS, spec.Partitions[main].QOS = []core.QOS{{Name: "limits", Limits: limits}}, "limits"
 	})
 }
 
@@ -177,4 +179,77 @@ func after(at int64) string {
 
 func expected(id core.JobID, in time.Duration, nodes ...string) core.ExpectedStart {
 	return core.ExpectedStart{Job: id, At: epoch.Add(in), Nodes: nodes}
+}
+
+func nice(n uint32) sitetest.Edit { return func(spec *core.JobSpec) { spec.Nice = n } }
+
+func hold(spec *core.JobSpec) { spec.Hold = true }
+
+// omits leaves options to the job's partition.
+func omits(options core.Omitted) sitetest.Edit {
+	return func(spec *core.JobSpec) { spec.Origin = &core.Origin{Omitted: options} }
+}
+
+// threaded adds a node with 8 CPUs and so many threads on each core. Jobs then take whole cores.
+func (s *site) threaded(name string, threads int) {
+	s.T.Helper()
+	s.Apply(core.RegisterNode{
+		Name: name, Agent: name, Capacity: core.Resources{CPUs: 8, MemoryMiB: 800},
+		Labels: map[string]string{core.LabelThreads: fmt.Sprint(threads)},
+	})
+	s.Specify(func(spec *core.ClusterSpec) { spec.Jobs.WholeCores = new(true) })
+}
+
+// sized has the nodes n1, n2 and so on, with so many CPUs.
+func sized(t *testing.T, cpus ...uint32) *site {
+	s := newSite(t, 0)
+	for i, n := range cpus {
+		s.Register(fmt.Sprint("n", i+1), core.Resources{CPUs: n, MemoryMiB: 400})
+	}
+	return s
+}
+
+// fast gives some nodes that feature.
+func (s *site) fast(nodes string) {
+	s.T.Helper()
+	s.Specify(func(spec *core.ClusterSpec) { spec.Nodes = []core.NodeSpec{{Nodes: nodes, Features: []string{"fast"}}} })
+}
+
+// apart has n1 in main, and the other nodes in other.
+func apart(t *testing.T, cpus ...uint32) *site {
+	s := sized(t, cpus...)
+	s.Partitions(core.Partition{Name: "main", Nodes: "n1"}, core.Partition{Name: "other", Nodes: "n[2-9]"})
+	return s
+}
+
+// tiered adds the partition high above main.
+func (s *site) tiered() {
+	s.T.Helper()
+	s.Partitions(core.Partition{Name: "main"}, core.Partition{Name: "high", Tier: 2})
+}
+
+// give sets the reason of a job, as a plan does.
+func (s *site) give(id core.JobID, reason core.Reason) {
+	s.T.Helper()
+	s.Apply(core.ApplyPlan{Plan: core.Plan{Waits: []core.Wait{{Job: id, Reason: reason}}}})
+}
+
+// settles is explains after an update, and checks that the next update has nothing to add.
+func (s *site) settles(want ...string) {
+	s.T.Helper()
+	s.update()
+	s.explains(want...)
+	s.update()
+	s.explains()
+}
+
+func (s *site) explain(id core.JobID) core.Explanation {
+	return Explain(s.scope(), s.Job(id), Restriction{}, true)
+}
+
+func amounts(takes []cluster.Take) (all []uint64) {
+	for _, take := range takes {
+		all = append(all, take.Amount)
+	}
+	return all
 }

@@ -469,3 +469,132 @@ func TestForecastStartsBeyondACapConflictExceptTheFirst(t *testing.T) {
 		sitetest.Equal(t, "conflicts", Conflicts(t.Context(), s.cycle(), &s.queue, []core.ExpectedStart{reservation(1, 0, "n1"), reservation(2, 0, "n2")}), want)
 	}
 }
+
+func TestJobIsBoundOnlyByTheClaimsAheadOfIt(t *testing.T) {
+	s := newSite(t, 2)
+	for range 2 {
+		s.Submit(sitetest.Lasts(2 * time.Hour))
+		s.Submit()
+	}
+	s.rule("cap", limited(1, overall), abi.InputCounts)
+	s.reserve(reservation(2, time.Hour, "n1"), reservation(4, time.Hour, "n2"))
+	s.offers("1@n1,n2 2@n1,n2 4@n1,n2")
+	s.defers("3 cap: too many behind a claim")
+}
+
+func TestReservationAloneRestrictsNothingAndKeepsNoNodes(t *testing.T) {
+	s := reservedUnderACap(t, 99)
+	for range 2 {
+		s.offers("2@n1,n2 3@n1,n2 4@n1,n2 5@n1,n2")
+		s.claims("2 policy 1h0m0s n1,n2")
+		sitetest.Equal(t, "restricts", s.stage.Restricts, false)
+	}
+	s.rule("first", deferring(2))
+	s.reserve(reservation(2, time.Hour, "n1", "n2"), reservation(5, time.Hour, "n1"))
+	s.pass()
+	s.claims("5 policy 1h0m0s n1")
+	sitetest.Equal(t, "restricts with a deferral", s.stage.Restricts, true)
+}
+
+func TestReservedJobKeepsItsNodesOnlyIfItsExclusionIsTemporary(t *testing.T) {
+	always := func(job abi.GateJob, _ *abi.GateRequest, a *abi.GateAnswer) { a.Exclude([]string{"n1"}, "no", job.ID) }
+	for want, rule := range map[string]answerer{"3 policy 1h0m0s n2 kept": each(apart), "3 policy 1h0m0s n2": each(always)} {
+		s := newSite(t, 2)
+		s.Run("n1", sitetest.By("bob"), sitetest.Lasts(2*time.Hour))
+		s.Run("n2", sitetest.CPUs(4))
+		s.Submit()
+		s.rule("r", rule, abi.InputRunning)
+		s.reserve(reservation(3, time.Hour, "n2"))
+		s.offers("3@n2")
+		s.claims(want)
+	}
+}
+
+func TestOnlySoManyReasonsOfDeferralsAreExamined(t *testing.T) {
+	for quotas, want := range map[int][]string{maxClaims - 1: {"9 deferral 1h0m0s n1"}, maxClaims: nil} {
+		s := newSite(t, 1)
+		s.Run("n1", sitetest.By("bob"))
+		s.SubmitMany(quotas, sitetest.By("bob"))
+		s.Submit()
+		s.rule("r", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
+			if len(r.Running) > 0 && job.User != stranger {
+				a.Defer(job.ID, fmt.Sprint("reason ", job.ID))
+			}
+		}), abi.InputRunning)
+		s.pass()
+		s.claims(want...)
+	}
+}
+
+func TestQuotaIsThatOfTheJobsOwnUserOrAccount(t *testing.T) {
+	in := func(account string) sitetest.Edit { return func(spec *core.JobSpec) { spec.Account = account } }
+	for user, want := range map[string][]string{"ann": nil, "bob": {"2 deferral 1h0m0s n1"}} {
+		s := newSite(t, 1)
+		s.Run("n1", sitetest.By(user), in("art"))
+		s.Submit(in("physics"))
+		s.rule("r", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
+			if job.User == "ann" && len(r.Running) > 0 {
+				a.Defer(job.ID, "ann waits for all")
+			}
+		}), abi.InputRunning)
+		s.pass()
+		s.claims(want...)
+	}
+}
+
+func TestClaimForAnExclusionNamesThePartitionOfItsNodes(t *testing.T) {
+	s := threePartitions(t)
+	s.Run("n1", sitetest.By("bob"), sitetest.In("a"))
+	s.Submit(sitetest.In("c,a"), sitetest.Wide(2))
+	s.rule("r", each(apart), abi.InputRunning)
+	s.offers("")
+	sitetest.Equal(t, "partitions", []string{s.queue.Carried[0].Partition, s.stage.Deferred[0].Partition}, []string{"a", "a"})
+}
+
+func TestJobPastItsLimitStillExcludesAndItsClaimantIsDueNow(t *testing.T) {
+	s := newSite(t, 1)
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit()
+	s.rule("r", each(apart), abi.InputRunning)
+	s.Now = epoch.Add(2 * time.Hour)
+	s.offers("")
+	s.claims("2 exclusion 2h0m0s n1 kept")
+	sitetest.Equal(t, "a plan without its reservation", s.checkClaims(planOf()), " false")
+}
+
+func TestLaterClaimTakesOtherNodesOrIsNotMade(t *testing.T) {
+	const first = "4 exclusion 1h0m0s n1,n2 kept"
+	for nodes, want := range map[uint32][]string{1: {first, "5 exclusion 2h0m0s n3 kept"}, 2: {first}} {
+		s := newSite(t, 3)
+		s.Partitions(core.Partition{Name: "main", Nodes: "n[1-2]"}, core.Partition{Name: "other", Nodes: "n[2-3]"})
+		s.Run("n1", sitetest.By("bob"))
+		s.Run("n2", sitetest.By("bob"))
+		s.Run("n3", sitetest.By("bob"), sitetest.In("other"), sitetest.Lasts(2*time.Hour))
+		s.Submit(sitetest.Wide(2))
+		s.Submit(sitetest.In("other"), sitetest.Wide(nodes))
+		s.rule("r", each(apart), abi.InputRunning)
+		s.pass()
+		s.claims(want...)
+	}
+}
+
+func TestJobThatCanStartOrHasNoExclusionLeavesTheClaimToTheNext(t *testing.T) {
+	s := newSite(t, 2)
+	s.Run("n1", sitetest.By("bob"))
+	s.Submit(sitetest.By("bob"), sitetest.Lasts(time.Minute))
+	s.Submit(sitetest.Wide(2))
+	s.rule("r", each(apart), abi.InputRunning)
+	s.offers("2@n1,n2")
+	s.claims("3 exclusion 1h0m0s n1,n2 kept")
+}
+
+func TestClaimOfAComponentBindsOnlyOtherHeterogeneousJobs(t *testing.T) {
+	s := newSite(t, 2)
+	component := sitetest.Submission(sitetest.CPUs(2), sitetest.Lasts(2*time.Hour))
+	s.SubmitHet(component, sitetest.Submission())
+	s.SubmitHet(component, sitetest.Submission())
+	s.rule("cap", limited(3, overall), abi.InputCounts)
+	s.reserve(reservation(1, time.Hour, "n1"))
+	s.pass()
+	s.defers("3 cap: too many behind a claim")
+}

@@ -120,3 +120,39 @@ func TestCostsRankThePreemptibleJobsByTheLastActiveRule(t *testing.T) {
 	sitetest.Equal(t, "too few costs", costs(abi.GateAnswer{Costs: []float64{1}}, nil), nil)
 	sitetest.Equal(t, "a trap", costs(answer, errors.New("trap")), nil)
 }
+
+func TestRuleCountsWithItsInputsAndOnlyOnceInEachEdition(t *testing.T) {
+	s := newSite(t, 1)
+	s.Run("n1")
+	s.rule("quota", func(r *abi.GateRequest, a *abi.GateAnswer) error {
+		r.Data.Set("seen", []byte("1"))
+		return limited(9, perUser)(r, a)
+	}, abi.InputCounts, abi.InputState).Edition = [2]uint64{3, 4}
+	s.count("[1]")
+	s.count("")
+}
+
+func TestRunningJobThatMakesARuleTrapIsTriedAgain(t *testing.T) {
+	for _, input := range []string{abi.InputCounts, abi.InputCosts} {
+		s := preemptible(t, core.PreemptCancel)
+		s.pass()
+		trap := trapping(0, 2)
+		s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
+			a.Costs = make([]float64, len(r.Jobs))
+			return trap(r, a)
+		}, input).Edition = [2]uint64{3, 4}
+		ask := func() {
+			s.queue.Update(s.scope())
+			Costs(t.Context(), s.cycle(), &s.queue)
+			s.failures.Prune(Cycle{Gates: s.gates, View: s.View()}, s.Now)
+		}
+		ask()
+		s.troubles(Trouble{Rule: "a", Jobs: 1, Job: 2, Reason: "trap"})
+		trap = trapping(0)
+		ask()
+		s.troubles(Trouble{Rule: "a", Jobs: 1, Job: 2, Reason: "trap"})
+		s.Now = epoch.Add(firstRetry)
+		ask()
+		s.troubles()
+	}
+}

@@ -78,3 +78,23 @@ func TestJobWithAClaimIsNotParked(t *testing.T) {
 	s.Finish(running)
 	s.offers("3@n1,n2")
 }
+
+func TestDeferredJobsKeepTheRulesReasonOutsideTheWindow(t *testing.T) {
+	short := newSite(t, 1)
+	short.Submit()
+	short.rule("a", deferring(1))
+	for _, s := range []*site{short, parkAll(t)} {
+		s.pass()
+		before := len(s.queue.Waits)
+		s.queue.SetBacklogReasons(make([]uint32, len(s.queue.Entries)), nil)
+		sitetest.Equal(t, "further reasons", s.queue.Waits[before:], nil)
+	}
+}
+
+func TestQueueWithoutParkedJobsNeedsNoFurtherCycle(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	s.rule("a", deferring())
+	s.pass()
+	sitetest.Equal(t, "the next cycle", s.queue.Next, time.Time{})
+}

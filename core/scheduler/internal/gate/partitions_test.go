@@ -115,3 +115,26 @@ func TestEachAlternativeOfAJobIsJudgedInItsOwnCall(t *testing.T) {
 	s.gates[0].Shadow = nil
 	s.offers("1/a@n1,n2 2/a@n1,n2 3/b@n3,n4")
 }
+
+func TestJobThatHasPassedTriesNoPartitionWithoutRoom(t *testing.T) {
+	s := threePartitions(t)
+	s.Run("n2", sitetest.In("a"), sitetest.CPUs(4))
+	s.Run("n5", sitetest.In("c"), sitetest.CPUs(4))
+	s.Submit(sitetest.In("a,c"))
+	s.rule("r", each(func(job abi.GateJob, _ *abi.GateRequest, a *abi.GateAnswer) {
+		a.Exclude([]string{"n1"}, "no", job.ID)
+	}))
+	s.offers("3/a@n2")
+	sitetest.Equal(t, "asked", s.asked(), "[3]")
+}
+
+func TestExclusionInOnePartitionDoesNotHoldInTheNext(t *testing.T) {
+	s := newSite(t, 2)
+	s.Partitions(core.Partition{Name: "a", Tier: 2}, core.Partition{Name: "b"})
+	s.Submit(sitetest.In("a,b"), func(spec *core.JobSpec) { spec.Terms.Spread = true })
+	excluded := map[string][]string{"a": {"n1", "n2"}, "b": {"n1"}}
+	s.rule("r", each(func(job abi.GateJob, _ *abi.GateRequest, a *abi.GateAnswer) {
+		a.Exclude(excluded[job.Partition], "no", job.ID)
+	}))
+	s.offers("1/b@n2")
+}

@@ -2,7 +2,9 @@ package gate
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -292,5 +294,35 @@ func TestShadowScoreThatFailsForOneJobIsReported(t *testing.T) {
 		s.rule("a", answer, abi.InputScoring).Shadow = func(f core.ShadowFinding) { findings = append(findings, f) }
 		s.score(new(Scorer))
 		sitetest.Equal(t, "findings", findings, []core.ShadowFinding{{Outcome: "fault", Subject: "its scores", Reason: want}})
+	}
+}
+
+func TestRuleSeesTheTimeThatAJobMayRun(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit(sitetest.Lasts(core.Unlimited), func(spec *core.JobSpec) { spec.Terms = &core.Terms{End: epoch.Add(time.Hour)} })
+	s.Submit(sitetest.Lasts(core.Unlimited))
+	s.rule("a", deferring())
+	s.pass()
+	jobs := s.requests[0].Jobs
+	sitetest.Equal(t, "seconds", []uint64{jobs[0].TimeSeconds, jobs[1].TimeSeconds}, []uint64{3600, 0})
+}
+
+func TestJobThatTakesAllMemoryHasThatOfItsSmallestNode(t *testing.T) {
+	s := newSite(t, 1)
+	s.Specify(func(spec *core.ClusterSpec) { spec.Jobs.ZeroMeansAllMemory = new(true) })
+	s.Submit(func(spec *core.JobSpec) { spec.Terms = &core.Terms{AllMemory: true} })
+	s.rule("a", deferring())
+	s.pass()
+	sitetest.Equal(t, "its size", sizeOf(s.requests[0].Jobs[0]), []uint64{1, 1, 400, 0, 3600})
+}
+
+func TestRuleIsAskedAgainWhenItsFeedChanges(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	s.rule("a", deferring(), abi.InputFeed+"prices")
+	for _, content := range [][]byte{[]byte("1"), []byte("2")} {
+		s.Apply(core.PutFeed{Name: "prices", SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Content: content, By: "root"})
+		s.pass()
+		sitetest.Equal(t, "asked", s.asked(), "[1]")
 	}
 }

@@ -145,3 +145,28 @@ func TestRefusalIsForThePartitionOfTheStart(t *testing.T) {
 	sitetest.Equal(t, "the plan", s.review(planOf(core.Start{Job: 1, Nodes: []string{"n3"}, Partition: "b"})), "")
 	s.offers("1/a@n1,n2")
 }
+
+func TestReviewThatAllowsAllStartsLeavesThePlan(t *testing.T) {
+	s, plan := reviewing(t, 2, abi.GateAnswer{Review: &abi.StartReview{Allowed: 2}}, nil)
+	sitetest.Equal(t, "the plan", s.review(plan), "1 2")
+	sitetest.Equal(t, "unfinished", s.stage.Unfinished, false)
+}
+
+func TestRefusedStartHasTheRulesReasonAndNotItsError(t *testing.T) {
+	s, plan := reviewing(t, 2, abi.GateAnswer{
+		Review: &abi.StartReview{Allowed: 1, Reason: "no"},
+		Errors: []abi.JobError{{Index: 1, Function: abi.FunctionDefer, Reason: "nil"}},
+	}, nil)
+	s.gates[0].Deny = true
+	s.review(plan)
+	s.pass()
+	s.defers("2 a: no")
+}
+
+func TestNoFurtherPassFollowsAReviewInWhichAnyRuleHasFailed(t *testing.T) {
+	s, plan := reviewing(t, 2, abi.GateAnswer{}, errors.New("trap"))
+	s.gates[0].Deny = true
+	s.rule("closed", limited(0, overall), abi.InputCounts)
+	sitetest.Equal(t, "the plan", s.review(plan), "")
+	sitetest.Equal(t, "unfinished", s.stage.Unfinished, false)
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/sitetest"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -265,4 +266,67 @@ func TestFaultOfAShadowGateIsReported(t *testing.T) {
 			t.Errorf("got %+v", findings)
 		}
 	})
+}
+
+// refreshing has a queue that is just too long to be scored at once. A refresh has begun to give its jobs the score 2.
+func refreshing(t *testing.T, test func(*queue)) {
+	inQueue(t, func(q *queue) {
+		q.scorer.Background = true
+		q.submit(abi.ScoringBatch, core.JobSpec{})
+		q.update(0)
+		q.submit(1, core.JobSpec{})
+		q.update(0)
+		q.set(2, 100*time.Millisecond)
+		q.calls("the first batch of a refresh", verdictLife, 100)
+		test(q)
+	})
+}
+
+func TestStopEndsARefreshAfterItsBatch(t *testing.T) {
+	refreshing(t, func(q *queue) {
+		began := time.Now()
+		q.scorer.Stop()
+		if took := time.Since(began); took != 100*time.Millisecond {
+			q.t.Errorf("Stop takes %v", took)
+		}
+	})
+}
+
+func TestOnlyOneRefreshRunsAtATime(t *testing.T) {
+	refreshing(t, func(q *queue) {
+		q.calls("when the next is due", time.Hour)
+	})
+}
+
+func TestRefreshThatFailsKeepsTheScores(t *testing.T) {
+	inQueue(t, func(q *queue) {
+		q.scorer.Background = true
+		q.submit(abi.ScoringBatch, core.JobSpec{})
+		q.submit(1, core.JobSpec{})
+		q.update(0)
+		q.update(0)
+		q.gates[0].Call = func(context.Context, *abi.GateRequest) (abi.GateAnswer, error) {
+			return abi.GateAnswer{}, errors.New("trap")
+		}
+		q.update(verdictLife)
+		q.update(0)
+		q.has(1, 1)
+	})
+}
+
+func TestShortQueueFollowsTheCountsAtOnceAlsoWithABackground(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	s.rule("a", func(r *abi.GateRequest, a *abi.GateAnswer) error {
+		if r.Scoring {
+			return scoringBy(map[any]float64{1: 1 + r.Counts["all"]})(r, a)
+		}
+		return limited(9, overall)(r, a)
+	}, abi.InputScoring, abi.InputCounts)
+	scorer := Scorer{Background: true}
+	defer scorer.Stop()
+	s.score(&scorer)
+	s.Run("n1", sitetest.CPUs(3))
+	s.score(&scorer)
+	sitetest.Equal(t, "the score", s.scoreOf(&scorer, 1), 4)
 }

@@ -284,3 +284,34 @@ func TestSelectEndsWithItsContext(t *testing.T) {
 	s.pass()
 	sitetest.Equal(t, "asked in the next pass", s.asked(), "[1]")
 }
+
+func TestShadowRuleReportsAVerdictThatChanges(t *testing.T) {
+	s := newSite(t, 1)
+	s.Submit()
+	var outcomes []string
+	shadow := s.rule("a", each(func(job abi.GateJob, r *abi.GateRequest, a *abi.GateAnswer) {
+		if r.Now > epoch.UnixMilli() {
+			a.Defer(job.ID, "too late")
+		}
+	}))
+	shadow.Shadow = func(f core.ShadowFinding) { outcomes = append(outcomes, f.Outcome) }
+	for range 3 {
+		s.pass()
+		s.Now = s.Now.Add(verdictLife)
+	}
+	sitetest.Equal(t, "outcomes", outcomes, []string{"pass", "defer"})
+}
+
+func TestExclusionThatStandsFollowsItsNodeWhenAnotherJoins(t *testing.T) {
+	s := newSite(t, 2)
+	s.Submit()
+	var fault error
+	s.rule("a", func(_ *abi.GateRequest, a *abi.GateAnswer) error {
+		a.Exclude([]string{"n1", "n3"}, "hot", 1)
+		return fault
+	})
+	s.offers("1@n2")
+	fault = errors.New("trap")
+	s.Register("n3", core.Resources{CPUs: 4})
+	s.offers("1@n2")
+}

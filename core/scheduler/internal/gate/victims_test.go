@@ -159,3 +159,59 @@ func TestCostOfAJobThatMakesTheRuleTrapIsZero(t *testing.T) {
 	sitetest.Equal(t, "ranks", Costs(t.Context(), s.cycle(), &s.queue), map[core.JobID]uint32{1: 2, 2: 1, 3: 3})
 	s.troubles(Trouble{Rule: "cost", Jobs: 1, Job: 2, Reason: "trap"})
 }
+
+func TestStartsBeforeAnOfferedJobStandWhateverBecomesOfIt(t *testing.T) {
+	for name, prepare := range map[string]func(*site){
+		"its victims do not suffice": func(*site) {},
+		"it needs none":              func(s *site) { s.Cancel(1) },
+	} {
+		s := preemptible(t, core.PreemptCancel)
+		s.Submit(sitetest.By("bob"))
+		s.Submit(sitetest.In("high"))
+		prepare(s)
+		s.pass()
+		plan := planOf(sitetest.StartOn(5, "n2"))
+		plan.Preempts = []core.Preempt{preempting(6, "n1", 2, 3)}
+		sitetest.Equal(t, name, s.review(plan), "5")
+	}
+}
+
+func TestVictimsAreOfferedIfPreemptionOnTheJobsOwnNodesLeavesNoRoom(t *testing.T) {
+	for name, test := range map[string]struct {
+		size sitetest.Edit
+		want string
+	}{
+		"enough CPUs":  {size: sitetest.CPUs(3), want: "7/high@n3"},
+		"too few CPUs": {size: sitetest.CPUs(4), want: "7/high@n1"},
+		"a whole node": {size: func(spec *core.JobSpec) { spec.Exclusive = true }, want: "7/high@n1"},
+	} {
+		s := preemptible(t, core.PreemptCancel)
+		s.Register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
+		s.Run("n3", sitetest.CPUs(3))
+		s.Run("n3", sitetest.In("high"))
+		s.Submit(sitetest.In("high"), test.size)
+		sitetest.Equal(t, name, s.pass(), test.want)
+	}
+}
+
+func TestJobThatMayPreemptAllOnAWholeNodeIsOfferedNoOthers(t *testing.T) {
+	s := preemptible(t, core.PreemptCancel)
+	s.Register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
+	s.Run("n3")
+	s.Submit(sitetest.In("high"), func(spec *core.JobSpec) { spec.Exclusive = true })
+	s.offers("6/high@n3")
+}
+
+func TestPreemptionOfAnotherJobIsReviewedApartFromTheOfferedOne(t *testing.T) {
+	s := preemptible(t, core.PreemptCancel)
+	s.Register("n3", core.Resources{CPUs: 4, MemoryMiB: 400})
+	s.Run("n3", sitetest.CPUs(4))
+	on := func(node string) sitetest.Edit {
+		return func(spec *core.JobSpec) { spec.Terms = &core.Terms{NodeList: node} }
+	}
+	s.Submit(sitetest.In("high"), on("n3"))
+	s.Submit(sitetest.In("high"), on("n1"))
+	s.pass()
+	plan := core.Plan{Preempts: []core.Preempt{preempting(6, "n3", 5), preempting(7, "n1", 1, 2, 3)}}
+	sitetest.Equal(t, "the plan", s.review(plan), "6-5 7-1")
+}
