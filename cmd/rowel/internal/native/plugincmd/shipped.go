@@ -117,7 +117,10 @@ var goVersion = regexp.MustCompile(`go1[\w.-]*`)
 
 // buildModule builds the Go module in dir or, if there is no such directory, writes that script or shipped plugin.
 func buildModule(c *cli.Context, dir, file string) (scaffold.Built, error) {
-	if info, err := os.Stat(dir); !IsShipped(dir) && !scripts.Is(dir) || err == nil && info.IsDir() {
+	info, err := os.Stat(dir)
+	isDirectory := err == nil && info.IsDir()
+	needsNoBuild := IsShipped(dir) || scripts.Is(dir)
+	if isDirectory || !needsNoBuild {
 		return scaffold.Build(c.Context, dir, file, c.App.ErrWriter)
 	}
 	module, err := FindModule(c, dir)
