@@ -3,7 +3,7 @@
 NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
-.PHONY: operator image native-share deb rpm packages test-install test-release test-systemd test-journeys vuln
+.PHONY: operator image native-share deb rpm packages release test-install test-release test-systemd test-journeys vuln
 
 ##@ Packages and releases
 
@@ -35,12 +35,15 @@ image: build ## build the container image rowel:VERSION with buildah; CA_BUNDLE=
 COMMIT_TIME     = $(shell test -e .git && git log -1 --format=%ct || stat -c %Y go.mod)
 PACKAGE_VERSION = $(shell deploy/package/version.sh '$(VERSION)' $(COMMIT_TIME))
 
-# $(call share,ROWEL) writes that program's manual pages, completions and Slurm links, and the manual, to bin/share. If it
-# does not run on this machine, one is built that does.
+ARCHS ?= amd64 arm64
+
+# $(call share,ROWEL) writes that program's manual pages, completions and Slurm links, the manual and the dependencies'
+# licenses to bin/share. If it does not run on this machine, one is built that does.
 share = rm -rf bin/share && rowel=$(1) && export GOOS= GOARCH= && \
 	{ $$rowel version >/dev/null 2>&1 || { rowel=bin/share/rowel && CC= go build -o $$rowel ./cmd/rowel; }; } && \
 	go run ./core/internal/mangen -version '$(PACKAGE_VERSION)' -time $(COMMIT_TIME) $$rowel bin/share/man1 && \
 	deploy/package/stage.sh $$rowel bin/share $(COMMIT_TIME) && \
+	deploy/package/licenses.sh $(ARCHS) >bin/share/THIRD-PARTY-LICENSES && \
 	for shell in bash zsh fish; do $$rowel completion $$shell >bin/share/$$shell || exit; done
 
 nfpm = VERSION='$(PACKAGE_VERSION)' SOURCE_DATE_EPOCH=$(COMMIT_TIME) GOOS= GOARCH= go run $(NFPM) package
@@ -60,8 +63,6 @@ rpm: ## build RPMs for this machine's glibc, bin/rowel-VERSION-1.ARCH.rpm and bi
 deb rpm: native-share
 	@arch=$$(go env GOARCH) && $(call package,$@,$$arch,bin,bin)
 
-ARCHS ?= amd64 arm64
-
 packages: plugins ## build Debian packages and RPMs for glibc 2.28 and ARCHS="amd64 arm64" in bin/packages; requires micromamba
 	rm -rf bin/packages
 	@for arch in $(ARCHS); do \
@@ -73,6 +74,14 @@ packages: plugins ## build Debian packages and RPMs for glibc 2.28 and ARCHS="am
 	@for arch in $(ARCHS); do for format in deb rpm; do \
 		$(call package,$$format,$$arch,bin/packages/$$arch,bin/packages) || exit; \
 	done; done
+
+release: packages ## build all files of a release in bin/release: the packages, an archive for each of ARCHS, licenses and checksums
+	rm -rf bin/release
+	install -D -m 644 -t bin/release bin/packages/*.deb bin/packages/*.rpm bin/share/THIRD-PARTY-LICENSES
+	@for arch in $(ARCHS); do \
+		deploy/package/archive.sh bin/release/rowel_*_$$arch.deb 'bin/release/rowel-$(VERSION)-linux-'$$arch.tar.gz $(COMMIT_TIME) || exit; \
+	done
+	cd bin/release && sums=$$(LC_ALL=C sha256sum -- *) && echo "$$sums" | tee SHA256SUMS
 
 # The tests run offline, so this first fetches nfpm and the modules that `go install` reads.
 test-install: ## test `go install` and the Debian package
@@ -92,11 +101,12 @@ test-journeys: deb ## the same for long procedures, such as the upgrade from the
 
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999
-test-release: packages ## inspect the packages, run them on glibc 2.28, and install the RPM; requires Debian on amd64 and root
+test-release: release ## inspect the files of a release, run them on glibc 2.28 and beside Slurm, and install the RPM; requires Debian on amd64 and root
 	bash -c '. test/scripts/tools.sh && install_debian rpm=rpm secilc=secilc gcc=gcc libc6-dev ip=iproute2 busybox-static && install_qemu && "$$@"' - \
-		env CI=true go $(GOTEST) $(TAGS),install ./test/install/release -packages "$$PWD/bin/packages"
+		env CI=true go $(GOTEST) $(TAGS),install ./test/install/release -packages "$$PWD/bin/release"
+	$(WITH_SLURM) go $(GOTEST) -run '^TestArchive$$' ./test/differential -archive "$$PWD"/bin/release/*-amd64.tar.gz
 	@$(call package,rpm,amd64,bin/packages/amd64,bin/share)
-	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/packages/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.x86_64.rpm
+	$(SYSTEMD_TEST) -run '^TestRPM$$' -rpm "$$PWD"/bin/release/*.x86_64.rpm -newer-rpm "$$PWD"/bin/share/*.x86_64.rpm
 
 # The vulnerability database is a Go module too, so the scan needs only the module proxy.
 VULNDB = golang.org/x/vulndb

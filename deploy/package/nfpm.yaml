@@ -59,6 +59,7 @@ contents:
   - {src: CHANGELOG.md, dst: /usr/share/doc/rowel/CHANGELOG.md, file_info: *file}
   - {src: examples/config.hcl, dst: /usr/share/doc/rowel/config.hcl.example, type: symlink}
   - {src: examples/spec.hcl, dst: /usr/share/doc/rowel/spec.hcl.example, type: symlink}
+  - {src: bin/share/THIRD-PARTY-LICENSES, dst: /usr/share/doc/rowel/THIRD-PARTY-LICENSES, file_info: *file}
   - {src: bin/share/man1/*, dst: /usr/share/man/man1/, file_info: *file}
   - {src: bin/share/bash, dst: /usr/share/bash-completion/completions/rowel, file_info: *file}
   - {src: bin/share/fish, dst: /usr/share/fish/vendor_completions.d/rowel.fish, file_info: *file}

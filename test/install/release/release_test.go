@@ -18,7 +18,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-var packages = flag.String("packages", "", "the directory that make packages writes")
+var packages = flag.String("packages", "", "the directory that make release writes")
 
 const scripts = "../../../deploy/package/"
 
@@ -53,12 +53,17 @@ func contains(t *testing.T, text string, wanted ...string) {
 	}
 }
 
-// filesOf returns the two main packages of an architecture.
-func filesOf(t *testing.T, arch string) (deb, rpm string) {
+func releaseDir(t *testing.T) string {
 	if *packages == "" {
 		testenv.Missing(t, "-packages: run make test-release")
 	}
-	return sh(t, `ls "$1"/*_$2.deb`, *packages, arch), sh(t, `ls "$1"/*.$2.rpm`, *packages, rpmArchitectures[arch])
+	return *packages
+}
+
+// filesOf returns the two main packages of an architecture.
+func filesOf(t *testing.T, arch string) (deb, rpm string) {
+	dir := releaseDir(t)
+	return sh(t, `ls "$1"/*_$2.deb`, dir, arch), sh(t, `ls "$1"/*.$2.rpm`, dir, rpmArchitectures[arch])
 }
 
 func unpackRPM(t *testing.T, rpm string) string {
