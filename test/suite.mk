@@ -150,16 +150,11 @@ torture: plugins ## inject power cuts, network partitions and process kills for 
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test/e2e
 	ROWEL_TORTURE=1 go test -count=1 -timeout 30m -run '^TestHangOn|^TestEachLoopFreezes' ./test/e2e
 
-FUZZTIME  ?= 1m
+FUZZTIME  ?= 10s
 BENCHTIME ?= 1s
 
-# Each is DIRECTORY:TEST.
-FUZZED = core/api:FuzzStrangersRequest core/api/internal/rpc:FuzzParseToken core/pki:FuzzReadCertificates core/consensus/internal/transport:FuzzReadFrame core/oidc:FuzzIDToken
-
-fuzz: ## fuzz the parsers that unauthenticated clients can reach; FUZZTIME=10m runs longer
-	for test in $(FUZZED); do \
-		go test -run '^$$' -fuzz "^$${test#*:}\$$" -fuzztime $(FUZZTIME) -parallel 1 ./$${test%:*} || exit; \
-	done
+fuzz: plugins ## run every fuzz target for FUZZTIME=10s, or those whose directory or name matches FUZZ=REGEXP
+	@test/scripts/fuzz.sh '$(FUZZTIME)' '$(FUZZ)'
 
 bench: plugins ## run every benchmark; BENCHTIME=5s for steadier figures
 	go test -run '^$$' -bench . -benchmem -benchtime $(BENCHTIME) \
