@@ -6,7 +6,10 @@ export FUZZTIME=$1
 
 fuzz() {
 	local directory=$1 name=$2 output
-	if output=$(go -C "$directory" test -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$FUZZTIME" -parallel 1 . 2>&1); then
+	# Go's fuzzer sometimes reports the end of its own time as the target's only error.
+	local out_of_time=$'s)\n    context deadline exceeded\nFAIL\n'
+	if output=$(go -C "$directory" test -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$FUZZTIME" -parallel 1 . 2>&1) ||
+		[[ $output == *"$out_of_time"* ]]; then
 		echo "ok   $directory $name: $(grep -o 'execs: [0-9]*' <<<"$output" | tail -n 1 | grep . || echo 'no new input was tried')"
 	else
 		printf 'FAIL %s %s\n%s\n' "$directory" "$name" "$output"
