@@ -73,6 +73,9 @@ func parseStat(data []byte) (Stat, error) {
 	if len(fields) < last-first+1 {
 		return Stat{}, fmt.Errorf("process status %.80q is too short", data)
 	}
+	if fields[0][0] == 0 {
+		return Stat{}, fmt.Errorf("process status %.80q has no state", data)
+	}
 	return Stat{
 		PID: int(number(bytes.TrimSpace(data[:open]))), State: fields[0][0], Parent: int(number(fields[4-first])),
 		Group: int(number(fields[5-first])), Session: int(number(fields[6-first])), Start: number(fields[last-first]),
