@@ -4,19 +4,23 @@
 set -euo pipefail
 export FUZZTIME=$1
 
+# By default, minimizing one large input would take all of a target's time.
+run_fuzzer() {
+	go -C "$1" test -vet=off -run '^$' -fuzz "^$2\$" -fuzztime "$FUZZTIME" -fuzzminimizetime 50x -parallel 1 . 2>&1
+}
+
 fuzz() {
 	local directory=$1 name=$2 output
 	# Go's fuzzer sometimes reports the end of its own time as the target's only error.
 	local out_of_time=$'s)\n    context deadline exceeded\nFAIL\n'
-	if output=$(go -C "$directory" test -vet=off -run '^$' -fuzz "^$name\$" -fuzztime "$FUZZTIME" -parallel 1 . 2>&1) ||
-		[[ $output == *"$out_of_time"* ]]; then
+	if output=$(run_fuzzer "$directory" "$name") || [[ $output == *"$out_of_time"* ]]; then
 		echo "ok   $directory $name: $(grep -o 'execs: [0-9]*' <<<"$output" | tail -n 1 | grep . || echo 'no new input was tried')"
 	else
 		printf 'FAIL %s %s\n%s\n' "$directory" "$name" "$output"
 		return 1
 	fi
 }
-export -f fuzz
+export -f run_fuzzer fuzz
 
 all_targets() {
 	grep -rEo --include='*_test.go' --exclude-dir={bin,testdata,node_modules} '^func Fuzz\w*' . |
