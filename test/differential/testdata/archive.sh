@@ -12,7 +12,7 @@ user mkdir -p "$home/rowel"
 user tar -xz --strip-components=1 -C "$home/rowel" <"$ARCHIVE"
 exits 127 user go version 2>/dev/null
 
-prints 'job of ann' user rowel dev --strict --port 0 --wasm -- sh -c 'echo "job of $(id -un)"' 2>dev.log
+prints ann user rowel dev --strict --port 0 --wasm -- id -un 2>dev.log
 
 cat >work/rule.lua <<'LUA'
 rowel.rule {
