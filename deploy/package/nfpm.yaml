@@ -76,5 +76,9 @@ contents:
   - {packager: rpm, type: dir, dst: /usr/lib/rowel/plugins, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/doc/rowel, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples/roles, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples/roles/rowel, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples/roles/rowel/defaults, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples/roles/rowel/tasks, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/licenses/rowel, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/rowel, file_info: *directory}
