@@ -189,6 +189,8 @@ type timing struct {
 	lastReports time.Duration // for the ends of jobs when the agent stops
 	outputPoll  time.Duration // between looks at a growing file
 	usage       time.Duration // between samples of the jobs' usage
+
+	releaseGrace time.Duration // a launch waits for another node's job beyond the kill wait
 }
 
 func defaultTiming() timing {
@@ -204,6 +206,8 @@ func defaultTiming() timing {
 		lastReports: 3 * time.Second,
 		outputPoll:  50 * time.Millisecond,
 		usage:       defaultHeartbeat,
+
+		releaseGrace: 5 * time.Second,
 	}
 }
 

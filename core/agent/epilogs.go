@@ -31,6 +31,12 @@ func (n *epilogUpdates) end(attempt spool.Attempt) {
 	delete(n.running, attempt)
 }
 
+func (n *epilogUpdates) runs(attempt spool.Attempt) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.running[attempt] != nil
+}
+
 // resend is for a new stream.
 func (n *epilogUpdates) resend() {
 	n.mu.Lock()

@@ -295,9 +295,9 @@ func (a *Agent) finish(attempt spool.Attempt, report core.JobReport) {
 	if report.Drain != "" { // before the report, so that no heartbeat after it denies them
 		a.survivors.suspect()
 	}
+	a.shares.release(attempt) // before the leader can give it to another, or a launch stops waiting for the epilog
 	a.epilogs.end(attempt)
 	a.failing.end(attempt)
-	a.shares.release(attempt) // before the leader can give it to another
 	report.GPU, report.Counters.Joules = a.finalGPUUsage(attempt)
 	a.deliver(report)
 	a.logger.Debug("job ended", "job", attempt.Job, "attempt", attempt.Number, "state", report.State.String())

@@ -21,11 +21,14 @@ type shares struct {
 	*machine
 	confined bool // jobs get a cpuset
 
-	mu   sync.Mutex                    // guards held
-	held map[spool.Attempt]*wire.Share // each is immutable
+	mu      sync.Mutex                    // guards all below
+	held    map[spool.Attempt]*wire.Share // each is immutable
+	granted map[spool.Attempt]int         // the number of CPUs, also of a job that is bound to none
 }
 
-func newShares(m *machine) *shares { return &shares{machine: m, held: map[spool.Attempt]*wire.Share{}} }
+func newShares(m *machine) *shares {
+	return &shares{machine: m, held: map[spool.Attempt]*wire.Share{}, granted: map[spool.Attempt]int{}}
+}
 
 // demand is what a job was granted on this node, and how it wants that arranged.
 type demand struct {
@@ -68,6 +71,7 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	cpus, moved := s.pickCPUs(d, share.Devices)
 	setCPUs(share, cpus)
 	s.held[attempt] = share
+	s.granted[attempt] = int(d.CPUs)
 	return share, moved
 }
 
@@ -199,12 +203,14 @@ func (s *shares) keep(attempt spool.Attempt, share *wire.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.held[attempt] = share
+	s.granted[attempt] = len(share.GetCpus())
 }
 
 func (s *shares) release(attempt spool.Attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.held, attempt)
+	delete(s.granted, attempt)
 }
 
 // takeShare assigns a job its share, and tells the shims of the jobs that had to move.

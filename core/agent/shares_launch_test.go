@@ -2,8 +2,10 @@ package agent
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/gpu"
@@ -60,6 +62,56 @@ func TestMovedJobRunsOnItsNewCPU(t *testing.T) {
 		}
 		within(t, "the job has moved", func() bool {
 			return strings.Contains(readFile(t, status), fmt.Sprintf("Cpus_allowed_list:\t%d\n", cpu))
+		})
+	}
+}
+
+// The controller frees a node that is set down, or whose job has lost its first node, without waiting for the epilog.
+func TestLaunchWaitsForTheEpilogOfAJobThatItReplaces(t *testing.T) {
+	t.Parallel()
+	tests := []struct {
+		name    string
+		job     core.JobID
+		attempt uint32
+		cpus    uint32
+		want    string
+	}{
+		{name: "needs its CPUs", job: 2, attempt: 1, cpus: 3, want: "epilog\njob\n"},
+		{name: "is its next attempt", job: 1, attempt: 2, cpus: 1, want: "epilog\njob\n"},
+		{name: "fits beside it", job: 2, attempt: 1, cpus: 2, want: "job\nepilog\n"},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			epilog := hook(t, `cd `+dir+`; mkdir began || exit 0; until [ -e go ]; do sleep 0.02; done; echo epilog >>log`)
+			n, s := connected(t, func(a *Agent) {
+				a.cfg.Hooks = Hooks{Epilog: epilog, Timeout: timeout}
+				a.timing.releaseGrace = 0
+			})
+			s.launch(testJob(t, 1), script(""))
+			within(t, "the epilog runs", func() bool {
+				return exists(dir+"/began") && n.agent.epilogs.runs(spool.Attempt{Job: 1, Number: 1})
+			})
+
+			next := testJob(t, test.job)
+			next.Attempt = test.attempt
+			next.Placements[0].CPUs = test.cpus
+			s.launch(next, script("echo job >>"+dir+"/log"))
+			if strings.HasPrefix(test.want, "job") {
+				within(t, "the job has run", func() bool { return exists(dir + "/log") })
+			} else {
+				time.Sleep(time.Second) // well beyond the kill wait
+			}
+			if err := os.WriteFile(dir+"/go", nil, 0o644); err != nil {
+				t.Fatal(err)
+			}
+			within(t, "both have run", func() bool {
+				return exists(dir+"/log") && len(readFile(t, dir+"/log")) == len(test.want)
+			})
+			if got := readFile(t, dir+"/log"); got != test.want {
+				t.Errorf("ran %q, want %q", got, test.want)
+			}
 		})
 	}
 }
