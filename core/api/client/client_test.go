@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -170,5 +171,22 @@ func TestReadIsRetriedUntilItsTimeout(t *testing.T) {
 	})
 	if took := time.Since(began); core.KindOf(err) != core.Unavailable || took < timeout-maxRetryDelay {
 		t.Errorf("after %v: %v", took, err)
+	}
+}
+
+func TestControllerThatLacksARequestIsToldToUpgrade(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	server.Start()
+	defer server.Close()
+	client, err := New([]string{server.Listener.Addr().String()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	_, err = client.TakeOverArchive(t.Context())
+	if core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), "upgrade all controllers") {
+		t.Errorf("the error is %v", err)
 	}
 }

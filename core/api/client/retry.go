@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"time"
@@ -68,6 +69,12 @@ type chosenKey struct{}
 type unimplementedError struct{ error }
 
 func (e unimplementedError) Unwrap() error { return e.error }
+
+// unimplemented adds the remedy to that answer, which has only an HTTP status.
+func unimplemented(answer error) error {
+	const text = "not all controllers support this request yet (%w): upgrade all controllers, or check the address"
+	return unimplementedError{fmt.Errorf(text, answer)}
+}
 
 // ifUnimplemented returns instead if err is that answer, and else err.
 func ifUnimplemented(err, instead error) error {
@@ -135,7 +142,7 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 		case undecided:
 			return c.finalError(err, false, true)
 		case connect.CodeOf(err) == connect.CodeUnimplemented:
-			return unimplementedError{rpc.FromStatus(err)}
+			return unimplemented(rpc.FromStatus(err))
 		default:
 			return rpc.FromStatus(err)
 		}
