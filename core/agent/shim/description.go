@@ -45,9 +45,20 @@ func (d Description) Variables() []string {
 		v.set("JOB_START_TIME", strconv.FormatInt(start.Unix(), 10))
 		v.set("JOB_END_TIME", strconv.FormatInt(end.Unix(), 10))
 	}
-	restarts := d.Job.Restarts()
+	restarts := d.restartsInSlurm() + d.Job.Restarts()
 	d.setDefaulted(&v, "RESTART_COUNT", number(uint64(restarts)), restarts == 0)
 	return v
+}
+
+// restartsInSlurm returns how often an imported job was requeued before its move. Its script may resume from a
+// checkpoint only if the count is above 0.
+func (d Description) restartsInSlurm() uint32 {
+	if _, imported := environ.Lookup(d.Submitted, importedVariable); !imported {
+		return 0
+	}
+	text, _ := environ.Lookup(d.Submitted, "SLURM_RESTART_COUNT")
+	count, _ := strconv.ParseUint(text, 10, 16) // unset means 0
+	return uint32(count)
 }
 
 // usualVariables is enough room for the variables of most jobs.

@@ -141,6 +141,27 @@ func TestImportedJobFindsRowelsCommandsFirst(t *testing.T) {
 	}
 }
 
+func TestImportedJobGoesOnCountingItsRestarts(t *testing.T) {
+	tests := []struct {
+		submitted []string
+		attempt   uint32
+		want      string
+	}{
+		{submitted: []string{"ROWEL_IMPORTED=1", "SLURM_RESTART_COUNT=2"}, attempt: 1, want: "2"},
+		{submitted: []string{"ROWEL_IMPORTED=1", "SLURM_RESTART_COUNT=2"}, attempt: 2, want: "3"},
+		{submitted: []string{"ROWEL_IMPORTED=1", "SLURM_RESTART_COUNT=-1"}, attempt: 2, want: "1"},
+		{submitted: []string{"ROWEL_IMPORTED=1"}, attempt: 1, want: ""},
+		{submitted: []string{"SLURM_RESTART_COUNT=2"}, attempt: 1, want: ""}, // of the job that submitted it
+	}
+	for _, test := range tests {
+		job := &core.Job{Spec: &core.JobSpec{}, Attempt: test.attempt}
+		environment := jobEnvironment(job, test.submitted, place{slurm: &wire.SlurmSettings{Strict: true}})
+		if got, _ := environ.Lookup(environment, "SLURM_RESTART_COUNT"); got != test.want {
+			t.Errorf("attempt %d with %q: SLURM_RESTART_COUNT=%q, want %q", test.attempt, test.submitted, got, test.want)
+		}
+	}
+}
+
 func TestJobBesideSlurmFindsRowelsCommandsBeforeSlurms(t *testing.T) {
 	dir := t.TempDir()
 	for _, step := range [][3]string{
