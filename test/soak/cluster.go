@@ -147,6 +147,20 @@ func (c *cluster) keepProfile(m *controller, name, profile string) {
 	c.keep(name+".pprof", func() ([]byte, error) { return m.get("/debug/pprof/" + profile) })
 }
 
+// profileRestart keeps CPU profiles of a controller, one after another, from its first answer until it is ready.
+func (c *cluster) profileRestart(ctx context.Context, m *controller) {
+	listens := func() bool {
+		_, err := m.get("/debug/pprof/threadcreate")
+		return err == nil
+	}
+	if c.Keep == "" || await(ctx, m.name+" to listen", listens) != nil {
+		return
+	}
+	for part := 1; ctx.Err() == nil && !m.ready(); part++ {
+		c.keepProfile(m, fmt.Sprint("restart-", part), "profile?seconds=10")
+	}
+}
+
 // await polls a condition for at most ten minutes.
 func await(ctx context.Context, what string, condition func() bool) error {
 	for deadline := time.Now().Add(10 * time.Minute); !condition(); {

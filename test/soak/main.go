@@ -70,7 +70,7 @@ func runAll() error {
 	flag.IntVar(&o.Environment, "environment", 16<<10, "size of a job's environment in `bytes`")
 	flag.IntVar(&o.Handshakes, "handshakes", 32*runtime.NumCPU(),
 		"agents that may be connecting at once, since their handshakes share this machine's CPUs; 0: all, as real agents do")
-	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs, the leader's Go profiles and each submission's latency in this `directory` (default: none)")
+	flag.StringVar(&o.Keep, "keep", "", "save the controllers' logs, their Go profiles and each submission's latency in this `directory` (default: none)")
 	flag.IntVar(&o.Trials, "trials", 6, "trials in the search for the highest turnover with a p99 of at most 100 ms; 0: no search")
 	flag.DurationVar(&o.Trial, "trial", 0, "length of a trial, in which each controller writes a snapshot (default: a tenth of -duration)")
 	flag.BoolVar(&o.FailoverOnly, "failover", false, "measure only a follower's memory and the failover, which follows a quarter of -duration")

@@ -151,6 +151,7 @@ func (r *run) failover(ctx context.Context) error {
 	if err := r.start(leader); err != nil {
 		return err
 	}
+	go r.profileRestart(ctx, victim)
 	err = await(ctx, victim.name+" to be ready", victim.ready)
 	r.result.RestartSeconds = time.Since(restarted).Seconds()
 	return err

@@ -12,6 +12,7 @@ func TestComputeNodeSettings(t *testing.T) {
 	m := newMachine(t, unpackDebian(t), "n001")
 	defer m.logOnFailure(t)
 	m.copyPackages(t)
+	m.write(t, "bin/rowel_0_s390x.deb", "a release has a package for each architecture")
 	m.sh(t, "cd bin\n"+block(t, "deployment.md", " ./rowel-slurm_"))
 	m.write(t, "/etc/hosts", "127.0.0.1 localhost n001\n")
 	m.write(t, "/etc/fstab", "tmpfs /scratch tmpfs _netdev 0 0\n")
