@@ -21,14 +21,11 @@ type shares struct {
 	*machine
 	confined bool // jobs get a cpuset
 
-	mu      sync.Mutex                    // guards all below
-	held    map[spool.Attempt]*wire.Share // each is immutable
-	granted map[spool.Attempt]int         // the number of CPUs, also of a job that is bound to none
+	mu   sync.Mutex                    // guards held
+	held map[spool.Attempt]*wire.Share // each is immutable
 }
 
-func newShares(m *machine) *shares {
-	return &shares{machine: m, held: map[spool.Attempt]*wire.Share{}, granted: map[spool.Attempt]int{}}
-}
+func newShares(m *machine) *shares { return &shares{machine: m, held: map[spool.Attempt]*wire.Share{}} }
 
 // demand is what a job was granted on this node, and how it wants that arranged.
 type demand struct {
@@ -57,7 +54,7 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
-		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs,
+		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs, GrantedCpus: d.CPUs,
 	}
 	for _, held := range d.Shards.Items() {
 		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)
@@ -71,7 +68,6 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	cpus, moved := s.pickCPUs(d, share.Devices)
 	setCPUs(share, cpus)
 	s.held[attempt] = share
-	s.granted[attempt] = int(d.CPUs)
 	return share, moved
 }
 
@@ -203,14 +199,12 @@ func (s *shares) keep(attempt spool.Attempt, share *wire.Share) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.held[attempt] = share
-	s.granted[attempt] = len(share.GetCpus())
 }
 
 func (s *shares) release(attempt spool.Attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.held, attempt)
-	delete(s.granted, attempt)
 }
 
 // takeShare assigns a job its share, and tells the shims of the jobs that had to move.

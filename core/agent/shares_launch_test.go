@@ -74,9 +74,11 @@ func TestLaunchWaitsForTheEpilogOfAJobThatItReplaces(t *testing.T) {
 		job     core.JobID
 		attempt uint32
 		cpus    uint32
+		restart bool // of the agent
 		want    string
 	}{
 		{name: "needs its CPUs", job: 2, attempt: 1, cpus: 3, want: "epilog\njob\n"},
+		{name: "needs its CPUs after a restart", job: 2, attempt: 1, cpus: 3, restart: true, want: "epilog\njob\n"},
 		{name: "is its next attempt", job: 1, attempt: 2, cpus: 1, want: "epilog\njob\n"},
 		{name: "fits beside it", job: 2, attempt: 1, cpus: 2, want: "job\nepilog\n"},
 	}
@@ -85,14 +87,21 @@ func TestLaunchWaitsForTheEpilogOfAJobThatItReplaces(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			epilog := hook(t, `cd `+dir+`; mkdir began || exit 0; until [ -e go ]; do sleep 0.02; done; echo epilog >>log`)
-			n, s := connected(t, func(a *Agent) {
+			configure := func(a *Agent) {
 				a.cfg.Hooks = Hooks{Epilog: epilog, Timeout: timeout}
 				a.timing.releaseGrace = 0
-			})
+				a.shares.cpus = nil // jobs are not bound
+			}
+			n, s := connected(t, configure)
 			s.launch(testJob(t, 1), script(""))
-			within(t, "the epilog runs", func() bool {
-				return exists(dir+"/began") && n.agent.epilogs.runs(spool.Attempt{Job: 1, Number: 1})
-			})
+			within(t, "the epilog runs", func() bool { return exists(dir + "/began") })
+			if test.restart {
+				n.stop()
+				n = startNode(t, n.cfg.SpoolDir, configure)
+				s = n.accept()
+				s.welcome()
+			}
+			within(t, "the agent knows that", func() bool { return n.agent.epilogs.runs(spool.Attempt{Job: 1, Number: 1}) })
 
 			next := testJob(t, test.job)
 			next.Attempt = test.attempt

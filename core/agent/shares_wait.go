@@ -72,7 +72,7 @@ func (s *shares) fits(d demand, suspended map[spool.Attempt]bool) bool {
 	free := int(s.capacity.CPUs)
 	for attempt, share := range s.held {
 		if !suspended[attempt] && !(d.shared && share.GetSharesCpus()) {
-			free -= s.granted[attempt]
+			free -= max(int(share.GetGrantedCpus()), len(share.GetCpus()))
 		}
 	}
 	_, full := s.sharedGPU(d)
