@@ -34,7 +34,7 @@ func (s jobService) history(ctx context.Context, q *wire.HistoryRequest) (*wire.
 		SubmittedBefore: moment(q.GetSubmittedBefore()),
 		From:            history.Position{EndedAt: moment(q.GetFrom().GetEndedAt()), ID: core.JobID(q.GetFrom().GetId())},
 	}
-	filter.Users = s.server.userNames().All(ctx, filter.Users)
+	filter.Users = s.server.usersOfFilter(ctx, filter.Users)
 	filter.Accounts, filter.QOS = s.server.config.View().Rules().FoldFilter(filter.Accounts, filter.QOS)
 	for _, id := range q.GetIds() {
 		filter.IDs = append(filter.IDs, core.JobID(id))

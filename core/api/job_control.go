@@ -72,7 +72,7 @@ func (s *Server) selection(ctx context.Context, id identity, m *wire.JobSelectio
 	if err := s.userNames().CheckKnown(jobs.Filter.Users); err != nil {
 		return core.JobSelection{}, err
 	}
-	jobs.Filter.Users = s.userNames().All(ctx, jobs.Filter.Users)
+	jobs.Filter.Users = s.usersOfFilter(ctx, jobs.Filter.Users)
 	jobs.Owner = nil
 	if id.Role < core.RoleOperator {
 		jobs.Owner = &id.UID

@@ -19,7 +19,7 @@ func (s jobService) list(ctx context.Context, q *wire.ListJobsRequest) (*wire.Li
 	if err := s.server.userNames().CheckKnown(q.GetUsers()); err != nil {
 		return nil, err
 	}
-	users := s.server.userNames().All(ctx, q.GetUsers())
+	users := s.server.usersOfFilter(ctx, q.GetUsers())
 	keep := func(job *core.Job) {
 		// To list jobs by user would tell whose they are.
 		if matches(job, q.GetStates(), users) && (len(users) == 0 || access.seesFullRecord(job)) {

@@ -48,7 +48,7 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 			jobs = append(jobs, found...)
 		}
 	}
-	users := s.server.userNames().All(ctx, q.GetUsers())
+	users := s.server.usersOfFilter(ctx, q.GetUsers())
 	in := func(list []string, name string) bool { return len(list) == 0 || slices.Contains(list, name) }
 	jobs = slices.DeleteFunc(perPartition(jobs), func(j *core.Job) bool {
 		if j.State != core.JobPending {

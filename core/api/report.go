@@ -31,7 +31,7 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	report, usages := history.NewReport(since, until), map[string]history.Usages{} // by QOS, or all under ""
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()
-	filter.Users = s.server.userNames().All(ctx, filter.Users)
+	filter.Users = s.server.usersOfFilter(ctx, filter.Users)
 	filter.Accounts, _ = s.server.config.View().Rules().FoldFilter(filter.Accounts, nil)
 	access := s.server.jobAccessOf(ctx)
 	live := s.server.unarchivedJobs(filter)

@@ -21,7 +21,7 @@ func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.Get
 	answer := &wire.GetSpecResponse{
 		Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves(), UpgradedFrom: view.UpgradedFrom(),
 		AppliedAt: view.SpecAppliedAt(),
-		UserNames: s.server.userNames().Changed(ctx, q.GetResolveUsers()),
+		UserNames: s.server.resolveUsers(ctx, q.GetResolveUsers()),
 	}
 	if q.GetWithAliases() {
 		answer.UserAliases = spec.UserAliases

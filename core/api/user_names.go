@@ -3,10 +3,12 @@ package api
 import (
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -22,6 +24,31 @@ func (s *Server) userNames() *spelling.Names {
 		s.spellings.Store(names)
 	}
 	return names
+}
+
+// callersUID returns the caller's UID if it is among some names. A command sends it for "my jobs" while its machine
+// cannot look its user up.
+func callersUID(ctx context.Context, names []string) (uid string, isNamed bool) {
+	id := callerOf(ctx)
+	uid = strconv.FormatUint(uint64(id.UID), 10)
+	return uid, id.UID != noID && id.User != uid && slices.Contains(names, uid)
+}
+
+// usersOfFilter returns all names under which the jobs of a filter's users may be stored.
+func (s *Server) usersOfFilter(ctx context.Context, names []string) []string {
+	if _, isNamed := callersUID(ctx, names); isNamed {
+		names = append(slices.Clip(names), callerOf(ctx).User)
+	}
+	return s.userNames().All(ctx, names)
+}
+
+// resolveUsers returns the cluster's name for each of some names that is another spelling.
+func (s *Server) resolveUsers(ctx context.Context, names []string) map[string]string {
+	changed := s.userNames().Changed(ctx, names)
+	if uid, isNamed := callersUID(ctx, names); isNamed {
+		lazymap.Set(&changed, uid, callerOf(ctx).User)
+	}
+	return changed
 }
 
 // resolveEditedUsers gives the names that an edit adds the cluster's spelling. The blocks are those of the edit.

@@ -130,6 +130,22 @@ func TestFilterFindsJobsUnderEverySpelling(t *testing.T) {
 	sameList(t, "her namesake", list("ANN"), namesake)
 }
 
+// In an outage, a command knows only the UID of its user.
+func TestCallersUIDStandsForItsName(t *testing.T) {
+	f := withDirectory(t)
+	own := f.pending(ofAnnAs(annsName))
+	f.loseAnn()
+	ann := identity{User: annsName, UID: annsUID, GID: annsUID, Role: core.RoleUser}
+	uid := []string{"7100"}
+	list := func(caller identity) []core.JobID {
+		return idsOf(valueOf(ask(caller, jobService{f.server}.List, &wire.ListJobsRequest{Users: uid})).GetJobs())
+	}
+	sameList(t, "her jobs", list(ann), own)
+	sameList(t, "those of another caller", list(asAdmin))
+	resolved := valueOf(specService{f.server}.get(ann.context(), &wire.GetSpecRequest{ResolveUsers: uid}))
+	same(t, "her name", resolved.GetUserNames()[uid[0]], annsName)
+}
+
 func TestTableUnderAnEarlierSpellingIsReplaced(t *testing.T) {
 	f := withDirectory(t)
 	f.activate(core.PluginAutomation, "cron", "action:requeue_finished")
