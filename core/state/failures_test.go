@@ -257,6 +257,27 @@ func TestComponentsFailWithTheirLeaderIfNoNodeIsBlamed(t *testing.T) {
 	wantState(s.replica, id+1, core.JobFailed)
 }
 
+func TestAStartThatANodeHasFailedIsWaived(t *testing.T) {
+	for _, test := range []struct {
+		level  uint32
+		faulty string
+		billed bool
+	}{
+		{level: feature.WaivedStarts, faulty: "n0"},
+		{level: feature.WaivedStarts, billed: true}, // the job may be the cause
+		{level: feature.WaivedStarts - 1, faulty: "n0", billed: true},
+	} {
+		s := newSite(t, test.level)
+		s.bill(func(spec *core.ClusterSpec) { spec.Jobs.BillNodeFailures = new(false) })
+		id := s.start(s.submit(job())[0])
+		s.now = s.now.Add(time.Minute)
+		s.tell(id, core.JobReport{State: core.JobBootFail, Unstarted: true, FaultyNode: test.faulty})
+		want(t, fmt.Sprintf("%+v", test), s.costs()[cluster.Payer{User: "ann"}] > 0, test.billed)
+		s.drain()
+		s.checkBooks()
+	}
+}
+
 func TestALateResultIsBilledAfterItsNodeFailureWasWaived(t *testing.T) {
 	s := newSite(t, wire.FeatureLevel)
 	s.bill(func(spec *core.ClusterSpec) { spec.Jobs.BillNodeFailures = new(false) })

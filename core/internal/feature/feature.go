@@ -118,5 +118,6 @@ const (
 	SharedSettings       = 9 // core.SharedSettings
 	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names
 	Survivors            = 9 // a drain for processes that survived SIGKILL ends with them
+	WaivedStarts         = 9 // bill_node_failures also covers a start that a node has failed
 	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn
 )

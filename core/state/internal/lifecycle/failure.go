@@ -89,11 +89,11 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 		failure = core.Failure{}
 	case end.State == core.JobCompleted, end.State != core.JobNodeFail && !followsFault:
 		failure = withTasks(core.Failure{Verdict: failure.Verdict}, &failure)
-	case !job.StartedAt.IsZero() && !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures:
-		failure.Waived = true
-		running := *job
-		running.Pause = nil // it may be suspended now
-		j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
+		if end.Unstarted && end.FaultyNode != "" && j.Has(feature.WaivedStarts) {
+			failure.Waived = j.waive(job, end)
+		}
+	default:
+		failure.Waived = j.waive(job, end) || failure.Waived
 	}
 	if failure.Node != "" && j.Has(feature.Verdicts) {
 		failure.Verdict = core.Message{}
@@ -105,6 +105,17 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 			j.noteFaultyNode(other.ID, failure.Node, failure.Cause)
 		}
 	}
+}
+
+// waive refunds an attempt that a node has failed, and reports whether the site has chosen that.
+func (j *Jobs) waive(job *core.Job, end Ending) bool {
+	if job.StartedAt.IsZero() || *j.Rules.JobRules(job.Spec.Partition).BillNodeFailures {
+		return false
+	}
+	running := *job
+	running.Pause = nil // it may be suspended now
+	j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
+	return true
 }
 
 // countFault adds an attempt to the record of its faulty node. A heterogeneous job counts once.
