@@ -42,3 +42,8 @@ func (a *Agent) keepTimeLimit(j *job) {
 	})
 	a.logSpoolFailure(j.attempt, err)
 }
+
+// keepCancellation notes that a job must not run again, for a cluster that is rebuilt from a backup in which it may.
+func (a *Agent) keepCancellation(j *job, order *wire.Terminate) {
+	a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
+}

@@ -126,6 +126,9 @@ func (a *Agent) terminate(order *wire.Terminate) {
 	if j != nil {
 		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause(), order.GetExit())
 	}
+	if j != nil && order.GetCancelledBy() != "" {
+		go a.keepCancellation(j, order)
+	}
 	if order.GetConfirm() {
 		go a.confirmEnd(j, &wire.RunningJob{Job: order.GetJob(), Attempt: order.GetAttempt()})
 	}

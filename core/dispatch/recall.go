@@ -48,8 +48,8 @@ type recollection struct {
 	records []*core.Job      // of those that began after the save
 }
 
-// addResult takes in an attempt that has ended on the node. If a controller may have ordered that end, the node does not know
-// whether the job was cancelled or requeued, unless it cannot be requeued.
+// addResult takes in an attempt that has ended on the node. An end that a controller has ordered counts only if the job was
+// cancelled or cannot be requeued.
 func (r *recollection) addResult(result *wire.KeptResult) {
 	report, err := wire.ToReport(result.GetReport())
 	if err != nil || report.Unstarted {
@@ -58,7 +58,11 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	isOwn := state.IsOwnResult(report) && report.Ran != 0
 	launch, wasOrdered := r.laterLaunch(result.GetJob()), report.State == core.JobCancelled
+	cancelledBy := cut(result.GetCancellation().GetCancelledBy(), core.MaxNameBytes)
+	wasCancelled := wasOrdered && cancelledBy != ""
 	switch {
+	case launch == nil && wasCancelled && r.running(report.Job, report.Attempt) != nil:
+		r.reports = append(r.reports, report)
 	case launch == nil && isOwn && (r.running(report.Job, report.Attempt) != nil || r.hasLateResult(r.view, report)):
 		r.reports = append(r.reports, report)
 	case launch == nil:
@@ -69,7 +73,8 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case !r.view.Has(feature.RebuildRecords):
 	case !wasOrdered || launch.BatchHost() != r.node:
 		r.addWithoutResult(launch)
-	case r.startsOnce(launch):
+	case wasCancelled || r.startsOnce(launch):
+		launch.CancelledBy = cancelledBy
 		r.add(withResult(launch, report))
 	}
 }

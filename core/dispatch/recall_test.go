@@ -157,6 +157,25 @@ func TestNodeOfALostClusterRecallsWhatTheBackupLacks(t *testing.T) {
 		"a cancellation": {want: "3 CANCELLED 1s 0:15 n2", returns: func(r rebuilt) {
 			r.recall("n2", r.result(r.launch(3, "n2"), cancelled))
 		}},
+		"a known cancellation": {want: "2 CANCELLED 1s 0:15 n2; 70 CANCELLED 1s 0:15 n2", returns: func(r rebuilt) {
+			later := r.launch(2, "n2")
+			later.Id = 70
+			answer := r.result(r.launch(2, "n2"), cancelled)
+			answer.Results = append(answer.Results, r.result(later, cancelled).Results...)
+			for _, result := range answer.Results {
+				result.Cancellation = &wire.Terminate{CancelledBy: "ann"}
+			}
+			r.recall("n2", answer)
+			if by := r.job(2).CancelledBy; by != "ann" {
+				r.t.Errorf("cancelled by %q", by)
+			}
+		}},
+		"a known cancellation of a saved attempt": {want: "1 CANCELLED", returns: func(r rebuilt) {
+			answer := r.result(r.launch(1, "n1"), cancelled)
+			answer.Results[0].Job = nil
+			answer.Results[0].Cancellation = &wire.Terminate{CancelledBy: "ann"}
+			r.recall("n1", answer)
+		}},
 		"a failed launch": {returns: func(r rebuilt) {
 			r.recall("n2", r.result(r.launch(3, "n2"), core.JobReport{State: core.JobBootFail, Unstarted: true}))
 		}},

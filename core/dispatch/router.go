@@ -301,9 +301,14 @@ func killCause(job *core.Job) wire.KillCause {
 	return wire.KillCause_KILL_CAUSE_REQUEUE
 }
 
-// withCause completes a Terminate message for a job's first node, which writes the kill notice.
+// withCause completes a Terminate message for a job's first node, which writes the kill notice, and keeps a
+// cancellation for a rebuild.
 func withCause(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage {
-	m.GetTerminate().Cause = killCause(job)
+	order := m.GetTerminate()
+	order.Cause = killCause(job)
+	if job != nil && job.Attempt == order.GetAttempt() && job.RequeuedBy == "" {
+		order.CancelledBy = job.CancelledBy
+	}
 	return m
 }
 

@@ -84,6 +84,9 @@ func TestCancelTerminatesOnce(t *testing.T) {
 		if terminate.GetJob() != uint64(id) || terminate.GetAttempt() != 1 || terminate.GetWhy() != "cancelled by ada" {
 			t.Errorf("terminate is %v", terminate)
 		}
+		if by := terminate.GetCancelledBy(); by != "ada" {
+			t.Errorf("cancelled by %q", by)
+		}
 		r.cancel(id)
 		a.nothing()
 		a.report(core.JobFailed, id)

@@ -2287,8 +2287,9 @@ type Terminate struct {
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
 	Cause         KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
-	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"` // list the attempt in JobReports.cleared once nothing of it is left on the node
-	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`        // not set: unknown
+	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`                           // list the attempt in JobReports.cleared once nothing of it is left on the node
+	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                  // not set: unknown
+	CancelledBy   string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"` // the user who has cancelled the job; empty: it may run again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2363,6 +2364,13 @@ func (x *Terminate) GetExit() *JobExit {
 		return x.Exit
 	}
 	return nil
+}
+
+func (x *Terminate) GetCancelledBy() string {
+	if x != nil {
+		return x.CancelledBy
+	}
+	return ""
 }
 
 // Replace the time limit of a running job. It may be repeated.
@@ -2986,6 +2994,7 @@ type KeptResult struct {
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as it was launched; not set: the spool no longer has that
 	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
 	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // only in the spool
+	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`            // not set: the job was not cancelled, or the agent was not told
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3037,6 +3046,13 @@ func (x *KeptResult) GetReport() *JobReport {
 func (x *KeptResult) GetTimeLimit() *SetTimeLimit {
 	if x != nil {
 		return x.TimeLimit
+	}
+	return nil
+}
+
+func (x *KeptResult) GetCancellation() *Terminate {
+	if x != nil {
+		return x.Cancellation
 	}
 	return nil
 }
@@ -3227,14 +3243,15 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
 	"\rstep_defaults\x18\n" +
 	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\x12)\n" +
-	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xb5\x01\n" +
+	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xd8\x01\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\tR\x03why\x12)\n" +
 	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12\x18\n" +
 	"\aconfirm\x18\x05 \x01(\bR\aconfirm\x12%\n" +
-	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\"w\n" +
+	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\x12!\n" +
+	"\fcancelled_by\x18\a \x01(\tR\vcancelledBy\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -3282,13 +3299,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"unfinished\x18\x02 \x03(\v2\r.rowel.v1.JobR\n" +
 	"unfinished\x127\n" +
 	"\vtime_limits\x18\x03 \x03(\v2\x16.rowel.v1.SetTimeLimitR\n" +
-	"timeLimits\"\x91\x01\n" +
+	"timeLimits\"\xca\x01\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\x06report\x18\x02 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x125\n" +
 	"\n" +
-	"time_limit\x18\x03 \x01(\v2\x16.rowel.v1.SetTimeLimitR\ttimeLimit*\x92\x01\n" +
+	"time_limit\x18\x03 \x01(\v2\x16.rowel.v1.SetTimeLimitR\ttimeLimit\x127\n" +
+	"\fcancellation\x18\x04 \x01(\v2\x13.rowel.v1.TerminateR\fcancellation*\x92\x01\n" +
 	"\tKillCause\x12\x1a\n" +
 	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
@@ -3469,13 +3487,14 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	52, // 81: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
 	47, // 82: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
 	25, // 83: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	3,  // 84: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 85: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	85, // [85:86] is the sub-list for method output_type
-	84, // [84:85] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	24, // 84: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	3,  // 85: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 86: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	86, // [86:87] is the sub-list for method output_type
+	85, // [85:86] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

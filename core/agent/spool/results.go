@@ -37,6 +37,11 @@ func (s *Spool) KeepTimeLimit(order *wire.SetTimeLimit) error {
 	return s.keep(&wire.KeptResult{TimeLimit: order})
 }
 
+// KeepCancellation notes that an attempt is ended for good.
+func (s *Spool) KeepCancellation(order *wire.Terminate) error {
+	return s.keep(&wire.KeptResult{Cancellation: order})
+}
+
 func (s *Spool) keep(entry *wire.KeptResult) error {
 	s.results.Lock()
 	defer s.results.Unlock()
@@ -112,6 +117,9 @@ func attemptOf(entry *wire.KeptResult) Attempt {
 	if order := entry.GetTimeLimit(); order != nil {
 		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
 	}
+	if order := entry.GetCancellation(); order != nil {
+		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
+	}
 	return Attempt{Job: core.JobID(entry.GetReport().GetJob()), Number: entry.GetReport().GetAttempt()}
 }
 
@@ -140,13 +148,15 @@ func (s *Spool) recall() (*wire.Recalled, error) {
 		known := attempts[key]
 		known.Job, known.TimeLimit = cmp.Or(entry.GetJob(), known.GetJob()), cmp.Or(entry.GetTimeLimit(), known.GetTimeLimit())
 		known.Report = cmp.Or(known.GetReport(), entry.GetReport())
+		known.Cancellation = cmp.Or(known.GetCancellation(), entry.GetCancellation())
 	}
 	err := errors.Join(s.eachKept(oldResultsName, merge), s.eachKept(resultsName, merge))
 	all := &wire.Recalled{}
 	for _, key := range order {
 		known := attempts[key]
 		if known.GetReport() != nil {
-			all.Results = append(all.Results, &wire.KeptResult{Job: known.GetJob(), Report: known.GetReport()})
+			known.TimeLimit = nil
+			all.Results = append(all.Results, known)
 			continue
 		}
 		if known.GetJob() != nil {
