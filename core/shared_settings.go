@@ -71,4 +71,5 @@ const (
 	SettingsOverride   = "override"   // its own file has another value for a shared key
 	SettingsOwn        = "own"        // its own file has a key that differs between the controllers
 	SettingsMissing    = "missing"    // it cannot use a file that they name
+	SettingsLost       = "lost"       // it runs shared settings, and the cluster has none since a rebuild
 )

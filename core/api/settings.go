@@ -98,8 +98,11 @@ func (s *Server) syncSettings(ctx context.Context, q *wire.SyncSettingsRequest) 
 func (s *Server) SettingsFindings() []*wire.SettingsFinding {
 	view := s.config.View()
 	settings := view.SharedSettings()
-	if settings.Version == 0 || s.config.Members == nil || !s.config.Leader().Self {
+	if s.config.Members == nil || s.config.Rollout == nil || !s.config.Leader().Self {
 		return nil
+	}
+	if settings.Version == 0 {
+		return s.config.Rollout.Findings(settings, nil, nil)
 	}
 	members := s.config.Members.Members()
 	var machines []rollout.Machine

@@ -42,7 +42,7 @@ func settingsDifferences(c *Controller) map[string]float64 {
 	values := map[string]float64{}
 	for _, kind := range []string{
 		core.SettingsPending, core.SettingsBlocked, core.SettingsFailed, core.SettingsSilent,
-		core.SettingsUnfollowed, core.SettingsOverride, core.SettingsOwn, core.SettingsMissing,
+		core.SettingsUnfollowed, core.SettingsOverride, core.SettingsOwn, core.SettingsMissing, core.SettingsLost,
 	} {
 		values[kind] = 0
 	}

@@ -289,7 +289,7 @@ func (x *SettingsReport) GetResized() bool {
 // Machines that differ from the shared settings in the same way.
 type SettingsFinding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`   // pending, blocked, failed, silent, unfollowed, override, own or missing
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`   // pending, blocked, failed, silent, unfollowed, override, own, missing or lost
 	Hosts         string                 `protobuf:"bytes,2,opt,name=hosts,proto3" json:"hosts,omitempty"` // a host list
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`   // the warning
 	unknownFields protoimpl.UnknownFields

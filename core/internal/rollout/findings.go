@@ -32,12 +32,17 @@ type difference struct {
 
 // Findings groups the machines that differ from the settings. members are the controllers.
 func (t *Table) Findings(settings core.SharedSettings, machines []Machine, members []*wire.MemberStatus) []*wire.SettingsFinding {
-	if settings.Version == 0 {
-		return nil
-	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	hosts := groups{}
+	if settings.Version == 0 {
+		for daemon := range t.reports {
+			if t.fresh(daemon).GetRunning() > 0 {
+				hosts.add(daemon, core.SettingsLost, "")
+			}
+		}
+		return hosts.findings(0)
+	}
 	for _, m := range machines {
 		for kind, detail := range t.differencesOf(m, settings.ID, members) {
 			hosts.add(m.Daemon, kind, detail)
@@ -139,6 +144,9 @@ func (d difference) sentence(hosts string, version uint64) string {
 		return fmt.Sprintf("%s has not confirmed version %d of the shared settings: it is off, or does not follow them", daemons, version)
 	case core.SettingsUnfollowed:
 		return fmt.Sprintf(`%s does not follow the shared settings: run "rowel config adopt" there`, daemons)
+	case core.SettingsLost:
+		return daemons + " runs shared settings that the cluster has lost: " +
+			`publish that copy with "rowel config apply", as docs/shared-settings.md describes`
 	case core.SettingsOverride:
 		return fmt.Sprintf("%s overrides shared settings in its config.hcl: %s; delete these keys there, and restart it", daemons, d.detail)
 	case core.SettingsOwn:

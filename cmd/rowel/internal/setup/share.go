@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // followKey in config.hcl has a machine follow the shared settings.
@@ -66,7 +67,8 @@ func (m *Machine) contribute(ctx context.Context, imported settings) (c contribu
 		return c, err
 	}
 	defer local.Close()
-	if c.present, _, err = local.SharedSettings(ctx, false); err != nil {
+	var findings []*wire.SettingsFinding
+	if c.present, findings, err = local.SharedSettings(ctx, false); err != nil {
 		return c, err
 	}
 	c.text = c.present.Text
@@ -82,6 +84,11 @@ func (m *Machine) contribute(ctx context.Context, imported settings) (c contribu
 	}
 	if !m.shares {
 		return c, nil
+	}
+	for _, finding := range findings { // a first version would replace the only copies
+		if finding.GetKind() == core.SettingsLost && !exists(m.etc(recovery.SettingsName)) {
+			return c, core.Errorf(core.Conflict, "%s", finding.GetText())
+		}
 	}
 	if c.passfile, err = m.draftPassfile(c.text); err != nil {
 		return c, err

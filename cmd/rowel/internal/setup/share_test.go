@@ -10,7 +10,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/config"
 )
 
 func prolog(path string) string {
@@ -217,6 +219,33 @@ func TestExistingClusterAdoptsSharedSettings(t *testing.T) {
 	s.awaitDifferences("override n1")
 	if ran := s.lastHook(); ran != "own" {
 		t.Errorf("the hook %q ran in place of the node's own", ran)
+	}
+}
+
+// A rebuild from a backup that is older than the adoption leaves the only copies on the nodes.
+func TestAdoptionDoesNotReplaceSettingsThatOnlyNodesHave(t *testing.T) {
+	s := newSite(t, 1, func(h *testHost) { h.add("shared_settings = false") })
+	lost := prolog(s.script("lost"))
+	m := s.node.machine()
+	must(t, m.open())
+	stored := sharedconf.Stored{Good: &sharedconf.Version{ID: "lost", Number: 3, Text: lost}}
+	must(t, os.WriteFile(sharedconf.Path(m.config, config.AgentDaemon), stored.Encode(), 0o644))
+	text, err := os.ReadFile(s.node.path(configName))
+	must(t, err)
+	following := regexp.MustCompile(`(shared_settings *= )false`).ReplaceAll(text, []byte("${1}true"))
+	must(t, os.WriteFile(s.node.path(configName), following, 0o644))
+	must(t, s.node.Control(t.Context(), "restart", agentUnit))
+	s.awaitDifferences("lost n1")
+
+	if _, err := s.controllers[0].machine().Adopt(t.Context(), false); core.KindOf(err) != core.Conflict {
+		t.Errorf("the adoption: %v", err)
+	}
+	s.mustApply(lost)
+	_, err = s.controllers[0].machine().Adopt(t.Context(), false)
+	must(t, err)
+	s.awaitDifferences()
+	if ran := s.lastHook(); ran != "lost" {
+		t.Errorf("the hook %q ran", ran)
 	}
 }
 

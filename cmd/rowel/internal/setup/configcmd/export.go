@@ -39,7 +39,11 @@ func export(c *cli.Context, cluster *client.Client) error {
 		return err
 	}
 	if settings.Version == 0 && !c.Bool("json") {
-		command.Warn(c.App.ErrWriter, `this cluster has no shared settings: run "rowel config adopt" on a controller`)
+		warning := `this cluster has no shared settings: run "rowel config adopt" on a controller`
+		if len(findings) > 0 {
+			warning = findings[0].GetText()
+		}
+		command.Warn(c.App.ErrWriter, warning)
 	}
 	out := exportOutput{
 		Version: settings.Version, By: settings.By, PublishedAt: settings.At, Text: settings.Text, Differences: differencesOf(findings),

@@ -26,7 +26,7 @@ type publishOutput struct {
 }
 
 type difference struct {
-	Kind  string `json:"kind"`  // pending, blocked, failed, silent, unfollowed, override, own or missing
+	Kind  string `json:"kind"`  // pending, blocked, failed, silent, unfollowed, override, own, missing or lost
 	Hosts string `json:"hosts"` // host list
 	Text  string `json:"text"`  // the warning of rowel status
 }
