@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/retry"
+	"github.com/rowelhq/rowel/core/supervisor"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -104,6 +105,7 @@ func (c *Controller) isRemoved() bool {
 func (c *Controller) leaveWhenRemoved(ctx context.Context, stop func()) error {
 	if c.config.Raft.OnRemoved == config.OnRemovedExit && c.awaitRemoval(ctx) {
 		c.log.Warn("stopping, because this controller is no longer a member of its cluster", "on_removed", c.config.Raft.OnRemoved)
+		supervisor.EndStart()
 		time.Sleep(answersTime) // the request to remove it may have come through this controller
 		stop()
 	}

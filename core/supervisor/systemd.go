@@ -48,6 +48,10 @@ func TellManager(ctx context.Context, live, ready func() string) error {
 	}
 }
 
+// EndStart tells systemd that the start is over, for a process that is going to exit 0 without having been ready.
+// systemd would take that exit for a failure, and start it again.
+func EndStart() { notify(daemon.SdNotifyReady) }
+
 // notify sends a state to systemd, if present. It ignores errors: systemd applies its own timeouts.
 func notify(state string) { _, _ = daemon.SdNotify(false, state) }
 

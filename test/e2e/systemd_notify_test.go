@@ -8,25 +8,26 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// TestServiceManagerAndControllerUnderstandEachOther checks with real processes what the units in deploy/systemd rely on: the
-// controller's word comes from a child of the process that was started, and SIGHUP goes to that.
-func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
+// serviceManager stands in for systemd for the processes that start afterwards. It returns a function that waits for a word.
+func serviceManager(t *testing.T) (hears func(word string)) {
 	dir, err := os.MkdirTemp("", "notify") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
+	t.Cleanup(func() { os.RemoveAll(dir) })
 	path := filepath.Join(dir, "socket")
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer socket.Close()
+	t.Cleanup(func() { socket.Close() })
 	t.Setenv("NOTIFY_SOCKET", path)
 	t.Setenv("WATCHDOG_USEC", "1000000")
-	hears := func(word string) {
+	return func(word string) {
 		t.Helper()
 		_ = socket.SetReadDeadline(time.Now().Add(20 * time.Second))
 		for buffer := make([]byte, 1024); ; {
@@ -39,6 +40,12 @@ func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
 			}
 		}
 	}
+}
+
+// TestServiceManagerAndControllerUnderstandEachOther checks with real processes what the units in deploy/systemd rely on: the
+// controller's word comes from a child of the process that was started, and SIGHUP goes to that.
+func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
+	hears := serviceManager(t)
 	controller := newCluster(t, 1, "").replicas[0]
 	hears("READY=1")
 	hears("WATCHDOG=1")
@@ -50,5 +57,20 @@ func TestServiceManagerAndControllerUnderstandEachOther(t *testing.T) {
 	})
 	if !controller.ready() {
 		t.Error("it is not ready any more")
+	}
+}
+
+// systemd restarts a unit that exits before READY, also with status 0.
+func TestRemovedControllerEndsItsStartBeforeItExits(t *testing.T) {
+	testenv.Slow(t)
+	c := newCluster(t, 3, "")
+	gone := c.leader()
+	c.member(0, "remove", gone.name)
+	gone.wait(hangTimeout)
+	hears := serviceManager(t)
+	gone.start()
+	hears("READY=1")
+	if code := gone.wait(hangTimeout); code != 0 {
+		t.Errorf("it exits with %d", code)
 	}
 }
