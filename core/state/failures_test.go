@@ -268,7 +268,6 @@ func TestAStartThatANodeHasFailedIsWaived(t *testing.T) {
 		{level: feature.WaivedStarts - 1, faulty: "n0", billed: true},
 	} {
 		s := newSite(t, test.level)
-		s.bill(func(spec *core.ClusterSpec) { spec.Jobs.BillNodeFailures = new(false) })
 		id := s.start(s.submit(job())[0])
 		s.now = s.now.Add(time.Minute)
 		s.tell(id, core.JobReport{State: core.JobBootFail, Unstarted: true, FaultyNode: test.faulty})

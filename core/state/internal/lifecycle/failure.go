@@ -75,8 +75,8 @@ func (j *Jobs) NoteVerdict(job *core.Job, verdict core.Message) {
 	j.EditJob(job.ID).SetFailure(failure)
 }
 
-// settleFailure brings a staged record's failure in line with how its attempt ends, and waives its bill if the site has
-// chosen that.
+// settleFailure brings a staged record's failure in line with how its attempt ends, and waives its bill if a node has
+// failed its start, or the site has chosen that.
 func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 	if !j.Has(feature.Failures) {
 		return
@@ -84,16 +84,20 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 	failure := job.Failed()
 	followsFault := job.Spec.On().HetOffset > 0 && failure.Node != ""
 	survivedTask := failure.First.Node != "" && j.Has(feature.Verdicts)
+	isWaived := end.Unstarted && end.FaultyNode != "" && j.Has(feature.WaivedStarts)
 	switch {
 	case end.State == core.JobCompleted && !survivedTask:
 		failure = core.Failure{}
 	case end.State == core.JobCompleted, end.State != core.JobNodeFail && !followsFault:
 		failure = withTasks(core.Failure{Verdict: failure.Verdict}, &failure)
-		if end.Unstarted && end.FaultyNode != "" && j.Has(feature.WaivedStarts) {
-			failure.Waived = j.waive(job, end)
-		}
 	default:
-		failure.Waived = j.waive(job, end) || failure.Waived
+		isWaived = isWaived || !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures
+	}
+	if isWaived && !job.StartedAt.IsZero() {
+		failure.Waived = true
+		running := *job
+		running.Pause = nil // it may be suspended now
+		j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
 	}
 	if failure.Node != "" && j.Has(feature.Verdicts) {
 		failure.Verdict = core.Message{}
@@ -105,17 +109,6 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 			j.noteFaultyNode(other.ID, failure.Node, failure.Cause)
 		}
 	}
-}
-
-// waive refunds an attempt that a node has failed, and reports whether the site has chosen that.
-func (j *Jobs) waive(job *core.Job, end Ending) bool {
-	if job.StartedAt.IsZero() || *j.Rules.JobRules(job.Spec.Partition).BillNodeFailures {
-		return false
-	}
-	running := *job
-	running.Pause = nil // it may be suspended now
-	j.Usage.Refund(job, usage.Billed(&running), end.EndedAt.Add(-job.Elapsed(end.EndedAt)), end.EndedAt)
-	return true
 }
 
 // countFault adds an attempt to the record of its faulty node. A heterogeneous job counts once.
