@@ -65,6 +65,15 @@ func (r Rebuild) Unheard(node *Node) bool {
 // Feature level 8. Result: nil.
 type RecoverJobs struct {
 	Records []byte // in the form of RestoreState.HistoryBytes
+
+	Suspensions []RecalledSuspension // feature level 9
+}
+
+// RecalledSuspension corrects a saved attempt that was suspended or resumed after the save. The attempt is then resumed.
+type RecalledSuspension struct {
+	Job     JobID
+	Attempt uint32
+	Total   time.Duration // of all its suspensions, until its end or the present
 }
 
 func (RecoverJobs) command() {}

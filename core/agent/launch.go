@@ -29,7 +29,7 @@ type job struct {
 
 	acknowledged atomic.Bool // the leader has its report, which may be before its goroutine returns
 
-	keepsLimit sync.Mutex // orders the writes of limit to the spool; taken before mu
+	keepsChanges sync.Mutex // orders the writes of limit and paused to the spool; taken before mu
 
 	mu       sync.Mutex         // guards all below
 	shim     *shim.Client       // nil: it has none yet
@@ -87,7 +87,7 @@ func (a *Agent) launch(launch *wire.Launch) {
 			a.finish(attempt, core.JobReport{State: core.JobFailed, Reason: core.ReasonJobLaunchFailure, Message: invalid.Error()})
 			return
 		}
-		err := a.obstacles.useSpool(func() error { return a.spool.KeepLaunch(launch.GetJob()) })
+		err := a.obstacles.useSpool(func() error { return a.keepLaunch(launch) })
 		a.logSpoolFailure(attempt, err)
 		order := a.shimRequest(launch, attempt, here)
 		order.Host = host

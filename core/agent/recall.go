@@ -30,15 +30,37 @@ func (a *Agent) recalled() *wire.AgentMessage {
 	return &wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: all}}
 }
 
-// keepTimeLimit notes a job's newest time limit for a cluster that is rebuilt from a backup with an older one.
-func (a *Agent) keepTimeLimit(j *job) {
+// keepLaunch notes an attempt for a cluster that is rebuilt from a backup without it. The result of a heterogeneous job's
+// leader is that of all its components.
+func (a *Agent) keepLaunch(launch *wire.Launch) error {
+	components := launch.GetComponents()
+	if len(components) == 0 || components[0].GetJob().GetId() != launch.GetJob().GetId() {
+		return a.spool.KeepLaunch(launch.GetJob())
+	}
+	var others []*wire.Job
+	for _, component := range components[1:] {
+		others = append(others, component.GetJob())
+	}
+	return a.spool.KeepComponents(launch.GetJob(), others)
+}
+
+// keepChanges notes a job's newest time limit and suspension for a cluster that is rebuilt from a backup with older ones.
+func (a *Agent) keepChanges(j *job) {
 	err := a.obstacles.useSpool(func() error {
-		j.keepsLimit.Lock()
-		defer j.keepsLimit.Unlock()
+		j.keepsChanges.Lock()
+		defer j.keepsChanges.Unlock()
 		j.mu.Lock()
-		order := j.limit
+		limit, suspension := j.limit, j.paused
 		j.mu.Unlock()
-		return a.spool.KeepTimeLimit(order)
+		if limit != nil {
+			if err := a.spool.KeepTimeLimit(limit); err != nil {
+				return err
+			}
+		}
+		if suspension == nil {
+			return nil
+		}
+		return a.spool.KeepSuspension(suspension)
 	})
 	a.logSpoolFailure(j.attempt, err)
 }

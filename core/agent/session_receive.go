@@ -64,11 +64,12 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 	case *wire.ControllerMessage_Suspend:
 		if j := a.running(kind.Suspend.GetJob(), kind.Suspend.GetAttempt()); j != nil {
 			j.suspend(kind.Suspend)
+			go a.keepChanges(j)
 		}
 	case *wire.ControllerMessage_TimeLimit:
 		if j := a.running(kind.TimeLimit.GetJob(), kind.TimeLimit.GetAttempt()); j != nil {
 			if j.setTimeLimit(kind.TimeLimit) {
-				go a.keepTimeLimit(j)
+				go a.keepChanges(j)
 			}
 		}
 	case *wire.ControllerMessage_Signal:

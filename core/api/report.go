@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -69,7 +70,22 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 			})
 		}
 	}
+	answer.FormerParents = formerParents(s.server.config.View().FormerAccounts(), answer.GetUsages())
 	return answer, nil
+}
+
+// formerParents returns the parents of the deleted accounts that have usage, or are above one that has.
+func formerParents(former []core.FormerAccount, usages []*wire.AssociationUsage) (parents map[string]string) {
+	all := map[string]string{}
+	for _, account := range former {
+		all[account.Name] = account.Parent
+	}
+	for _, usage := range usages {
+		for account := usage.GetAccount(); all[account] != "" && parents[account] == ""; account = all[account] {
+			lazymap.Set(&parents, account, all[account])
+		}
+	}
+	return parents
 }
 
 func (s jobService) fromReport(r *history.Report) *wire.ReportResponse {

@@ -32,6 +32,9 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	}
 	if r.view.Has(feature.RebuildRecords) {
 		r.addUnfinished(answer.GetRecalled().GetUnfinished(), hello.GetRunning())
+		for _, order := range answer.GetRecalled().GetSuspensions() {
+			r.addSuspension(order, time.Now())
+		}
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
 			return err
 		}
@@ -46,6 +49,8 @@ type recollection struct {
 
 	reports []core.JobReport // of the attempts that the state knows on this node
 	records []*core.Job      // of those that began after the save
+
+	suspensions []core.RecalledSuspension
 }
 
 // addResult takes in an attempt that has ended on the node. An end that a controller has ordered counts only if the job was
@@ -60,22 +65,63 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	launch, wasOrdered := r.laterLaunch(result.GetJob()), report.State == core.JobCancelled
 	cancelledBy := cut(result.GetCancellation().GetCancelledBy(), core.MaxNameBytes)
 	wasCancelled := wasOrdered && cancelledBy != ""
+	saved := r.running(report.Job, report.Attempt)
 	switch {
-	case launch == nil && wasCancelled && r.running(report.Job, report.Attempt) != nil:
+	case launch == nil && saved != nil && (isOwn || wasCancelled):
+		r.addSuspension(result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
-	case launch == nil && isOwn && (r.running(report.Job, report.Attempt) != nil || r.hasLateResult(r.view, report)):
+		r.addComponentReports(saved, report, result.GetSuspension())
+	case launch == nil && isOwn && r.hasLateResult(r.view, report):
 		r.reports = append(r.reports, report)
 	case launch == nil:
 	case isOwn && launch.BatchHost() == r.node && r.replacesLoss(report):
 		r.reports = append(r.reports, report)
 	case isOwn && launch.BatchHost() == r.node:
-		r.add(withResult(launch, report))
+		r.addFinished(launch, report, result)
 	case !r.view.Has(feature.RebuildRecords):
 	case !wasOrdered || launch.BatchHost() != r.node:
 		r.addWithoutResult(launch)
+	case launch.Spec.On().HetOffset > 0: // its leader's node knows why it has ended
 	case wasCancelled || r.startsOnce(launch):
 		launch.CancelledBy = cancelledBy
-		r.add(withResult(launch, report))
+		r.addFinished(launch, report, result)
+	}
+}
+
+// addFinished records an attempt that began after the save. The other components of a heterogeneous job share its end.
+func (r *recollection) addFinished(launch *core.Job, report core.JobReport, result *wire.KeptResult) {
+	if r.view.Has(feature.RebuildRecords) {
+		launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
+	}
+	r.add(withResult(launch, report))
+	for _, kept := range result.GetComponents() {
+		component, err := wire.ToJob(kept)
+		if err != nil || len(component.Placements) == 0 || component.ID == launch.ID || component.HetLeader() != launch.ID {
+			continue
+		}
+		component.CancelledBy, component.Pause = launch.CancelledBy, launch.Pause
+		r.add(withResult(component, sharedEnd(report, component)))
+	}
+}
+
+// addComponentReports ends the other components of a saved heterogeneous job with their leader.
+func (r *recollection) addComponentReports(leader *core.Job, report core.JobReport, suspension *wire.SuspendJob) {
+	if leader.HetLeader() != leader.ID {
+		return
+	}
+	for id := range leader.Components() {
+		if component := r.view.Job(id); id != leader.ID && component != nil && component.State.Allocated() {
+			r.correctSuspension(component, suspension, report.EndedAt)
+			r.reports = append(r.reports, sharedEnd(report, component))
+		}
+	}
+}
+
+// sharedEnd returns the report of a heterogeneous job's leader for another component, without the leader's usage.
+func sharedEnd(report core.JobReport, component *core.Job) core.JobReport {
+	return core.JobReport{
+		Job: component.ID, Attempt: component.Attempt, State: report.State, Reason: report.Reason, Message: report.Message,
+		ExitCode: report.ExitCode, Signal: report.Signal, Ran: report.Ran, EndedAt: report.EndedAt,
 	}
 }
 
@@ -179,6 +225,9 @@ func (r *recollection) store(ctx context.Context) error {
 		return err
 	}
 	var commands []core.Command
+	for some := range slices.Chunk(r.suspensions, maxBatch) { // before the reports, which close the bills
+		commands = append(commands, core.RecoverJobs{Suspensions: some})
+	}
 	for some := range slices.Chunk(r.reports, maxBatch) {
 		commands = append(commands, core.ReportJobs{Reports: some})
 	}

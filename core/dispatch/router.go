@@ -121,14 +121,19 @@ func (r *router) reconcileSession(join joinRequest) {
 			continue
 		}
 		r.track(s, job, launched)
-		if job.Paused().Suspended() {
-			r.suspend(s, job) // the new session does not know what the last one sent
+		if job.Paused().Suspended() || job.StartedAt.Before(view.Rebuild().SavedAt) {
+			r.suspend(s, job) // the new session does not know what the last one sent, nor a backup what followed it
 		}
 	}
 	for job := range view.JobsOn(s.node) {
 		r.syncJob(view, job)
 		if !r.term.launches.has(view, job) {
 			r.startHost(s, job)
+		}
+		for id := range job.Components() { // see awaitsLeadersNode
+			if component := view.Job(id); component != nil && id != job.ID && wasRestored(view, component) {
+				r.syncJob(view, component)
+			}
 		}
 	}
 }
@@ -155,6 +160,7 @@ func (r *router) syncJob(view *state.View, job *core.Job) {
 		r.reportNotLaunched(s, job, core.JobReport{
 			State: core.JobCancelled, Message: "ended before its node was told to start it", EndedAt: job.StartedAt,
 		})
+	case current == notLaunched && wasRestored(view, job) && awaitsLeadersNode(view, job):
 	case current == notLaunched && wasRestored(view, job):
 		// It was launched before the state was saved, and the agent does not list it.
 		r.reportNotLaunched(s, job, core.JobReport{
@@ -213,9 +219,14 @@ func (r *router) suspend(s *session, job *core.Job) {
 }
 
 func suspension(job *core.Job) *wire.ControllerMessage {
-	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Suspend{Suspend: &wire.SuspendJob{
-		Job: uint64(job.ID), Attempt: job.Attempt, Suspended: job.State == core.JobSuspended,
-	}}}
+	pause := job.Paused()
+	order := &wire.SuspendJob{
+		Job: uint64(job.ID), Attempt: job.Attempt, Suspended: job.State == core.JobSuspended, EarlierNanoseconds: int64(pause.Earlier),
+	}
+	if !pause.Since.IsZero() {
+		order.SinceUnixNano = pause.Since.UnixNano()
+	}
+	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Suspend{Suspend: order}}
 }
 
 // launch tells an agent to run a job. An agent that has already run this attempt answers with its report instead.
@@ -267,6 +278,12 @@ func (r *router) reportNotLaunched(s *session, job *core.Job, report core.JobRep
 // start has a higher index.
 func wasRestored(view *state.View, job *core.Job) bool {
 	return view.Restored() > 0 && job.ModifyIndex <= view.Restored()
+}
+
+// awaitsLeadersNode reports whether a job is a further component whose result a node has yet to recall after a rebuild.
+func awaitsLeadersNode(view *state.View, job *core.Job) bool {
+	leader := view.Job(job.HetLeader())
+	return job.Spec.On().HetOffset > 0 && leader != nil && leader.State.Allocated() && view.Rebuild().Unheard(view.Node(leader.BatchHost()))
 }
 
 // terminationMessage says why a job must end.

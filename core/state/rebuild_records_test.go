@@ -404,3 +404,26 @@ func TestCountOfRestartsIsCarriedOnlyOnce(t *testing.T) {
 		one[core.Reported](r, core.ReportJobs{Reports: []core.JobReport{report}})
 	}
 }
+
+func TestRecalledSuspensionCorrectsTheRunTimeAndTheBill(t *testing.T) {
+	for _, isSuspendedAtTheSave := range []bool{false, true} {
+		lost := billedSite(t)
+		id := lost.mustStart(lost.submit(job(cpus(1)))[0], "n1")
+		lost.now = lost.now.Add(time.Minute)
+		if isSuspendedAtTheSave {
+			lost.suspend(id)
+		}
+		r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+		r.accepted(core.RecoverJobs{Suspensions: []core.RecalledSuspension{
+			{Job: id, Attempt: 1, Total: 20 * time.Minute},
+			{Job: id, Attempt: 2, Total: time.Minute},
+			{Job: id + 1, Attempt: 1, Total: time.Minute},
+		}})
+		checkInvariants(t, r.View())
+		got := r.View().Job(id)
+		ran := r.now.Sub(got.StartedAt) - 20*time.Minute
+		want(t, "state", got.State, core.JobRunning)
+		want(t, "run time", got.Ran(r.now), ran)
+		want(t, "bill", slices.Collect(maps.Values(r.costs())), []uint64{uint64(ran.Round(time.Second).Seconds())})
+	}
+}

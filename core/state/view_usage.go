@@ -101,3 +101,6 @@ func (v *View) Bills() iter.Seq2[cluster.Payer, cluster.Bill] {
 func (v *View) Priorities(now time.Time) *cluster.Priorities {
 	return v.state.Rules.Priorities(now, v.Nodes(), v.Bills())
 }
+
+// FormerAccounts returns the deleted accounts that had a parent. The caller must not change them.
+func (v *View) FormerAccounts() []core.FormerAccount { return v.state.FormerAccounts() }

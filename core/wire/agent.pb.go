@@ -2489,12 +2489,15 @@ func (x *TimeLimitSupport) GetExcept() []*RunningJob {
 
 // Suspends or resumes a job's processes. It may be repeated.
 type SuspendJob struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Suspended     bool                   `protobuf:"varint,3,opt,name=suspended,proto3" json:"suspended,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Job       uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt   uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Suspended bool                   `protobuf:"varint,3,opt,name=suspended,proto3" json:"suspended,omitempty"`
+	// The node keeps these for a rebuild. They are as in core.Pause, and not set by older controllers.
+	SinceUnixNano      int64 `protobuf:"varint,4,opt,name=since_unix_nano,json=sinceUnixNano,proto3" json:"since_unix_nano,omitempty"`
+	EarlierNanoseconds int64 `protobuf:"varint,5,opt,name=earlier_nanoseconds,json=earlierNanoseconds,proto3" json:"earlier_nanoseconds,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *SuspendJob) Reset() {
@@ -2546,6 +2549,20 @@ func (x *SuspendJob) GetSuspended() bool {
 		return x.Suspended
 	}
 	return false
+}
+
+func (x *SuspendJob) GetSinceUnixNano() int64 {
+	if x != nil {
+		return x.SinceUnixNano
+	}
+	return 0
+}
+
+func (x *SuspendJob) GetEarlierNanoseconds() int64 {
+	if x != nil {
+		return x.EarlierNanoseconds
+	}
+	return 0
 }
 
 // Send a signal to a job's processes, once.
@@ -2933,6 +2950,7 @@ type Recalled struct {
 	Results       []*KeptResult          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	Unfinished    []*Job                 `protobuf:"bytes,2,rep,name=unfinished,proto3" json:"unfinished,omitempty"`                   // the attempts without a result that were launched here, or have had steps here
 	TimeLimits    []*SetTimeLimit        `protobuf:"bytes,3,rep,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // the last change for each attempt that still runs
+	Suspensions   []*SuspendJob          `protobuf:"bytes,4,rep,name=suspensions,proto3" json:"suspensions,omitempty"`                 // the last order for each attempt without a result
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2988,6 +3006,13 @@ func (x *Recalled) GetTimeLimits() []*SetTimeLimit {
 	return nil
 }
 
+func (x *Recalled) GetSuspensions() []*SuspendJob {
+	if x != nil {
+		return x.Suspensions
+	}
+	return nil
+}
+
 // KeptResult is an attempt whose script has ended on the node. In the spool, each field is an entry of its own.
 type KeptResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2995,6 +3020,8 @@ type KeptResult struct {
 	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
 	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // only in the spool
 	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`            // not set: the job was not cancelled, or the agent was not told
+	Suspension    *SuspendJob            `protobuf:"bytes,5,opt,name=suspension,proto3" json:"suspension,omitempty"`                // the last order; not set: none
+	Components    []*Job                 `protobuf:"bytes,6,rep,name=components,proto3" json:"components,omitempty"`                // of the leader of a heterogeneous job: the others, as they were launched
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3053,6 +3080,20 @@ func (x *KeptResult) GetTimeLimit() *SetTimeLimit {
 func (x *KeptResult) GetCancellation() *Terminate {
 	if x != nil {
 		return x.Cancellation
+	}
+	return nil
+}
+
+func (x *KeptResult) GetSuspension() *SuspendJob {
+	if x != nil {
+		return x.Suspension
+	}
+	return nil
+}
+
+func (x *KeptResult) GetComponents() []*Job {
+	if x != nil {
+		return x.Components
 	}
 	return nil
 }
@@ -3258,12 +3299,14 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aseconds\x18\x03 \x01(\x04R\aseconds\x12!\n" +
 	"\fover_seconds\x18\x04 \x01(\x04R\voverSeconds\"@\n" +
 	"\x10TimeLimitSupport\x12,\n" +
-	"\x06except\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x06except\"V\n" +
+	"\x06except\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x06except\"\xaf\x01\n" +
 	"\n" +
 	"SuspendJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1c\n" +
-	"\tsuspended\x18\x03 \x01(\bR\tsuspended\"|\n" +
+	"\tsuspended\x18\x03 \x01(\bR\tsuspended\x12&\n" +
+	"\x0fsince_unix_nano\x18\x04 \x01(\x03R\rsinceUnixNano\x12/\n" +
+	"\x13earlier_nanoseconds\x18\x05 \x01(\x03R\x12earlierNanoseconds\"|\n" +
 	"\tSignalJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
@@ -3292,21 +3335,28 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12)\n" +
 	"\x10age_milliseconds\x18\x06 \x01(\x03R\x0fageMilliseconds\"\b\n" +
-	"\x06Recall\"\xa2\x01\n" +
+	"\x06Recall\"\xda\x01\n" +
 	"\bRecalled\x12.\n" +
 	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\x12-\n" +
 	"\n" +
 	"unfinished\x18\x02 \x03(\v2\r.rowel.v1.JobR\n" +
 	"unfinished\x127\n" +
 	"\vtime_limits\x18\x03 \x03(\v2\x16.rowel.v1.SetTimeLimitR\n" +
-	"timeLimits\"\xca\x01\n" +
+	"timeLimits\x126\n" +
+	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\"\xaf\x02\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\x06report\x18\x02 \x01(\v2\x13.rowel.v1.JobReportR\x06report\x125\n" +
 	"\n" +
 	"time_limit\x18\x03 \x01(\v2\x16.rowel.v1.SetTimeLimitR\ttimeLimit\x127\n" +
-	"\fcancellation\x18\x04 \x01(\v2\x13.rowel.v1.TerminateR\fcancellation*\x92\x01\n" +
+	"\fcancellation\x18\x04 \x01(\v2\x13.rowel.v1.TerminateR\fcancellation\x124\n" +
+	"\n" +
+	"suspension\x18\x05 \x01(\v2\x14.rowel.v1.SuspendJobR\n" +
+	"suspension\x12-\n" +
+	"\n" +
+	"components\x18\x06 \x03(\v2\r.rowel.v1.JobR\n" +
+	"components*\x92\x01\n" +
 	"\tKillCause\x12\x1a\n" +
 	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
@@ -3484,17 +3534,20 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	35, // 78: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
 	52, // 79: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
 	25, // 80: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	52, // 81: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	47, // 82: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	25, // 83: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	24, // 84: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	3,  // 85: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 86: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	86, // [86:87] is the sub-list for method output_type
-	85, // [85:86] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	27, // 81: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	52, // 82: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	47, // 83: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	25, // 84: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	24, // 85: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	27, // 86: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	52, // 87: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	3,  // 88: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 89: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	89, // [89:90] is the sub-list for method output_type
+	88, // [88:89] is the sub-list for method input_type
+	88, // [88:88] is the sub-list for extension type_name
+	88, // [88:88] is the sub-list for extension extendee
+	0,  // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

@@ -2205,12 +2205,13 @@ type ReportResponse struct {
 	Partitions    []*ReportSum           `protobuf:"bytes,7,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Waits         []*Job                 `protobuf:"bytes,8,rep,name=waits,proto3" json:"waits,omitempty"` // jobs with the longest waits, descending
 	Step          *durationpb.Duration   `protobuf:"bytes,9,opt,name=step,proto3" json:"step,omitempty"`
-	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`                            // mean number of allocated CPUs in each interval
-	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"`                      // mean number of pending jobs in each interval
-	Usages        []*AssociationUsage    `protobuf:"bytes,12,rep,name=usages,proto3" json:"usages,omitempty"`                                 // in no order
-	NodeFailures  []*FailureSum          `protobuf:"bytes,13,rep,name=node_failures,json=nodeFailures,proto3" json:"node_failures,omitempty"` // by GPU time, then CPU time, descending
-	Gpus          uint64                 `protobuf:"varint,14,opt,name=gpus,proto3" json:"gpus,omitempty"`                                    // like cpus
-	BusyGpus      []float64              `protobuf:"fixed64,15,rep,packed,name=busy_gpus,json=busyGpus,proto3" json:"busy_gpus,omitempty"`    // like busy
+	Busy          []float64              `protobuf:"fixed64,10,rep,packed,name=busy,proto3" json:"busy,omitempty"`                                                                                                         // mean number of allocated CPUs in each interval
+	Waiting       []float64              `protobuf:"fixed64,11,rep,packed,name=waiting,proto3" json:"waiting,omitempty"`                                                                                                   // mean number of pending jobs in each interval
+	Usages        []*AssociationUsage    `protobuf:"bytes,12,rep,name=usages,proto3" json:"usages,omitempty"`                                                                                                              // in no order
+	NodeFailures  []*FailureSum          `protobuf:"bytes,13,rep,name=node_failures,json=nodeFailures,proto3" json:"node_failures,omitempty"`                                                                              // by GPU time, then CPU time, descending
+	Gpus          uint64                 `protobuf:"varint,14,opt,name=gpus,proto3" json:"gpus,omitempty"`                                                                                                                 // like cpus
+	BusyGpus      []float64              `protobuf:"fixed64,15,rep,packed,name=busy_gpus,json=busyGpus,proto3" json:"busy_gpus,omitempty"`                                                                                 // like busy
+	FormerParents map[string]string      `protobuf:"bytes,16,rep,name=former_parents,json=formerParents,proto3" json:"former_parents,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // with usages: the last parent of each deleted account in them, or above them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2346,6 +2347,13 @@ func (x *ReportResponse) GetGpus() uint64 {
 func (x *ReportResponse) GetBusyGpus() []float64 {
 	if x != nil {
 		return x.BusyGpus
+	}
+	return nil
+}
+
+func (x *ReportResponse) GetFormerParents() map[string]string {
+	if x != nil {
+		return x.FormerParents
 	}
 	return nil
 }
@@ -6026,7 +6034,7 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x05stale\x18\x06 \x01(\bR\x05stale\x12\x18\n" +
 	"\aarchive\x18\a \x01(\bR\aarchive\x12\x16\n" +
 	"\x06usages\x18\b \x01(\bR\x06usages\x12\"\n" +
-	"\rusages_by_qos\x18\t \x01(\bR\vusagesByQos\"\xe2\x04\n" +
+	"\rusages_by_qos\x18\t \x01(\bR\vusagesByQos\"\xf8\x05\n" +
 	"\x0eReportResponse\x120\n" +
 	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12\x12\n" +
@@ -6045,7 +6053,11 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x06usages\x18\f \x03(\v2\x1a.rowel.v1.AssociationUsageR\x06usages\x129\n" +
 	"\rnode_failures\x18\r \x03(\v2\x14.rowel.v1.FailureSumR\fnodeFailures\x12\x12\n" +
 	"\x04gpus\x18\x0e \x01(\x04R\x04gpus\x12\x1b\n" +
-	"\tbusy_gpus\x18\x0f \x03(\x01R\bbusyGpus\"\x94\x01\n" +
+	"\tbusy_gpus\x18\x0f \x03(\x01R\bbusyGpus\x12R\n" +
+	"\x0eformer_parents\x18\x10 \x03(\v2+.rowel.v1.ReportResponse.FormerParentsEntryR\rformerParents\x1a@\n" +
+	"\x12FormerParentsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x94\x01\n" +
 	"\n" +
 	"FailureSum\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
@@ -6427,7 +6439,7 @@ func file_core_wire_api_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+	file_core_wire_api_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 	file_core_wire_api_proto_goTypes  = []any{
 		(*SubmitRequest)(nil),           // 0: rowel.v1.SubmitRequest
 		(*GivenOptions)(nil),            // 1: rowel.v1.GivenOptions
@@ -6514,216 +6526,218 @@ var (
 		(*EventsResponse)(nil),          // 82: rowel.v1.EventsResponse
 		(*Event)(nil),                   // 83: rowel.v1.Event
 		(*PolicyStatus)(nil),            // 84: rowel.v1.PolicyStatus
-		nil,                             // 85: rowel.v1.AssociationUsage.SecondsEntry
-		nil,                             // 86: rowel.v1.ListNodesResponse.LoadsEntry
-		nil,                             // 87: rowel.v1.ListNodesResponse.MostCpusEntry
-		nil,                             // 88: rowel.v1.StatusResponse.JobsEntry
-		nil,                             // 89: rowel.v1.StatusResponse.NodesEntry
-		nil,                             // 90: rowel.v1.ControllerStatistics.JobsEndedEntry
-		(*Submission)(nil),              // 91: rowel.v1.Submission
-		(*CodedMessage)(nil),            // 92: rowel.v1.CodedMessage
-		JobState(0),                     // 93: rowel.v1.JobState
-		(*Job)(nil),                     // 94: rowel.v1.Job
-		(*JobRef)(nil),                  // 95: rowel.v1.JobRef
-		(*Payload)(nil),                 // 96: rowel.v1.Payload
-		(*JobFilter)(nil),               // 97: rowel.v1.JobFilter
-		(*JobSelection)(nil),            // 98: rowel.v1.JobSelection
-		(*JobChanges)(nil),              // 99: rowel.v1.JobChanges
-		SignalScope(0),                  // 100: rowel.v1.SignalScope
-		OutputStream(0),                 // 101: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 102: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 103: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 104: google.protobuf.Duration
-		(*Resources)(nil),               // 105: rowel.v1.Resources
-		(*TaskFailure)(nil),             // 106: rowel.v1.TaskFailure
-		(*Node)(nil),                    // 107: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 108: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 109: rowel.v1.Outage
-		(*CheckReport)(nil),             // 110: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 111: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 112: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 113: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 114: rowel.v1.CertificateSummary
+		nil,                             // 85: rowel.v1.ReportResponse.FormerParentsEntry
+		nil,                             // 86: rowel.v1.AssociationUsage.SecondsEntry
+		nil,                             // 87: rowel.v1.ListNodesResponse.LoadsEntry
+		nil,                             // 88: rowel.v1.ListNodesResponse.MostCpusEntry
+		nil,                             // 89: rowel.v1.StatusResponse.JobsEntry
+		nil,                             // 90: rowel.v1.StatusResponse.NodesEntry
+		nil,                             // 91: rowel.v1.ControllerStatistics.JobsEndedEntry
+		(*Submission)(nil),              // 92: rowel.v1.Submission
+		(*CodedMessage)(nil),            // 93: rowel.v1.CodedMessage
+		JobState(0),                     // 94: rowel.v1.JobState
+		(*Job)(nil),                     // 95: rowel.v1.Job
+		(*JobRef)(nil),                  // 96: rowel.v1.JobRef
+		(*Payload)(nil),                 // 97: rowel.v1.Payload
+		(*JobFilter)(nil),               // 98: rowel.v1.JobFilter
+		(*JobSelection)(nil),            // 99: rowel.v1.JobSelection
+		(*JobChanges)(nil),              // 100: rowel.v1.JobChanges
+		SignalScope(0),                  // 101: rowel.v1.SignalScope
+		OutputStream(0),                 // 102: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 103: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 104: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 105: google.protobuf.Duration
+		(*Resources)(nil),               // 106: rowel.v1.Resources
+		(*TaskFailure)(nil),             // 107: rowel.v1.TaskFailure
+		(*Node)(nil),                    // 108: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 109: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 110: rowel.v1.Outage
+		(*CheckReport)(nil),             // 111: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 112: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 113: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 114: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 115: rowel.v1.CertificateSummary
 	}
 )
 
 var file_core_wire_api_proto_depIdxs = []int32{
-	91,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
+	92,  // 0: rowel.v1.SubmitRequest.jobs:type_name -> rowel.v1.Submission
 	1,   // 1: rowel.v1.SubmitRequest.options:type_name -> rowel.v1.GivenOptions
 	40,  // 2: rowel.v1.SubmitResponse.forecast:type_name -> rowel.v1.ExplainResponse
 	0,   // 3: rowel.v1.SubmitEachRequest.requests:type_name -> rowel.v1.SubmitRequest
 	5,   // 4: rowel.v1.SubmitEachResponse.outcomes:type_name -> rowel.v1.SubmitOutcome
 	2,   // 5: rowel.v1.SubmitOutcome.response:type_name -> rowel.v1.SubmitResponse
-	92,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
-	93,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
-	94,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
+	93,  // 6: rowel.v1.SubmitOutcome.coded:type_name -> rowel.v1.CodedMessage
+	94,  // 7: rowel.v1.ListJobsRequest.states:type_name -> rowel.v1.JobState
+	95,  // 8: rowel.v1.ListJobsResponse.jobs:type_name -> rowel.v1.Job
 	8,   // 9: rowel.v1.ListJobsResponse.rows:type_name -> rowel.v1.JobRows
-	95,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
-	94,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
-	96,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
-	95,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
-	97,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
+	96,  // 10: rowel.v1.GetJobRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 11: rowel.v1.GetJobResponse.jobs:type_name -> rowel.v1.Job
+	97,  // 12: rowel.v1.GetJobResponse.payload:type_name -> rowel.v1.Payload
+	96,  // 13: rowel.v1.CancelRequest.refs:type_name -> rowel.v1.JobRef
+	98,  // 14: rowel.v1.CancelRequest.filter:type_name -> rowel.v1.JobFilter
 	21,  // 15: rowel.v1.CancelResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	98,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
-	99,  // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
-	98,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	98,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
-	100, // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
+	99,  // 16: rowel.v1.HoldRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 17: rowel.v1.ReleaseRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 18: rowel.v1.RequeueRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 19: rowel.v1.UpdateRequest.jobs:type_name -> rowel.v1.JobSelection
+	100, // 20: rowel.v1.UpdateRequest.changes:type_name -> rowel.v1.JobChanges
+	99,  // 21: rowel.v1.SuspendJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 22: rowel.v1.ResumeJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	99,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
+	101, // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	92,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	95,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	94,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	95,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	101, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	101, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	102, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	93,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	103, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	103, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	103, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	93,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	96,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	96,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	102, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	102, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	103, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	94,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	104, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	104, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	104, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
 	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
-	103, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
-	94,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	104, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	95,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
 	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
-	94,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	103, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	103, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	103, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	103, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	95,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	104, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	104, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	104, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	104, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
 	38,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
 	38,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
 	38,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
 	38,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	94,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	104, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	95,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	105, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
 	37,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
 	36,  // 53: rowel.v1.ReportResponse.node_failures:type_name -> rowel.v1.FailureSum
-	85,  // 54: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	95,  // 55: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	94,  // 56: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	105, // 57: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	43,  // 58: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	48,  // 59: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	92,  // 60: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
-	41,  // 61: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
-	106, // 62: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
-	42,  // 63: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
-	48,  // 64: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	103, // 65: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	51,  // 66: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	52,  // 67: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	94,  // 68: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	52,  // 69: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	107, // 70: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	86,  // 71: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	108, // 72: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	87,  // 73: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	109, // 74: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	55,  // 75: rowel.v1.ListNodesResponse.results:type_name -> rowel.v1.NodeResult
-	110, // 76: rowel.v1.NodeResult.reports:type_name -> rowel.v1.CheckReport
-	107, // 77: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	94,  // 78: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	103, // 79: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	104, // 80: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	110, // 81: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	108, // 82: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	67,  // 83: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	111, // 84: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	112, // 85: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	88,  // 86: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	89,  // 87: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	84,  // 88: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	103, // 89: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	75,  // 90: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	79,  // 91: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	113, // 92: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	114, // 93: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	90,  // 94: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	80,  // 95: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	103, // 96: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	103, // 97: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	83,  // 98: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	103, // 99: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	56,  // 100: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 101: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 102: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 103: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 104: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 105: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 106: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 107: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 108: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 109: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 110: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 111: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 112: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 113: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 114: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 115: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 116: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 117: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	32,  // 118: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	34,  // 119: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	39,  // 120: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	46,  // 121: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	49,  // 122: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	44,  // 123: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
-	53,  // 124: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	57,  // 125: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	59,  // 126: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	70,  // 127: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	72,  // 128: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	61,  // 129: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	63,  // 130: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	65,  // 131: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	68,  // 132: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	74,  // 133: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	81,  // 134: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	77,  // 135: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 136: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 137: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 138: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 139: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 140: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 141: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 142: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 143: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 144: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 145: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 146: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 147: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 148: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 149: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 150: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	102, // 151: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	31,  // 152: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	33,  // 153: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	35,  // 154: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	40,  // 155: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	47,  // 156: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	50,  // 157: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	45,  // 158: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
-	54,  // 159: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	58,  // 160: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	60,  // 161: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	71,  // 162: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	73,  // 163: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	62,  // 164: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	64,  // 165: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	66,  // 166: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	69,  // 167: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	76,  // 168: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	82,  // 169: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	78,  // 170: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	136, // [136:171] is the sub-list for method output_type
-	101, // [101:136] is the sub-list for method input_type
-	101, // [101:101] is the sub-list for extension type_name
-	101, // [101:101] is the sub-list for extension extendee
-	0,   // [0:101] is the sub-list for field type_name
+	85,  // 54: rowel.v1.ReportResponse.former_parents:type_name -> rowel.v1.ReportResponse.FormerParentsEntry
+	86,  // 55: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	96,  // 56: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 57: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	106, // 58: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	43,  // 59: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	48,  // 60: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	93,  // 61: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	41,  // 62: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
+	107, // 63: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
+	42,  // 64: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
+	48,  // 65: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	104, // 66: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	51,  // 67: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	52,  // 68: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	95,  // 69: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	52,  // 70: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	108, // 71: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	87,  // 72: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	109, // 73: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	88,  // 74: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	110, // 75: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	55,  // 76: rowel.v1.ListNodesResponse.results:type_name -> rowel.v1.NodeResult
+	111, // 77: rowel.v1.NodeResult.reports:type_name -> rowel.v1.CheckReport
+	108, // 78: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	95,  // 79: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	104, // 80: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	105, // 81: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	111, // 82: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	109, // 83: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	67,  // 84: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	112, // 85: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	113, // 86: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	89,  // 87: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	90,  // 88: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	84,  // 89: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	104, // 90: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	75,  // 91: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	79,  // 92: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	114, // 93: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	115, // 94: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	91,  // 95: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	80,  // 96: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	104, // 97: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	104, // 98: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	83,  // 99: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	104, // 100: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	56,  // 101: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 102: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 103: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 104: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 105: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 106: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 107: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 108: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 109: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 110: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 111: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 112: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 113: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 114: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 115: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 116: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 117: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 118: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	32,  // 119: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	34,  // 120: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	39,  // 121: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	46,  // 122: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	49,  // 123: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	44,  // 124: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
+	53,  // 125: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	57,  // 126: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	59,  // 127: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	70,  // 128: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	72,  // 129: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	61,  // 130: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	63,  // 131: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	65,  // 132: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	68,  // 133: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	74,  // 134: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	81,  // 135: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	77,  // 136: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 137: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 138: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 139: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 140: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 141: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 142: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 143: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 144: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 145: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 146: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 147: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 148: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 149: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 150: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 151: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	103, // 152: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 153: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 154: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 155: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	40,  // 156: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	47,  // 157: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	50,  // 158: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	45,  // 159: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
+	54,  // 160: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	58,  // 161: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	60,  // 162: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	71,  // 163: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	73,  // 164: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	62,  // 165: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	64,  // 166: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	66,  // 167: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	69,  // 168: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	76,  // 169: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	82,  // 170: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	78,  // 171: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	137, // [137:172] is the sub-list for method output_type
+	102, // [102:137] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }
@@ -6745,7 +6759,7 @@ func file_core_wire_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_api_proto_rawDesc), len(file_core_wire_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   91,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   8,
 		},

@@ -149,6 +149,18 @@ func FromFeed(v *core.Feed) (m *Feed) {
 	return m
 }
 
+// FromFormerAccounts returns the protobuf form of v.
+func FromFormerAccounts(v []core.FormerAccount) (m []*FormerAccount) {
+	if len(v) > 0 {
+		m = make([]*FormerAccount, len(v))
+	}
+	for i := range v {
+		m[i] = new(FormerAccount)
+		encodeFormerAccount(m[i], &v[i])
+	}
+	return m
+}
+
 // FromIDRanges returns the protobuf form of v.
 func FromIDRanges(v []core.IDRange) (m []*IDRange) {
 	if len(v) > 0 {
@@ -652,6 +664,17 @@ func ToFailure(m *Failure) (v *core.Failure) {
 func ToFeed(m *Feed) (v *core.Feed) {
 	v = new(core.Feed)
 	decodeFeed(v, m)
+	return v
+}
+
+// ToFormerAccounts is the inverse of [FromFormerAccounts].
+func ToFormerAccounts(m []*FormerAccount) (v []core.FormerAccount) {
+	if len(m) > 0 {
+		v = make([]core.FormerAccount, len(m))
+	}
+	for i := range m {
+		decodeFormerAccount(&v[i], m[i])
+	}
 	return v
 }
 
@@ -1876,6 +1899,14 @@ func decodeForget(v *core.Forget, m *Forget) (err error) {
 	return nil
 }
 
+func decodeFormerAccount(v *core.FormerAccount, m *FormerAccount) {
+	if m == nil {
+		m = new(FormerAccount)
+	}
+	v.Name = m.Name
+	v.Parent = m.Parent
+}
+
 func decodeGpuUsage(v *core.GPUUsage, m *GpuUsage) {
 	if m == nil {
 		m = new(GpuUsage)
@@ -2895,6 +2926,15 @@ func decodeRebuild(v *core.Rebuild, m *Rebuild) (err error) {
 	return nil
 }
 
+func decodeRecalledSuspension(v *core.RecalledSuspension, m *RecalledSuspension) {
+	if m == nil {
+		m = new(RecalledSuspension)
+	}
+	v.Job = core.JobID(m.Job)
+	v.Attempt = m.Attempt
+	v.Total = toNanoseconds(m.TotalNanoseconds)
+}
+
 func decodeRecordBackup(v *core.RecordBackup, m *RecordBackup) {
 	if m == nil {
 		m = new(RecordBackup)
@@ -2967,6 +3007,12 @@ func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) {
 		m = new(RecoverJobs)
 	}
 	v.Records = m.Records
+	if len(m.Suspensions) > 0 {
+		v.Suspensions = make([]core.RecalledSuspension, len(m.Suspensions))
+	}
+	for i := range m.Suspensions {
+		decodeRecalledSuspension(&v.Suspensions[i], m.Suspensions[i])
+	}
 }
 
 func decodeRecovery(v *core.Recovery, m *Recovery) (err error) {
@@ -4463,6 +4509,11 @@ func encodeForget(m *Forget, v *core.Forget) (err error) {
 	return nil
 }
 
+func encodeFormerAccount(m *FormerAccount, v *core.FormerAccount) {
+	m.Name = v.Name
+	m.Parent = v.Parent
+}
+
 func encodeGpuUsage(m *GpuUsage, v *core.GPUUsage) {
 	m.Percent = v.Percent
 	m.MeanPercent = v.MeanPercent
@@ -5224,6 +5275,12 @@ func encodeRebuild(m *Rebuild, v *core.Rebuild) {
 	m.At = FromTime(v.At)
 }
 
+func encodeRecalledSuspension(m *RecalledSuspension, v *core.RecalledSuspension) {
+	m.Job = uint64(v.Job)
+	m.Attempt = v.Attempt
+	m.TotalNanoseconds = fromNanoseconds(v.Total)
+}
+
 func encodeRecordBackup(m *RecordBackup, v *core.RecordBackup) {
 	m.Host = v.Host
 	m.IntervalNanoseconds = fromNanoseconds(v.Interval)
@@ -5277,6 +5334,13 @@ func encodeRecordSteps(m *RecordSteps, v *core.RecordSteps) (err error) {
 
 func encodeRecoverJobs(m *RecoverJobs, v *core.RecoverJobs) {
 	m.Records = v.Records
+	if len(v.Suspensions) > 0 {
+		m.Suspensions = make([]*RecalledSuspension, len(v.Suspensions))
+	}
+	for i := range v.Suspensions {
+		m.Suspensions[i] = new(RecalledSuspension)
+		encodeRecalledSuspension(m.Suspensions[i], &v.Suspensions[i])
+	}
 }
 
 func encodeRecovery(m *Recovery, v *core.Recovery) {

@@ -5266,6 +5266,7 @@ func (x *RestoreState) GetEarlier() string {
 type RecoverJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // length-delimited Jobs in DEFLATE
+	Suspensions   []*RecalledSuspension  `protobuf:"bytes,2,rep,name=suspensions,proto3" json:"suspensions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5307,6 +5308,127 @@ func (x *RecoverJobs) GetRecords() []byte {
 	return nil
 }
 
+func (x *RecoverJobs) GetSuspensions() []*RecalledSuspension {
+	if x != nil {
+		return x.Suspensions
+	}
+	return nil
+}
+
+// Fields are those of core.RecalledSuspension.
+type RecalledSuspension struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Job              uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt          uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	TotalNanoseconds int64                  `protobuf:"varint,3,opt,name=total_nanoseconds,json=totalNanoseconds,proto3" json:"total_nanoseconds,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *RecalledSuspension) Reset() {
+	*x = RecalledSuspension{}
+	mi := &file_core_wire_log_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecalledSuspension) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecalledSuspension) ProtoMessage() {}
+
+func (x *RecalledSuspension) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecalledSuspension.ProtoReflect.Descriptor instead.
+func (*RecalledSuspension) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *RecalledSuspension) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *RecalledSuspension) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *RecalledSuspension) GetTotalNanoseconds() int64 {
+	if x != nil {
+		return x.TotalNanoseconds
+	}
+	return 0
+}
+
+// Fields are those of core.FormerAccount.
+type FormerAccount struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Parent        string                 `protobuf:"bytes,2,opt,name=parent,proto3" json:"parent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerAccount) Reset() {
+	*x = FormerAccount{}
+	mi := &file_core_wire_log_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerAccount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerAccount) ProtoMessage() {}
+
+func (x *FormerAccount) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerAccount.ProtoReflect.Descriptor instead.
+func (*FormerAccount) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *FormerAccount) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *FormerAccount) GetParent() string {
+	if x != nil {
+		return x.Parent
+	}
+	return ""
+}
+
 // What a cluster knows of the lost one whose snapshot it has restored.
 type Rebuild struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5322,7 +5444,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5334,7 +5456,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5347,7 +5469,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -5408,7 +5530,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5420,7 +5542,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5433,7 +5555,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5505,7 +5627,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5517,7 +5639,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5530,7 +5652,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5622,7 +5744,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5634,7 +5756,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5647,7 +5769,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5695,7 +5817,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5707,7 +5829,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5720,7 +5842,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -5828,7 +5950,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5840,7 +5962,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5853,7 +5975,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -6425,13 +6547,14 @@ type SnapshotHeader struct {
 	SharedSettings    *SharedSettings        `protobuf:"bytes,29,opt,name=shared_settings,json=sharedSettings,proto3" json:"shared_settings,omitempty"`
 	MailIndex         uint64                 `protobuf:"varint,30,opt,name=mail_index,json=mailIndex,proto3" json:"mail_index,omitempty"` // see RecordMail, like the next
 	MailUntilUnixNano int64                  `protobuf:"varint,31,opt,name=mail_until_unix_nano,json=mailUntilUnixNano,proto3" json:"mail_until_unix_nano,omitempty"`
+	FormerAccounts    []*FormerAccount       `protobuf:"bytes,32,rep,name=former_accounts,json=formerAccounts,proto3" json:"former_accounts,omitempty"` // oldest first
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6443,7 +6566,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6456,7 +6579,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6571,6 +6694,13 @@ func (x *SnapshotHeader) GetMailUntilUnixNano() int64 {
 	return 0
 }
 
+func (x *SnapshotHeader) GetFormerAccounts() []*FormerAccount {
+	if x != nil {
+		return x.FormerAccounts
+	}
+	return nil
+}
+
 // The cluster's specification, if one was applied; at most one record.
 type StoredSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6587,7 +6717,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6599,7 +6729,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6612,7 +6742,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -6678,7 +6808,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6690,7 +6820,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6703,7 +6833,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -6752,7 +6882,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6764,7 +6894,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6777,7 +6907,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -6806,7 +6936,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6818,7 +6948,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6831,7 +6961,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -6870,7 +7000,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6882,7 +7012,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6895,7 +7025,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -6954,7 +7084,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6966,7 +7096,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6979,7 +7109,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -7029,7 +7159,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7041,7 +7171,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7054,7 +7184,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -7089,7 +7219,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7101,7 +7231,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7114,7 +7244,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -7149,7 +7279,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7161,7 +7291,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7174,7 +7304,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -7195,7 +7325,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7207,7 +7337,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7220,7 +7350,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -7257,7 +7387,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7269,7 +7399,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7282,7 +7412,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -7326,7 +7456,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7338,7 +7468,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7351,7 +7481,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -7835,9 +7965,17 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05rerun\x18\a \x01(\bR\x05rerun\x12\x18\n" +
-	"\aearlier\x18\b \x01(\tR\aearlier\"'\n" +
+	"\aearlier\x18\b \x01(\tR\aearlier\"g\n" +
 	"\vRecoverJobs\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\fR\arecords\"\xf6\x01\n" +
+	"\arecords\x18\x01 \x01(\fR\arecords\x12>\n" +
+	"\vsuspensions\x18\x02 \x03(\v2\x1c.rowel.v1.RecalledSuspensionR\vsuspensions\"m\n" +
+	"\x12RecalledSuspension\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12+\n" +
+	"\x11total_nanoseconds\x18\x03 \x01(\x03R\x10totalNanoseconds\";\n" +
+	"\rFormerAccount\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06parent\x18\x02 \x01(\tR\x06parent\"\xf6\x01\n" +
 	"\aRebuild\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
@@ -7926,7 +8064,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\x8f\x05\n" +
+	"\x04kind\"\xd1\x05\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -7944,7 +8082,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0fshared_settings\x18\x1d \x01(\v2\x18.rowel.v1.SharedSettingsR\x0esharedSettings\x12\x1d\n" +
 	"\n" +
 	"mail_index\x18\x1e \x01(\x04R\tmailIndex\x12/\n" +
-	"\x14mail_until_unix_nano\x18\x1f \x01(\x03R\x11mailUntilUnixNano\"\xcb\x01\n" +
+	"\x14mail_until_unix_nano\x18\x1f \x01(\x03R\x11mailUntilUnixNano\x12@\n" +
+	"\x0fformer_accounts\x18  \x03(\v2\x17.rowel.v1.FormerAccountR\x0eformerAccounts\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +
@@ -8025,7 +8164,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -8089,88 +8228,90 @@ var (
 		(*AnnounceMember)(nil),        // 59: rowel.v1.AnnounceMember
 		(*RestoreState)(nil),          // 60: rowel.v1.RestoreState
 		(*RecoverJobs)(nil),           // 61: rowel.v1.RecoverJobs
-		(*Rebuild)(nil),               // 62: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 63: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 64: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 65: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 66: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 67: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 68: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 69: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 70: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 71: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 72: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 73: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 74: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 75: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 76: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 77: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 78: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 79: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 80: rowel.v1.ResetUsage
-		nil,                           // 81: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 82: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 83: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 84: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 85: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 86: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 87: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 88: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 89: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 90: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 91: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 92: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 93: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 94: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 95: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 96: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 97: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 98: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 99: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 100: rowel.v1.ImportUsage
-		(*PublishSettings)(nil),       // 101: rowel.v1.PublishSettings
-		(*AuditEvent)(nil),            // 102: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 103: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 104: rowel.v1.Token
-		(*Certificate)(nil),           // 105: rowel.v1.Certificate
-		(*Revocation)(nil),            // 106: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 107: rowel.v1.JobSpec
-		(*Payload)(nil),               // 108: rowel.v1.Payload
-		(*StateChange)(nil),           // 109: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 110: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 111: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 112: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 113: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 114: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 115: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 116: rowel.v1.CodedMessage
-		JobState(0),                   // 117: rowel.v1.JobState
-		(*Usage)(nil),                 // 118: rowel.v1.Usage
-		(*Counters)(nil),              // 119: rowel.v1.Counters
-		(*Failure)(nil),               // 120: rowel.v1.Failure
-		(*StepRecord)(nil),            // 121: rowel.v1.StepRecord
-		(*Resources)(nil),             // 122: rowel.v1.Resources
-		(*Member)(nil),                // 123: rowel.v1.Member
-		(*Node)(nil),                  // 124: rowel.v1.Node
-		(*Job)(nil),                   // 125: rowel.v1.Job
-		(*Plugin)(nil),                // 126: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 127: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 128: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 129: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 130: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 131: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 132: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 133: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 134: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 135: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 136: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 137: rowel.v1.Allowance
-		(*Outage)(nil),                // 138: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 139: rowel.v1.StoredReceipt
-		(*SharedSettings)(nil),        // 140: rowel.v1.SharedSettings
-		(*StepBatch)(nil),             // 141: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 142: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 143: rowel.v1.EditedBlock
+		(*RecalledSuspension)(nil),    // 62: rowel.v1.RecalledSuspension
+		(*FormerAccount)(nil),         // 63: rowel.v1.FormerAccount
+		(*Rebuild)(nil),               // 64: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 65: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 66: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 67: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 68: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 69: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 70: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 71: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 72: rowel.v1.StoredCertificate
+		(*StoredEviction)(nil),        // 73: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 74: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 75: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 76: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 77: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 78: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 79: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 80: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 81: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 82: rowel.v1.ResetUsage
+		nil,                           // 83: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 84: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 85: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 86: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 87: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 88: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 89: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 90: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 91: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 92: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 93: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 94: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 95: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 96: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 97: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 98: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 99: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 100: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 101: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 102: rowel.v1.ImportUsage
+		(*PublishSettings)(nil),       // 103: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 104: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 105: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 106: rowel.v1.Token
+		(*Certificate)(nil),           // 107: rowel.v1.Certificate
+		(*Revocation)(nil),            // 108: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 109: rowel.v1.JobSpec
+		(*Payload)(nil),               // 110: rowel.v1.Payload
+		(*StateChange)(nil),           // 111: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 112: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 113: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 114: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 115: rowel.v1.JobFilter
+		(*JobSelection)(nil),          // 116: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 117: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 118: rowel.v1.CodedMessage
+		JobState(0),                   // 119: rowel.v1.JobState
+		(*Usage)(nil),                 // 120: rowel.v1.Usage
+		(*Counters)(nil),              // 121: rowel.v1.Counters
+		(*Failure)(nil),               // 122: rowel.v1.Failure
+		(*StepRecord)(nil),            // 123: rowel.v1.StepRecord
+		(*Resources)(nil),             // 124: rowel.v1.Resources
+		(*Member)(nil),                // 125: rowel.v1.Member
+		(*Node)(nil),                  // 126: rowel.v1.Node
+		(*Job)(nil),                   // 127: rowel.v1.Job
+		(*Plugin)(nil),                // 128: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 129: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 130: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 131: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 132: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 133: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 134: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 135: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 136: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 137: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 138: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 139: rowel.v1.Allowance
+		(*Outage)(nil),                // 140: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 141: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 142: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 143: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 144: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 145: rowel.v1.EditedBlock
 	}
 )
 
@@ -8188,20 +8329,20 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	82,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	83,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	84,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	85,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	86,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	87,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	88,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	89,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	90,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	91,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	92,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	93,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	84,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	85,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	86,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	87,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	88,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	89,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	90,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	91,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	92,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	93,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	94,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	95,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
 	60,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	65,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	67,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
 	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
@@ -8216,168 +8357,170 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	94,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	95,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	96,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	97,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	78,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	80,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	98,  // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	99,  // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	96,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	97,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	98,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	99,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	80,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	82,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	100, // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	101, // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	100, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	102, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
 	61,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	63,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	65,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
 	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	101, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	103, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
 	58,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
 	54,  // 57: rowel.v1.Command.report_failures:type_name -> rowel.v1.ReportFailures
-	102, // 58: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	103, // 59: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	104, // 58: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	105, // 59: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
 	2,   // 60: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
 	31,  // 61: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
 	11,  // 62: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	104, // 63: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	105, // 64: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	105, // 65: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	105, // 66: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	106, // 67: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	102, // 68: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	107, // 69: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	108, // 70: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	106, // 63: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	107, // 64: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	107, // 65: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	107, // 66: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	108, // 67: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	104, // 68: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	109, // 69: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	110, // 70: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
 	13,  // 71: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
 	11,  // 72: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
 	12,  // 73: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	109, // 74: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	111, // 74: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
 	11,  // 75: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
 	24,  // 76: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	109, // 77: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	110, // 78: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	110, // 79: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	110, // 80: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	110, // 81: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	111, // 82: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	110, // 83: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	111, // 84: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	111, // 77: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	112, // 78: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	112, // 79: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	112, // 80: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	112, // 81: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	113, // 82: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	112, // 83: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	113, // 84: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
 	20,  // 85: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
 	18,  // 86: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	110, // 87: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	111, // 88: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	111, // 89: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	111, // 90: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	111, // 91: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	112, // 87: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	113, // 88: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	113, // 89: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	113, // 90: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	113, // 91: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
 	17,  // 92: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
 	11,  // 93: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
 	22,  // 94: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	111, // 95: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	113, // 95: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
 	17,  // 96: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
 	21,  // 97: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
 	17,  // 98: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	112, // 99: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	113, // 100: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	114, // 101: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	114, // 102: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	114, // 103: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	114, // 104: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	114, // 105: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	109, // 106: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	114, // 107: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	115, // 108: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	114, // 99: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	115, // 100: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	116, // 101: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	116, // 102: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	116, // 103: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	116, // 104: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	116, // 105: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	111, // 106: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	116, // 107: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	117, // 108: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
 	32,  // 109: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
 	37,  // 110: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
 	40,  // 111: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
 	36,  // 112: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
 	35,  // 113: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	109, // 114: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	111, // 114: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
 	34,  // 115: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	111, // 116: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	113, // 116: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
 	39,  // 117: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
 	37,  // 118: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
 	39,  // 119: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
 	38,  // 120: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	116, // 121: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	118, // 121: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
 	42,  // 122: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	117, // 123: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	111, // 124: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	118, // 125: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	119, // 126: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	120, // 127: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	121, // 128: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	119, // 123: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	113, // 124: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	120, // 125: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	121, // 126: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	122, // 127: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	123, // 128: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
 	45,  // 129: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
 	45,  // 130: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	118, // 131: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	119, // 132: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	81,  // 133: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	122, // 134: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	120, // 131: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	121, // 132: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	83,  // 133: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	124, // 134: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
 	47,  // 135: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
 	51,  // 136: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	111, // 137: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	113, // 137: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
 	53,  // 138: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
 	55,  // 139: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
-	120, // 140: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
-	111, // 141: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	111, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
-	123, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	111, // 144: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	111, // 145: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	111, // 146: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
-	111, // 147: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	111, // 148: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	111, // 149: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	111, // 150: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	68,  // 151: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	123, // 152: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	69,  // 153: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	73,  // 154: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	124, // 155: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	125, // 156: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	125, // 157: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	74,  // 158: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	76,  // 159: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	126, // 160: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	127, // 161: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	128, // 162: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	129, // 163: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	130, // 164: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	104, // 165: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	102, // 166: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 167: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	131, // 168: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	132, // 169: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	133, // 170: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	72,  // 171: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	70,  // 172: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	106, // 173: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	71,  // 174: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	134, // 175: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	135, // 176: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	136, // 177: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	137, // 178: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	79,  // 179: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	138, // 180: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	139, // 181: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	136, // 182: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 183: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	138, // 184: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 185: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	77,  // 186: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 187: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	62,  // 188: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	64,  // 189: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 190: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	140, // 191: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	105, // 192: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	141, // 193: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	108, // 194: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	75,  // 195: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	142, // 196: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	143, // 197: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	198, // [198:198] is the sub-list for method output_type
-	198, // [198:198] is the sub-list for method input_type
-	198, // [198:198] is the sub-list for extension type_name
-	198, // [198:198] is the sub-list for extension extendee
-	0,   // [0:198] is the sub-list for field type_name
+	122, // 140: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
+	113, // 141: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	113, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
+	125, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	62,  // 144: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
+	113, // 145: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 146: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	113, // 147: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	113, // 148: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 149: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	113, // 150: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	113, // 151: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	70,  // 152: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	125, // 153: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	71,  // 154: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	75,  // 155: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	126, // 156: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	127, // 157: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	127, // 158: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	76,  // 159: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	78,  // 160: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	128, // 161: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	129, // 162: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	130, // 163: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	131, // 164: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	132, // 165: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	106, // 166: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	104, // 167: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 168: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	133, // 169: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	134, // 170: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	135, // 171: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	74,  // 172: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	72,  // 173: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	108, // 174: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	73,  // 175: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	136, // 176: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	137, // 177: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	138, // 178: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	139, // 179: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	81,  // 180: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	140, // 181: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	141, // 182: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	138, // 183: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 184: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	140, // 185: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 186: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	79,  // 187: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 188: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	64,  // 189: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	66,  // 190: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 191: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	142, // 192: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	63,  // 193: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
+	107, // 194: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	143, // 195: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	110, // 196: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	77,  // 197: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	144, // 198: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	145, // 199: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	200, // [200:200] is the sub-list for method output_type
+	200, // [200:200] is the sub-list for method input_type
+	200, // [200:200] is the sub-list for extension type_name
+	200, // [200:200] is the sub-list for extension extendee
+	0,   // [0:200] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8457,7 +8600,7 @@ func file_core_wire_log_proto_init() {
 		(*Command_ReportFailures)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[67].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[69].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -8501,7 +8644,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   82,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -27,6 +27,16 @@ const (
 // KeepLaunch notes the record of an attempt that is launched here.
 func (s *Spool) KeepLaunch(job *wire.Job) error { return s.keep(&wire.KeptResult{Job: job}) }
 
+// KeepComponents notes the launch of a heterogeneous job's leader with that of its other components.
+func (s *Spool) KeepComponents(leader *wire.Job, others []*wire.Job) error {
+	return s.keep(&wire.KeptResult{Job: leader, Components: others})
+}
+
+// KeepSuspension notes that an attempt is suspended or resumed.
+func (s *Spool) KeepSuspension(order *wire.SuspendJob) error {
+	return s.keep(&wire.KeptResult{Suspension: order})
+}
+
 // KeepResult notes the end of an attempt.
 func (s *Spool) KeepResult(report core.JobReport) error {
 	return s.keep(&wire.KeptResult{Report: wire.FromReport(report)})
@@ -76,17 +86,14 @@ func (s *Spool) appendResults(lines []byte) (size int64, _ error) {
 // rotateResults drops the older file. The entries of attempts that still run begin the new one, so no long job loses its own.
 func (s *Spool) rotateResults() error {
 	var carried []byte
-	carry := func(entry *wire.KeptResult) {
-		if _, err := s.Read(attemptOf(entry)); err == nil && len(carried) < maxResultBytes/4 {
+	all, _ := s.keptAttempts() // the file must not grow, even if it is unreadable
+	for _, entry := range all {
+		if entry.GetReport() != nil || len(carried) >= maxResultBytes/4 {
+			continue
+		}
+		if _, err := s.Read(attemptOf(entry)); err == nil {
 			carried = appendKept(carried, entry)
 		}
-	}
-	all, _ := s.recall() // the file must not grow, even if it is unreadable
-	for _, order := range all.GetTimeLimits() {
-		carry(&wire.KeptResult{TimeLimit: order})
-	}
-	for _, launch := range all.GetUnfinished() {
-		carry(&wire.KeptResult{Job: launch})
 	}
 	if err := os.Rename(filepath.Join(s.dir, resultsName), filepath.Join(s.dir, oldResultsName)); err != nil {
 		return err
@@ -117,6 +124,9 @@ func attemptOf(entry *wire.KeptResult) Attempt {
 	if order := entry.GetTimeLimit(); order != nil {
 		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
 	}
+	if order := entry.GetSuspension(); order != nil {
+		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
+	}
 	if order := entry.GetCancellation(); order != nil {
 		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
 	}
@@ -129,31 +139,14 @@ func (s *Spool) KeptResults() ([]*wire.KeptResult, error) {
 	return all.GetResults(), err
 }
 
-// Recall returns KeptResults, and the launches and time limits of the attempts without a result. After an error it
-// returns what it has read.
+// Recall returns KeptResults, and the launches, time limits and suspensions of the attempts without a result. After an
+// error it returns what it has read.
 func (s *Spool) Recall() (*wire.Recalled, error) {
 	s.results.Lock()
 	defer s.results.Unlock()
-	return s.recall()
-}
-
-func (s *Spool) recall() (*wire.Recalled, error) {
-	var order []Attempt
-	attempts := map[Attempt]*wire.KeptResult{}
-	merge := func(entry *wire.KeptResult) {
-		key := attemptOf(entry)
-		if attempts[key] == nil {
-			attempts[key], order = entry, append(order, key)
-		}
-		known := attempts[key]
-		known.Job, known.TimeLimit = cmp.Or(entry.GetJob(), known.GetJob()), cmp.Or(entry.GetTimeLimit(), known.GetTimeLimit())
-		known.Report = cmp.Or(known.GetReport(), entry.GetReport())
-		known.Cancellation = cmp.Or(known.GetCancellation(), entry.GetCancellation())
-	}
-	err := errors.Join(s.eachKept(oldResultsName, merge), s.eachKept(resultsName, merge))
+	attempts, err := s.keptAttempts()
 	all := &wire.Recalled{}
-	for _, key := range order {
-		known := attempts[key]
+	for _, known := range attempts {
 		if known.GetReport() != nil {
 			known.TimeLimit = nil
 			all.Results = append(all.Results, known)
@@ -165,6 +158,33 @@ func (s *Spool) recall() (*wire.Recalled, error) {
 		if known.GetTimeLimit() != nil {
 			all.TimeLimits = append(all.TimeLimits, known.GetTimeLimit())
 		}
+		if known.GetSuspension() != nil {
+			all.Suspensions = append(all.Suspensions, known.GetSuspension())
+		}
 	}
+	return all, err
+}
+
+// keptAttempts merges the entries of each attempt, and returns the oldest first.
+func (s *Spool) keptAttempts() (all []*wire.KeptResult, _ error) {
+	attempts := map[Attempt]*wire.KeptResult{}
+	merge := func(entry *wire.KeptResult) {
+		key := attemptOf(entry)
+		known := attempts[key]
+		if known == nil {
+			attempts[key] = entry
+			all = append(all, entry)
+			return
+		}
+		known.Job = cmp.Or(entry.GetJob(), known.GetJob())
+		known.TimeLimit = cmp.Or(entry.GetTimeLimit(), known.GetTimeLimit())
+		known.Suspension = cmp.Or(entry.GetSuspension(), known.GetSuspension())
+		known.Report = cmp.Or(known.GetReport(), entry.GetReport())
+		known.Cancellation = cmp.Or(known.GetCancellation(), entry.GetCancellation())
+		if len(entry.GetComponents()) > 0 {
+			known.Components = entry.GetComponents()
+		}
+	}
+	err := errors.Join(s.eachKept(oldResultsName, merge), s.eachKept(resultsName, merge))
 	return all, err
 }

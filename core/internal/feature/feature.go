@@ -108,6 +108,7 @@ const (
 const (
 	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
 	Verdicts             = 9 // checks have a severity and a probation, a running job can be blamed on a node, and attempts keep their verdict
+	FormerAccounts       = 9 // core.FormerAccount
 	ImageTokens          = 9 // a rebuild keeps the join tokens of images, and an expired reusable one stays until it is revoked
 	MailProgress         = 9 // core.RecordMail
 	NewerSnapshots       = 9 // a command that would discard a snapshot as corrupt is refused, and that is a failed backup
@@ -118,6 +119,6 @@ const (
 	SharedSettings       = 9 // core.SharedSettings
 	UserSpellings        = 9 // user names are resolved where they enter, and can have the characters of directories' names
 	Survivors            = 9 // a drain for processes that survived SIGKILL ends with them
-	WaivedStarts         = 9 // bill_node_failures also covers a start that a node has failed
+	WaivedStarts         = 9 // a start that a node has failed is not billed
 	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn
 )

@@ -27,6 +27,7 @@ var exported = []export{
 	{"Failure", "Failure", "*core.Failure", "*core.Failure"},
 	{"TaskFailure", "TaskFailure", "core.TaskFailure", "core.TaskFailure"},
 	{"Feed", "Feed", "*core.Feed", "*core.Feed"},
+	{"FormerAccounts", "FormerAccount", "[]core.FormerAccount", "[]core.FormerAccount"},
 	{"IDRanges", "IDRange", "[]core.IDRange", "[]core.IDRange"},
 	{"UpdateNodes", "UpdateNodes", "core.UpdateNodes", "core.UpdateNodes"},
 	{"ImportUsage", "ImportUsage", "core.ImportUsage", "core.ImportUsage"},

@@ -113,6 +113,9 @@ func (v *State) Digest() core.Digest {
 	if v.Mail.Index > 0 {
 		b = fmt.Appendf(b, "%d %d", v.Mail.Index, UnixNano(v.Mail.Until))
 	}
+	for _, account := range v.FormerAccounts() {
+		b = fmt.Appendf(b, "%q %q", account.Name, account.Parent)
+	}
 	for _, r := range v.SkippedIDs() {
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.First))
 		b = binary.LittleEndian.AppendUint64(b, uint64(r.Last))

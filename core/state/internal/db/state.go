@@ -72,6 +72,8 @@ type Head struct {
 
 	Mail core.RecordMail // the last one
 
+	Former *[]core.FormerAccount // see FormerAccounts; replaced, never modified
+
 	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
 }
 
@@ -124,6 +126,14 @@ func NewRules() *cluster.Rules {
 	var spec core.ClusterSpec
 	spec.Normalize()
 	return cluster.New(&spec)
+}
+
+// FormerAccounts returns the deleted accounts, the oldest first.
+func (h *Head) FormerAccounts() []core.FormerAccount {
+	if h.Former == nil {
+		return nil
+	}
+	return *h.Former
 }
 
 // SkippedIDs returns the IDs that first_job_id has left to another batch system.

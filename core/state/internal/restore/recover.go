@@ -21,6 +21,11 @@ import (
 
 // Recover takes in the records of a node.
 func Recover(present *machine.Entry, c core.RecoverJobs) error {
+	if present.Rebuild.ClusterID != "" {
+		for _, suspension := range c.Suspensions {
+			(&entry{present}).correctSuspension(suspension)
+		}
+	}
 	byID, err := readHistory(bytes.NewReader(c.Records), uint64(len(c.Records)))
 	if err != nil || present.Rebuild.ClusterID == "" {
 		return err

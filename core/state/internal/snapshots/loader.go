@@ -172,6 +172,7 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
 	b.UpgradedFrom = h.GetUpgradedFrom()
 	b.Mail = core.RecordMail{Index: h.GetMailIndex(), Until: db.FromUnixNano(h.GetMailUntilUnixNano())}
+	b.Former = new(wire.ToFormerAccounts(h.GetFormerAccounts()))
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())
 	backup, badBackup := wire.ToBackupStatus(h.GetBackup())
 	lease, badLease := wire.ToImportLease(h.GetImportLease())

@@ -66,7 +66,7 @@ func (w *writer) writeRecords(v *db.State, version uint32) {
 		RestoredIndex: v.Restored, Restores: v.Restores, Skipped: wire.FromIDRanges(v.SkippedIDs()), SavedUnixNano: db.UnixNano(v.SavedAt),
 		UpgradedFrom: v.UpgradedFrom, Rebuild: wire.FromRebuild(v.Rebuild), Backup: wire.FromBackupStatus(v.Backup),
 		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings,
-		MailIndex: v.Mail.Index, MailUntilUnixNano: db.UnixNano(v.Mail.Until),
+		MailIndex: v.Mail.Index, MailUntilUnixNano: db.UnixNano(v.Mail.Until), FormerAccounts: wire.FromFormerAccounts(v.FormerAccounts()),
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {

@@ -137,6 +137,7 @@ func (e *Editor) storeSpec(spec *core.ClusterSpec, by string, billing bool) {
 // useRules brings the jobs, their usage and their bills under other rules.
 func (e *Editor) useRules(rules *cluster.Rules, billing bool) {
 	e.Usage.CloseBills()
+	e.noteFormerAccounts(rules)
 	e.Rules, e.Billing = rules, billing
 	e.skipToFirstJobID()
 	e.assignPending()

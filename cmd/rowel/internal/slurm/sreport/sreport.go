@@ -115,6 +115,11 @@ func fetch(c *cli.Context, q *query, now time.Time) (s *site, _ error) {
 			return err
 		}
 		s.usages = report.GetUsages()
+		for account, parent := range report.GetFormerParents() {
+			if _, exists := s.parents[account]; !exists {
+				s.parents[account] = parent
+			}
+		}
 		return resolveUsers(c.Context, from, q, s)
 	})
 	return s, err

@@ -1,0 +1,95 @@
+package e2e
+
+import (
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// finishedRun is what sacct shows of a job that has ended.
+type finishedRun struct {
+	state   string
+	seconds int
+}
+
+func (c *cluster) finishedRuns() map[string]finishedRun {
+	runs := map[string]finishedRun{}
+	for line := range strings.Lines(c.rowel("sacct", "-XDnP", "--format=JobID,State,ElapsedRaw")) {
+		fields := strings.Split(strings.TrimSpace(line), "|")
+		state, _, _ := strings.Cut(fields[1], " ")
+		seconds, _ := strconv.Atoi(fields[2])
+		if state != "RUNNING" && state != "SUSPENDED" {
+			runs[fields[0]] = finishedRun{state: runs[fields[0]].state + state, seconds: seconds}
+		}
+	}
+	return runs
+}
+
+func TestRebuildWithoutAnArchiveBillsWhatHasRun(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	const (
+		pause     = 5 * time.Second
+		tolerance = 3 // seconds; the node measures a run, and the lost leader has seen its launch and its report
+	)
+	c := newCluster(t, 1, "")
+	first, backup := c.addAgent("n1", 16), filepath.Join(c.dir, "nightly.backup")
+	c.addAgent("n2", 16)
+	submitHet := func(name string, options ...string) string {
+		return c.submitNoted(name, "true", append(options, "-wn1", ":", "--mem=10", "-wn2")...)
+	}
+	ids := map[string]string{"het": submitHet("het"), "held": submitHet("held", "-H")}
+	for _, name := range []string{"frozen", "thawed", "paused", "resumed", "cancelled"} {
+		ids[name] = c.submitNoted(name, "true", "-wn2")
+		c.awaitFile(name, "ran", 1)
+	}
+	c.awaitFile("het", "ran", 1)
+	c.rowel("scontrol", "suspend", ids["thawed"]+","+ids["resumed"])
+	c.rowel("backup", "save", backup)
+
+	c.rowel("scontrol", "suspend", ids["frozen"]+","+ids["paused"])
+	c.rowel("scontrol", "resume", ids["thawed"]+","+ids["resumed"])
+	c.rowel("scontrol", "release", ids["held"])
+	submitHet("later")
+	c.awaitFile("held", "ran", 1)
+	c.awaitFile("later", "ran", 1)
+	time.Sleep(pause)
+	c.rowel("scontrol", "resume", ids["paused"])
+	c.rowel("scancel", ids["cancelled"])
+	for _, name := range []string{"het", "held", "later", "paused", "resumed"} {
+		writeFile(t, c.dir, name+".go", "", 0o644)
+	}
+	eventually(t, hangTimeout, "two jobs are left", func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 2 })
+	want := c.finishedRuns()
+
+	controller := c.replicas[0]
+	controller.kill()
+	first.kill() // so the node of the further components returns before their leader's
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	c.awaitOutput("RUNNING", "squeue", "-h", "-j", ids["thawed"], "--format=%T")
+	first.start()
+	eventually(t, hangTimeout, "two jobs are left again", func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 2 })
+	got := c.finishedRuns()
+	for id, run := range want {
+		if difference := got[id].seconds - run.seconds; got[id].state != run.state || max(difference, -difference) > tolerance {
+			t.Errorf("job %s was %v, and is %v", id, run, got[id])
+		}
+	}
+
+	for _, name := range []string{"frozen", "thawed"} {
+		writeFile(t, c.dir, name+".go", "", 0o644)
+		c.awaitOutput("COMPLETED", "sacct", "-Xn", "-j", ids[name], "--format=State")
+	}
+	got = c.finishedRuns()
+	if frozen, thawed := got[ids["frozen"]], got[ids["thawed"]]; thawed.seconds-frozen.seconds < tolerance {
+		t.Errorf("the job that was suspended until the rebuild has run for %d s, and the other for %d s", frozen.seconds, thawed.seconds)
+	}
+}
