@@ -39,7 +39,7 @@ func newCgroup() (*cgroup, error) {
 		dir, err := os.Open(name)
 		return &cgroup{dir: dir}, err
 	}
-	return nil, errors.New("cgroup v2 is not mounted: the wide and idle suites require it to count CPU time")
+	return nil, errors.New("cgroup v2 is not mounted: it is required to count CPU time")
 }
 
 // read returns a file that every cgroup has until it is removed.

@@ -157,9 +157,15 @@ func run(o options) (err error) {
 	}
 	systems := make([]*system, len(o.contenders))
 	for i, c := range o.contenders {
-		if systems[i], err = c.start(i, nodes, nil); err != nil {
+		var group *cgroup
+		if group, err = newCgroup(); err != nil {
 			return err
 		}
+		defer func() { err = errors.Join(err, group.remove()) }()
+		if systems[i], err = c.start(i, nodes, group.dir); err != nil {
+			return err
+		}
+		systems[i].cpuSeconds = group.cpuSeconds
 	}
 	if err := systems[1].AwaitPolicies(); err != nil {
 		return err

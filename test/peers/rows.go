@@ -39,8 +39,10 @@ func rows(o options) []row {
 		{title: "`srun -n1 true`", unit: "ms", runs: quick / 2, measure: milliseconds("srun", "-n1", "true")},
 		{title: "`srun -N4 -n64 true`", unit: "ms", runs: o.runs, measure: milliseconds("srun", "-N4", "-n64", "true")},
 		{title: "steps in one allocation, one after another", unit: "/s", target: 4, runs: slow, measure: stepRate},
+		{title: "CPU time of one of those steps", unit: "ms", runs: slow, measure: cpuMilliseconds(stepRate, stepsInARow)},
 		{title: "output of 4 tasks on 4 nodes", unit: "MB/s", runs: slow, measure: outputRate},
 		{title: "array of 1,000 `true`, to the end", unit: "/s", target: 12, runs: slow, measure: arrayRate},
+		{title: "CPU time of one element of that array", unit: "ms", runs: slow, measure: cpuMilliseconds(arrayRate, arraySize)},
 		{
 			title: "API submissions, 16 connections", unit: "/s", target: 4, runs: o.runs, queued: true, fills: true,
 			measure: func(s *system) (float64, error) { return submissionRate(s, (o.pending+o.runs-1)/o.runs) },
@@ -58,6 +60,15 @@ func milliseconds(program string, args ...string) func(*system) (float64, error)
 	return func(s *system) (float64, error) {
 		seconds, err := s.seconds(program, args...)
 		return 1000 * seconds, err
+	}
+}
+
+// cpuMilliseconds returns the CPU time of a whole system for each of the parts of another measurement.
+func cpuMilliseconds(work func(*system) (float64, error), parts int) func(*system) (float64, error) {
+	return func(s *system) (float64, error) {
+		before := s.cpuSeconds()
+		_, err := work(s)
+		return 1000 * (s.cpuSeconds() - before) / float64(parts), err
 	}
 }
 

@@ -29,6 +29,8 @@ type system struct {
 	tune func(settings string) error
 	// fill creates the partitions of a mixed queue and submits its jobs.
 	fill func([]queuedJob) error
+
+	cpuSeconds func() float64 // of its daemons, commands and jobs so far
 }
 
 // contender is a column of the tables: Slurm, which has no binary, or a setup of a Rowel binary.
