@@ -69,3 +69,10 @@ func (a *Agent) keepChanges(j *job) {
 func (a *Agent) keepCancellation(j *job, order *wire.Terminate) {
 	a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
 }
+
+// keepComponentEnd notes the end of a component, if its leader runs here.
+func (a *Agent) keepComponentEnd(end *wire.ComponentEnd) {
+	if j := a.registry.find(spool.ToAttempt(end.GetLeader())); j != nil {
+		a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepComponentEnd(end) }))
+	}
+}

@@ -82,6 +82,8 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		go c.answerCall(ctx, wire.ToCommandCall(kind.Call))
 	case *wire.ControllerMessage_Trial:
 		go c.answerTrial(ctx, kind.Trial)
+	case *wire.ControllerMessage_ComponentEnd:
+		go a.keepComponentEnd(kind.ComponentEnd)
 	case *wire.ControllerMessage_LookUp:
 		go a.obstacles.answer(kind.LookUp)
 	case *wire.ControllerMessage_Ack:

@@ -35,3 +35,19 @@ func componentsOf(view *state.View, job *core.Job) (all []*wire.LaunchComponent)
 	}
 	return all
 }
+
+// tellOfComponentEnd tells the first node of a heterogeneous job that a component has ended alone. After a rebuild, that
+// node reports the results of all components.
+func (r *router) tellOfComponentEnd(view *state.View, job *core.Job) {
+	if job.Spec.On().HetOffset == 0 || !job.State.Terminal() {
+		return
+	}
+	leader := view.Job(job.HetLeader())
+	if leader == nil || (leader.State != core.JobRunning && leader.State != core.JobSuspended) {
+		return
+	}
+	if s := r.joined[leader.BatchHost()]; s != nil {
+		end := &wire.ComponentEnd{Leader: &wire.RunningJob{Job: uint64(leader.ID), Attempt: leader.Attempt}, Record: wire.FromJob(job)}
+		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_ComponentEnd{ComponentEnd: end}})
+	}
+}

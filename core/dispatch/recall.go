@@ -70,7 +70,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case launch == nil && saved != nil && (isOwn || wasCancelled):
 		r.addSuspension(result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
-		r.addComponentReports(saved, report, result.GetSuspension())
+		r.addComponentReports(saved, report, result)
 	case launch == nil && isOwn && r.hasLateResult(r.view, report):
 		r.reports = append(r.reports, report)
 	case launch == nil:
@@ -94,34 +94,12 @@ func (r *recollection) addFinished(launch *core.Job, report core.JobReport, resu
 		launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
 	}
 	r.add(withResult(launch, report))
-	for _, kept := range result.GetComponents() {
-		component, err := wire.ToJob(kept)
-		if err != nil || len(component.Placements) == 0 || component.ID == launch.ID || component.HetLeader() != launch.ID {
-			continue
+	for _, component := range componentsIn(result, launch) {
+		if !component.State.Terminal() {
+			component.CancelledBy, component.Pause = launch.CancelledBy, launch.Pause
+			component = withResult(component, endOf(component, report))
 		}
-		component.CancelledBy, component.Pause = launch.CancelledBy, launch.Pause
-		r.add(withResult(component, sharedEnd(report, component)))
-	}
-}
-
-// addComponentReports ends the other components of a saved heterogeneous job with their leader.
-func (r *recollection) addComponentReports(leader *core.Job, report core.JobReport, suspension *wire.SuspendJob) {
-	if leader.HetLeader() != leader.ID {
-		return
-	}
-	for id := range leader.Components() {
-		if component := r.view.Job(id); id != leader.ID && component != nil && component.State.Allocated() {
-			r.correctSuspension(component, suspension, report.EndedAt)
-			r.reports = append(r.reports, sharedEnd(report, component))
-		}
-	}
-}
-
-// sharedEnd returns the report of a heterogeneous job's leader for another component, without the leader's usage.
-func sharedEnd(report core.JobReport, component *core.Job) core.JobReport {
-	return core.JobReport{
-		Job: component.ID, Attempt: component.Attempt, State: report.State, Reason: report.Reason, Message: report.Message,
-		ExitCode: report.ExitCode, Signal: report.Signal, Ran: report.Ran, EndedAt: report.EndedAt,
+		r.add(component)
 	}
 }
 

@@ -145,6 +145,7 @@ func (r *router) syncJob(view *state.View, job *core.Job) {
 	r.term.steps.settle(job)
 	r.term.endings.forget(job)
 	r.term.watchEnd(view, job)
+	r.tellOfComponentEnd(view, job)
 	s := r.joined[job.BatchHost()]
 	if s == nil || !job.State.Allocated() || job.EndHeld() {
 		return

@@ -50,6 +50,9 @@ func TestStepMessagesTakeTheIDOfTheirRecipientsComponent(t *testing.T) {
 		if lost := n1.stepJob(phaseRunning).GetLost(); len(lost) != 1 || lost[0].GetNode() != "n2" || !lost[0].GetHealthy() {
 			t.Errorf("after the component's end the manager lacks %v", lost)
 		}
+		if end := n1.next().GetComponentEnd(); end.GetLeader().GetJob() != uint64(leader) || end.GetRecord().GetCancelledBy() != "ada" {
+			t.Errorf("the leader's node is told %v", end)
+		}
 		n1.post(begin(leader, "n2"), 0)
 		if m := n1.passed().GetMessage(); m.GetJob() != uint64(leader) || !strings.Contains(m.GetUndelivered(), "+1 is no longer running") {
 			t.Errorf("a start in the ended component is answered with %v", m)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
@@ -426,4 +427,20 @@ func TestRecalledSuspensionCorrectsTheRunTimeAndTheBill(t *testing.T) {
 		want(t, "run time", got.Ran(r.now), ran)
 		want(t, "bill", slices.Collect(maps.Values(r.costs())), []uint64{uint64(ran.Round(time.Second).Seconds())})
 	}
+}
+
+func TestRunInAnAccountThatTheBackupLacksIsBilledToThatAccount(t *testing.T) {
+	lost := billedSite(t)
+	lost.bill(func(spec *core.ClusterSpec) { spec.Accounts = []core.Account{{Name: "saved"}} })
+	saved := snapshot(t, lost.Store)
+	lost.now = lost.now.Add(time.Minute)
+	id := lost.mustStart(lost.submit(job(func(spec *core.JobSpec) { spec.Account = "saved" }))[0], "n1")
+	lost.now = lost.now.Add(time.Minute)
+	lost.report(id, core.JobCompleted)
+	record, spec := *lost.View().Job(id), *lost.View().Job(id).Spec
+	spec.Account, record.Spec = "later", &spec
+
+	r, _ := lost.rebuildNow(saved)
+	r.recoverJobs([]*core.Job{&record})
+	want(t, "payers", slices.Collect(maps.Keys(r.costs())), []cluster.Payer{{Account: "later", User: spec.User}})
 }

@@ -1229,6 +1229,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_LookUp
 	//	*ControllerMessage_SharedSettings
 	//	*ControllerMessage_Trial
+	//	*ControllerMessage_ComponentEnd
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1469,6 +1470,15 @@ func (x *ControllerMessage) GetTrial() *Trial {
 	return nil
 }
 
+func (x *ControllerMessage) GetComponentEnd() *ComponentEnd {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_ComponentEnd); ok {
+			return x.ComponentEnd
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1561,6 +1571,10 @@ type ControllerMessage_Trial struct {
 	Trial *Trial `protobuf:"bytes,144,opt,name=trial,proto3,oneof"`
 }
 
+type ControllerMessage_ComponentEnd struct {
+	ComponentEnd *ComponentEnd `protobuf:"bytes,145,opt,name=component_end,json=componentEnd,proto3,oneof"` // to the first node of a heterogeneous job's leader, which keeps it for a rebuild
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1605,6 +1619,61 @@ func (*ControllerMessage_SharedSettings) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Trial) isControllerMessage_Kind() {}
 
+func (*ControllerMessage_ComponentEnd) isControllerMessage_Kind() {}
+
+// A component has ended alone, while its leader runs on.
+type ComponentEnd struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Leader        *RunningJob            `protobuf:"bytes,1,opt,name=leader,proto3" json:"leader,omitempty"`
+	Record        *Job                   `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComponentEnd) Reset() {
+	*x = ComponentEnd{}
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComponentEnd) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComponentEnd) ProtoMessage() {}
+
+func (x *ComponentEnd) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComponentEnd.ProtoReflect.Descriptor instead.
+func (*ComponentEnd) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ComponentEnd) GetLeader() *RunningJob {
+	if x != nil {
+		return x.Leader
+	}
+	return nil
+}
+
+func (x *ComponentEnd) GetRecord() *Job {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
 // Asks what a change would do on the node, before it is made. A CommandOutcome with the same ID answers.
 type Trial struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1616,7 +1685,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1697,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[12]
+	mi := &file_core_wire_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1710,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{12}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Trial) GetId() string {
@@ -1667,7 +1736,7 @@ type ControllerList struct {
 
 func (x *ControllerList) Reset() {
 	*x = ControllerList{}
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1748,7 @@ func (x *ControllerList) String() string {
 func (*ControllerList) ProtoMessage() {}
 
 func (x *ControllerList) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[13]
+	mi := &file_core_wire_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1761,7 @@ func (x *ControllerList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerList.ProtoReflect.Descriptor instead.
 func (*ControllerList) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{13}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ControllerList) GetAddresses() []string {
@@ -1716,7 +1785,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1728,7 +1797,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[14]
+	mi := &file_core_wire_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1741,7 +1810,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{14}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Welcome) GetLeader() string {
@@ -1799,7 +1868,7 @@ type Checks struct {
 
 func (x *Checks) Reset() {
 	*x = Checks{}
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1880,7 @@ func (x *Checks) String() string {
 func (*Checks) ProtoMessage() {}
 
 func (x *Checks) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[15]
+	mi := &file_core_wire_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1893,7 @@ func (x *Checks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Checks.ProtoReflect.Descriptor instead.
 func (*Checks) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{15}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Checks) GetList() []*ActiveCheck {
@@ -1867,7 +1936,7 @@ type ActiveCheck struct {
 
 func (x *ActiveCheck) Reset() {
 	*x = ActiveCheck{}
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1948,7 @@ func (x *ActiveCheck) String() string {
 func (*ActiveCheck) ProtoMessage() {}
 
 func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[16]
+	mi := &file_core_wire_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1961,7 @@ func (x *ActiveCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveCheck.ProtoReflect.Descriptor instead.
 func (*ActiveCheck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ActiveCheck) GetActivation() *Activation {
@@ -1934,7 +2003,7 @@ type LeaderTime struct {
 
 func (x *LeaderTime) Reset() {
 	*x = LeaderTime{}
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +2015,7 @@ func (x *LeaderTime) String() string {
 func (*LeaderTime) ProtoMessage() {}
 
 func (x *LeaderTime) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[17]
+	mi := &file_core_wire_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +2028,7 @@ func (x *LeaderTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderTime.ProtoReflect.Descriptor instead.
 func (*LeaderTime) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LeaderTime) GetAskedAt() *timestamppb.Timestamp {
@@ -1993,7 +2062,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2074,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[18]
+	mi := &file_core_wire_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2087,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Launch) GetJob() *Job {
@@ -2097,7 +2166,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2178,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[19]
+	mi := &file_core_wire_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2191,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -2174,7 +2243,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2255,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2268,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -2296,7 +2365,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2377,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2390,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -2386,7 +2455,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2398,7 +2467,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2411,7 +2480,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -2452,7 +2521,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2464,7 +2533,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2477,7 +2546,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -2502,7 +2571,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2514,7 +2583,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2527,7 +2596,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -2578,7 +2647,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2659,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2672,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -2645,7 +2714,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2657,7 +2726,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2670,7 +2739,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2703,7 +2772,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2715,7 +2784,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2728,7 +2797,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2789,7 +2858,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2870,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2883,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2838,7 +2907,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +2919,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +2932,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -2917,7 +2986,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2929,7 +2998,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2942,7 +3011,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
 }
 
 type Recalled struct {
@@ -2957,7 +3026,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3038,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3051,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Recalled) GetResults() []*KeptResult {
@@ -3018,17 +3087,18 @@ type KeptResult struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as it was launched; not set: the spool no longer has that
 	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
-	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"` // only in the spool
-	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`            // not set: the job was not cancelled, or the agent was not told
-	Suspension    *SuspendJob            `protobuf:"bytes,5,opt,name=suspension,proto3" json:"suspension,omitempty"`                // the last order; not set: none
-	Components    []*Job                 `protobuf:"bytes,6,rep,name=components,proto3" json:"components,omitempty"`                // of the leader of a heterogeneous job: the others, as they were launched
+	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`          // only in the spool
+	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`                     // not set: the job was not cancelled, or the agent was not told
+	Suspension    *SuspendJob            `protobuf:"bytes,5,opt,name=suspension,proto3" json:"suspension,omitempty"`                         // the last order; not set: none
+	Components    []*Job                 `protobuf:"bytes,6,rep,name=components,proto3" json:"components,omitempty"`                         // of the leader of a heterogeneous job: the others, as they were launched or have ended alone
+	ComponentEnd  *ComponentEnd          `protobuf:"bytes,7,opt,name=component_end,json=componentEnd,proto3" json:"component_end,omitempty"` // only in the spool
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeptResult) Reset() {
 	*x = KeptResult{}
-	mi := &file_core_wire_agent_proto_msgTypes[32]
+	mi := &file_core_wire_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3040,7 +3110,7 @@ func (x *KeptResult) String() string {
 func (*KeptResult) ProtoMessage() {}
 
 func (x *KeptResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[32]
+	mi := &file_core_wire_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3053,7 +3123,7 @@ func (x *KeptResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResult.ProtoReflect.Descriptor instead.
 func (*KeptResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *KeptResult) GetJob() *Job {
@@ -3094,6 +3164,13 @@ func (x *KeptResult) GetSuspension() *SuspendJob {
 func (x *KeptResult) GetComponents() []*Job {
 	if x != nil {
 		return x.Components
+	}
+	return nil
+}
+
+func (x *KeptResult) GetComponentEnd() *ComponentEnd {
+	if x != nil {
+		return x.ComponentEnd
 	}
 	return nil
 }
@@ -3192,7 +3269,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xf2\b\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xb2\t\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -3222,8 +3299,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06recall\x18\x8d\x01 \x01(\v2\x10.rowel.v1.RecallH\x00R\x06recall\x12-\n" +
 	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUp\x12D\n" +
 	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettings\x12(\n" +
-	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trialB\x06\n" +
-	"\x04kind\"@\n" +
+	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trial\x12>\n" +
+	"\rcomponent_end\x18\x91\x01 \x01(\v2\x16.rowel.v1.ComponentEndH\x00R\fcomponentEndB\x06\n" +
+	"\x04kind\"c\n" +
+	"\fComponentEnd\x12,\n" +
+	"\x06leader\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x06leader\x12%\n" +
+	"\x06record\x18\x02 \x01(\v2\r.rowel.v1.JobR\x06record\"@\n" +
 	"\x05Trial\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fshared_settings\x18\x02 \x01(\tR\x0esharedSettings\".\n" +
@@ -3343,7 +3424,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"unfinished\x127\n" +
 	"\vtime_limits\x18\x03 \x03(\v2\x16.rowel.v1.SetTimeLimitR\n" +
 	"timeLimits\x126\n" +
-	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\"\xaf\x02\n" +
+	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\"\xec\x02\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
@@ -3356,7 +3437,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"suspension\x12-\n" +
 	"\n" +
 	"components\x18\x06 \x03(\v2\r.rowel.v1.JobR\n" +
-	"components*\x92\x01\n" +
+	"components\x12;\n" +
+	"\rcomponent_end\x18\a \x01(\v2\x16.rowel.v1.ComponentEndR\fcomponentEnd*\x92\x01\n" +
 	"\tKillCause\x12\x1a\n" +
 	"\x16KILL_CAUSE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15KILL_CAUSE_TIME_LIMIT\x10\x01\x12\x19\n" +
@@ -3388,7 +3470,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 33)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 34)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -3405,50 +3487,51 @@ var (
 		(*JobReports)(nil),            // 12: rowel.v1.JobReports
 		(*JobExit)(nil),               // 13: rowel.v1.JobExit
 		(*ControllerMessage)(nil),     // 14: rowel.v1.ControllerMessage
-		(*Trial)(nil),                 // 15: rowel.v1.Trial
-		(*ControllerList)(nil),        // 16: rowel.v1.ControllerList
-		(*Welcome)(nil),               // 17: rowel.v1.Welcome
-		(*Checks)(nil),                // 18: rowel.v1.Checks
-		(*ActiveCheck)(nil),           // 19: rowel.v1.ActiveCheck
-		(*LeaderTime)(nil),            // 20: rowel.v1.LeaderTime
-		(*Launch)(nil),                // 21: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 22: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 23: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 24: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 25: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 26: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 27: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 28: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 29: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 30: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 31: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 32: rowel.v1.OutputChunk
-		(*Recall)(nil),                // 33: rowel.v1.Recall
-		(*Recalled)(nil),              // 34: rowel.v1.Recalled
-		(*KeptResult)(nil),            // 35: rowel.v1.KeptResult
-		(*StepTransit)(nil),           // 36: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 37: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 38: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 39: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 40: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 41: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 42: rowel.v1.StepSupport
-		(*SettingsReport)(nil),        // 43: rowel.v1.SettingsReport
-		(*CheckReport)(nil),           // 44: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 46: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 47: rowel.v1.JobReport
-		(*StepReport)(nil),            // 48: rowel.v1.StepReport
-		(*FailingAttempt)(nil),        // 49: rowel.v1.FailingAttempt
-		(*StepJob)(nil),               // 50: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 51: rowel.v1.StepQuery
-		(*Job)(nil),                   // 52: rowel.v1.Job
-		(*CommandCall)(nil),           // 53: rowel.v1.CommandCall
-		(*SharedSettings)(nil),        // 54: rowel.v1.SharedSettings
-		(*Activation)(nil),            // 55: rowel.v1.Activation
-		(*Payload)(nil),               // 56: rowel.v1.Payload
-		(*StepDefaults)(nil),          // 57: rowel.v1.StepDefaults
-		(*StepRange)(nil),             // 58: rowel.v1.StepRange
+		(*ComponentEnd)(nil),          // 15: rowel.v1.ComponentEnd
+		(*Trial)(nil),                 // 16: rowel.v1.Trial
+		(*ControllerList)(nil),        // 17: rowel.v1.ControllerList
+		(*Welcome)(nil),               // 18: rowel.v1.Welcome
+		(*Checks)(nil),                // 19: rowel.v1.Checks
+		(*ActiveCheck)(nil),           // 20: rowel.v1.ActiveCheck
+		(*LeaderTime)(nil),            // 21: rowel.v1.LeaderTime
+		(*Launch)(nil),                // 22: rowel.v1.Launch
+		(*LaunchComponent)(nil),       // 23: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 24: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 25: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 26: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 27: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 28: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 29: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 30: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 31: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 32: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 33: rowel.v1.OutputChunk
+		(*Recall)(nil),                // 34: rowel.v1.Recall
+		(*Recalled)(nil),              // 35: rowel.v1.Recalled
+		(*KeptResult)(nil),            // 36: rowel.v1.KeptResult
+		(*StepTransit)(nil),           // 37: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 38: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 39: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 41: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 42: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 43: rowel.v1.StepSupport
+		(*SettingsReport)(nil),        // 44: rowel.v1.SettingsReport
+		(*CheckReport)(nil),           // 45: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 46: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 47: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 48: rowel.v1.JobReport
+		(*StepReport)(nil),            // 49: rowel.v1.StepReport
+		(*FailingAttempt)(nil),        // 50: rowel.v1.FailingAttempt
+		(*StepJob)(nil),               // 51: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 52: rowel.v1.StepQuery
+		(*Job)(nil),                   // 53: rowel.v1.Job
+		(*CommandCall)(nil),           // 54: rowel.v1.CommandCall
+		(*SharedSettings)(nil),        // 55: rowel.v1.SharedSettings
+		(*Activation)(nil),            // 56: rowel.v1.Activation
+		(*Payload)(nil),               // 57: rowel.v1.Payload
+		(*StepDefaults)(nil),          // 58: rowel.v1.StepDefaults
+		(*StepRange)(nil),             // 59: rowel.v1.StepRange
 	}
 )
 
@@ -3456,98 +3539,102 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	12, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	32, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	36, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	37, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	38, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	34, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
-	39, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	40, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	33, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	37, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	38, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	39, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	35, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	40, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	41, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,  // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,  // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	26, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	41, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	42, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	27, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	42, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	43, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
 	8,  // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
-	43, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
-	39, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	44, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	44, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
+	40, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	45, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	10, // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
 	8,  // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	43, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
+	44, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
 	9,  // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
 	9,  // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
-	45, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	46, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	11, // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	46, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	47, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	48, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	47, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	47, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	48, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	49, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	48, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,  // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	13, // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	49, // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
+	50, // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
 	6,  // 33: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	17, // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	21, // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	24, // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	29, // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	30, // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	31, // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	27, // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	28, // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	36, // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	50, // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	18, // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	20, // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	51, // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	25, // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	52, // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	23, // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	53, // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	16, // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	33, // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	18, // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	22, // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	25, // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	30, // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	31, // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	32, // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	28, // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	29, // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	37, // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	51, // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	19, // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	21, // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	52, // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	26, // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	53, // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	24, // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	54, // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	17, // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	34, // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
 	9,  // 53: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	54, // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
-	15, // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
-	5,  // 56: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	18, // 57: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	54, // 58: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
-	19, // 59: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	19, // 60: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	55, // 61: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	39, // 62: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	39, // 63: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	52, // 64: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	56, // 65: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	23, // 66: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	22, // 67: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	52, // 68: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	57, // 69: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,  // 70: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 71: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 72: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 73: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 74: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	58, // 75: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	52, // 76: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 77: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	35, // 78: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	52, // 79: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
-	25, // 80: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	27, // 81: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	52, // 82: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	47, // 83: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	25, // 84: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	24, // 85: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	27, // 86: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	52, // 87: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	3,  // 88: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 89: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	89, // [89:90] is the sub-list for method output_type
-	88, // [88:89] is the sub-list for method input_type
-	88, // [88:88] is the sub-list for extension type_name
-	88, // [88:88] is the sub-list for extension extendee
-	0,  // [0:88] is the sub-list for field type_name
+	55, // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	16, // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
+	15, // 56: rowel.v1.ControllerMessage.component_end:type_name -> rowel.v1.ComponentEnd
+	6,  // 57: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
+	53, // 58: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
+	5,  // 59: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	19, // 60: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	55, // 61: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	20, // 62: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	20, // 63: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	56, // 64: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	40, // 65: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	40, // 66: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	53, // 67: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	57, // 68: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	24, // 69: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	23, // 70: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	53, // 71: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	58, // 72: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,  // 73: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 74: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	6,  // 75: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 76: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 77: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	59, // 78: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	53, // 79: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 80: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	36, // 81: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	53, // 82: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	26, // 83: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	28, // 84: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	53, // 85: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48, // 86: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26, // 87: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25, // 88: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28, // 89: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53, // 90: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15, // 91: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,  // 92: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 93: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	93, // [93:94] is the sub-list for method output_type
+	92, // [92:93] is the sub-list for method input_type
+	92, // [92:92] is the sub-list for extension type_name
+	92, // [92:92] is the sub-list for extension extendee
+	0,  // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3597,6 +3684,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_LookUp)(nil),
 		(*ControllerMessage_SharedSettings)(nil),
 		(*ControllerMessage_Trial)(nil),
+		(*ControllerMessage_ComponentEnd)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3604,7 +3692,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -42,41 +42,51 @@ func TestRebuildWithoutAnArchiveBillsWhatHasRun(t *testing.T) {
 	submitHet := func(name string, options ...string) string {
 		return c.submitNoted(name, "true", append(options, "-wn1", ":", "--mem=10", "-wn2")...)
 	}
-	ids := map[string]string{"het": submitHet("het"), "held": submitHet("held", "-H")}
+	ids := map[string]string{
+		"het": submitHet("het"), "held": submitHet("held", "-H"), "coupled": submitHet("coupled"),
+		"shortened": c.submitNoted("shortened", "true", "-wn2", ":", "--mem=10", "-wn1"),
+	}
 	for _, name := range []string{"frozen", "thawed", "paused", "resumed", "cancelled"} {
 		ids[name] = c.submitNoted(name, "true", "-wn2")
 		c.awaitFile(name, "ran", 1)
 	}
-	c.awaitFile("het", "ran", 1)
-	c.rowel("scontrol", "suspend", ids["thawed"]+","+ids["resumed"])
+	for _, name := range []string{"het", "coupled", "shortened"} {
+		c.awaitFile(name, "ran", 1)
+	}
+	c.rowel("scontrol", "suspend", ids["thawed"]+","+ids["resumed"]+","+ids["coupled"])
 	c.rowel("backup", "save", backup)
 
 	c.rowel("scontrol", "suspend", ids["frozen"]+","+ids["paused"])
-	c.rowel("scontrol", "resume", ids["thawed"]+","+ids["resumed"])
+	c.rowel("scontrol", "resume", ids["thawed"]+","+ids["resumed"]+","+ids["coupled"])
 	c.rowel("scontrol", "release", ids["held"])
-	submitHet("later")
+	ids["later"] = submitHet("later")
 	c.awaitFile("held", "ran", 1)
 	c.awaitFile("later", "ran", 1)
+	c.rowel("scancel", ids["shortened"]+"+1", ids["later"]+"+1")
 	time.Sleep(pause)
 	c.rowel("scontrol", "resume", ids["paused"])
 	c.rowel("scancel", ids["cancelled"])
-	for _, name := range []string{"het", "held", "later", "paused", "resumed"} {
+	for _, name := range []string{"het", "held", "later", "shortened", "paused", "resumed"} {
 		writeFile(t, c.dir, name+".go", "", 0o644)
 	}
-	eventually(t, hangTimeout, "two jobs are left", func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 2 })
+	othersHaveEnded := func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 4 }
+	eventually(t, hangTimeout, "frozen, thawed and both parts of coupled are left", othersHaveEnded)
 	want := c.finishedRuns()
 
 	controller := c.replicas[0]
 	controller.kill()
-	first.kill() // so the node of the further components returns before their leader's
+	first.kill() // so n2 returns first
 	removeAll(t, controller.data)
 	lendMachineCode(t, controller.data)
 	controller.start()
 	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
 	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
 	c.awaitOutput("RUNNING", "squeue", "-h", "-j", ids["thawed"], "--format=%T")
+	if states := c.rowel("squeue", "-h", "-j", ids["coupled"], "--format=%T"); states != "RUNNING\nRUNNING\n" {
+		t.Errorf("the components that were resumed are %q", states)
+	}
 	first.start()
-	eventually(t, hangTimeout, "two jobs are left again", func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 2 })
+	eventually(t, hangTimeout, "the same jobs are left", othersHaveEnded)
 	got := c.finishedRuns()
 	for id, run := range want {
 		if difference := got[id].seconds - run.seconds; got[id].state != run.state || max(difference, -difference) > tolerance {
@@ -84,7 +94,7 @@ func TestRebuildWithoutAnArchiveBillsWhatHasRun(t *testing.T) {
 		}
 	}
 
-	for _, name := range []string{"frozen", "thawed"} {
+	for _, name := range []string{"frozen", "thawed", "coupled"} {
 		writeFile(t, c.dir, name+".go", "", 0o644)
 		c.awaitOutput("COMPLETED", "sacct", "-Xn", "-j", ids[name], "--format=State")
 	}

@@ -32,6 +32,11 @@ func (s *Spool) KeepComponents(leader *wire.Job, others []*wire.Job) error {
 	return s.keep(&wire.KeptResult{Job: leader, Components: others})
 }
 
+// KeepComponentEnd notes that a component does not share the result of its leader.
+func (s *Spool) KeepComponentEnd(end *wire.ComponentEnd) error {
+	return s.keep(&wire.KeptResult{ComponentEnd: end})
+}
+
 // KeepSuspension notes that an attempt is suspended or resumed.
 func (s *Spool) KeepSuspension(order *wire.SuspendJob) error {
 	return s.keep(&wire.KeptResult{Suspension: order})
@@ -124,6 +129,9 @@ func attemptOf(entry *wire.KeptResult) Attempt {
 	if order := entry.GetTimeLimit(); order != nil {
 		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
 	}
+	if end := entry.GetComponentEnd(); end != nil {
+		return ToAttempt(end.GetLeader())
+	}
 	if order := entry.GetSuspension(); order != nil {
 		return Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
 	}
@@ -183,6 +191,11 @@ func (s *Spool) keptAttempts() (all []*wire.KeptResult, _ error) {
 		known.Cancellation = cmp.Or(known.GetCancellation(), entry.GetCancellation())
 		if len(entry.GetComponents()) > 0 {
 			known.Components = entry.GetComponents()
+		}
+		for i, component := range known.GetComponents() {
+			if record := entry.GetComponentEnd().GetRecord(); record.GetId() == component.GetId() {
+				known.Components[i] = record
+			}
 		}
 	}
 	err := errors.Join(s.eachKept(oldResultsName, merge), s.eachKept(resultsName, merge))

@@ -211,7 +211,11 @@ func (e *entry) bill(record *core.Job) {
 	}
 	end := db.Earlier(record.EndedAt, e.At)
 	cost := e.Usage.CostBetween(record, usage.Billed(record), end.Add(-record.Elapsed(end)), end)
-	e.Usage.EditBill(e.Rules.Payer(record.Spec)).Cost += cost
+	payer := e.Rules.Payer(record.Spec)
+	if len(e.Rules.Spec().Accounts) > 0 && e.Has(feature.RebuildRecords) {
+		payer.Account = record.Spec.Account // one that the backup lacks may be added again
+	}
+	e.Usage.EditBill(payer).Cost += cost
 }
 
 // requeueAsOf ends the attempt of a staged record at a past time.

@@ -1,21 +1,30 @@
 package restore
 
 import (
+	"time"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/usage"
 )
 
-// correctSuspension gives a saved attempt and its bill the run time that it has had. If it is suspended, it resumes once
-// its CPUs are free.
+// correctSuspension corrects a saved attempt with all its components, because they are suspended together.
 func (e *entry) correctSuspension(s core.RecalledSuspension) {
 	e.Step()
-	if job := e.Job(s.Job); job == nil || job.Attempt != s.Attempt || !db.HasProcesses(job) {
+	job := e.Job(s.Job)
+	if job == nil || job.Attempt != s.Attempt || !db.HasProcesses(job) {
 		return
 	}
-	job := e.EditJob(s.Job)
+	for _, id := range e.Jobs.WithComponents(job) {
+		e.setSuspendedTime(e.EditJob(id), s.Total)
+	}
+}
+
+// setSuspendedTime gives a staged record and its bill the run time that it has had. If it is suspended, it resumes once
+// its CPUs are free.
+func (e *entry) setSuspendedTime(job *core.Job, total time.Duration) {
 	before, pause := job.Ran(e.At), job.Paused()
-	pause.Earlier = min(max(s.Total, 0), e.At.Sub(job.StartedAt))
+	pause.Earlier = min(max(total, 0), e.At.Sub(job.StartedAt))
 	if job.State == core.JobSuspended {
 		pause.Since, job.Held = e.At, core.NotHeld
 	}
