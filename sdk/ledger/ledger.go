@@ -91,6 +91,7 @@ func (l *Ledger) Full() bool { return l.data.Free() < reserve }
 // Charge adds a run of so many seconds that ended at a time, without what lies before a reset or the period.
 func (l *Ledger) Charge(charge *abi.Charge, seconds uint64, end int64) {
 	end /= 1000
+	l.followMoves(charge.Holders, end)
 	reset := int64(0) // a reset of an association has also taken its usage off those above it
 	for _, h := range charge.Holders {
 		if r := l.find(h.Name); r != nil && !isQOS(h.Name) {
@@ -116,6 +117,7 @@ func (l *Ledger) Charge(charge *abi.Charge, seconds uint64, end int64) {
 // have ImportedPrefix, it changes only the imported usage of the first.
 func (l *Ledger) Reset(reset *abi.UsageReset, at int64) {
 	at /= 1000
+	l.followMoves(reset.Holders, at)
 	own := reset.Holders[0]
 	own.Budgeted = true
 	r, next := l.edit(own, at), reset.Seconds

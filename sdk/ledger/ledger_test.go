@@ -47,6 +47,29 @@ func TestResetsKeepTheSums(t *testing.T) {
 	check("a new period", 2, 0, 2, 2, 2)
 }
 
+func TestUsageMovesWithItsAccount(t *testing.T) {
+	arts := abi.Holder{Name: "account:arts", Parent: top.Name}
+	inLab, inArts := abi.Holder{Name: "account:project", Parent: lab.Name}, abi.Holder{Name: "account:project", Parent: arts.Name}
+	for name, test := range map[string]struct {
+		after func(*Ledger)
+		want  [3]float64
+	}{
+		"a job":   {after: func(l *Ledger) { l.Charge(twoCPUs(qos, inArts, arts, top), 1, 200_000) }, want: [3]float64{10, 222, 232}},
+		"a reset": {after: func(l *Ledger) { l.Reset(&abi.UsageReset{Holders: []abi.Holder{inArts, arts, top}}, 200_000) }, want: [3]float64{10, 200, 210}},
+	} {
+		l := Open(new(abi.Data))
+		l.Charge(twoCPUs(lab, top), 5, 100_000)
+		l.Charge(twoCPUs(arts, top), 100, 100_000)
+		l.Charge(twoCPUs(inLab, lab, top), 10, 100_000)
+		l.Save()
+		test.after(l)
+		l.Save()
+		if got := [3]float64{l.Spent(lab.Name, 0)["cpu"], l.Spent(arts.Name, 0)["cpu"], l.Spent(top.Name, 0)["cpu"]}; got != test.want {
+			t.Errorf("after %s: the old parent, the new one and the top have spent %v, want %v", name, got, test.want)
+		}
+	}
+}
+
 func TestUsageDecaysUnlessItHasNoHalfLife(t *testing.T) {
 	l, decaying := Open(new(abi.Data)), abi.Holder{Name: lab.Name, HalfLife: 100}
 	l.Charge(twoCPUs(qos, decaying), 100, 1000_000)
