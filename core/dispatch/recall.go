@@ -32,9 +32,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	}
 	if r.view.Has(feature.RebuildRecords) {
 		r.addUnfinished(answer.GetRecalled().GetUnfinished(), hello.GetRunning())
-		for _, order := range answer.GetRecalled().GetSuspensions() {
-			r.addSuspension(order, time.Now())
-		}
+		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
 			return err
 		}
@@ -71,6 +69,8 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 		r.addSuspension(result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
 		r.addComponentReports(saved, report, result)
+	case launch == nil && saved != nil && saved.State == core.JobSuspended && report.State == core.JobNodeFail:
+		r.reports = append(r.reports, r.blameReboot(report)) // the registration would resume it first
 	case launch == nil && isOwn && r.hasLateResult(r.view, report):
 		r.reports = append(r.reports, report)
 	case launch == nil:

@@ -1,12 +1,25 @@
 package dispatch
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
+
+// addSuspensions takes in the last orders for the attempts that continue. The others end as of the save.
+func (r *recollection) addSuspensions(orders []*wire.SuspendJob, running []*wire.RunningJob) {
+	for _, order := range orders {
+		isOfOrder := func(run *wire.RunningJob) bool {
+			return run.GetJob() == order.GetJob() && run.GetAttempt() == order.GetAttempt()
+		}
+		if r.spool.beforeReboot == nil && slices.ContainsFunc(running, isOfOrder) {
+			r.addSuspension(order, time.Now())
+		}
+	}
+}
 
 // addSuspension takes in the last order that has suspended or resumed a saved attempt on the node. until is the attempt's
 // end, or the present.

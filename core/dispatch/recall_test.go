@@ -51,6 +51,11 @@ func refusing[C core.Command](kind core.Kind) func(core.Command) error {
 type rebuilt struct{ *outside }
 
 func rebuild(r *room, edits ...func(*core.RestoreState)) rebuilt {
+	return rebuildAfter(r, func() {}, edits...)
+}
+
+// rebuildAfter is rebuild with a last change before the save.
+func rebuildAfter(r *room, change func(), edits ...func(*core.RestoreState)) rebuilt {
 	r.stop()
 	time.Sleep(time.Hour)
 	r.node("n1")
@@ -59,6 +64,7 @@ func rebuild(r *room, edits ...func(*core.RestoreState)) rebuilt {
 	r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: hour, Nodes: []string{"n1"}}}}})
 	r.submit(1)
 	r.submitWith(func(s *core.Submission) { s.Spec.NoRequeue = true }, 1)
+	change()
 	saved := r.save()
 	time.Sleep(time.Hour)
 
@@ -383,6 +389,34 @@ func TestOnlyItsFirstNodeRaisesTheTimeLimitOfASavedAttempt(t *testing.T) {
 					t.Errorf("the limit is %v, want %v", got, test.want)
 				}
 			})
+		})
+	}
+}
+
+func TestSuspendedJobOfARebootedNodeEndsAsOfTheSave(t *testing.T) {
+	for _, isSpooled := range []bool{false, true} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildAfter(lost, func() {
+				node := registration("n1", "nobody")
+				node.BootID = "first/spool"
+				lost.apply(node)
+				id := lost.start("n1")
+				lost.apply(core.SuspendJobs{JobSelection: core.SelectionOf(lost.job(id)), By: "root"})
+			})
+			defer r.stop()
+			hello, resumed := helloOf("n1"), &wire.SuspendJob{Job: 4, Attempt: 1, EarlierNanoseconds: int64(10 * time.Minute)}
+			hello.Node.BootId = "second/spool"
+			answer := &wire.Recalled{Suspensions: []*wire.SuspendJob{resumed}}
+			if isSpooled {
+				hello.Running = running(4)
+				report := wire.FromReport(core.JobReport{Job: 4, Attempt: 1, State: core.JobNodeFail, EndedAt: time.Now()})
+				answer = &wire.Recalled{Results: []*wire.KeptResult{{Report: report, Suspension: resumed}}}
+			}
+			r.refuse = refusing[core.RecoverJobs](core.Internal) // no later suspension counts
+			r.greet(hello, answer)
+			if got := r.ended(); !strings.Contains(got, "4 NODE_FAIL 1s") {
+				t.Errorf("in the spool: %t; got %q", isSpooled, got)
+			}
 		})
 	}
 }

@@ -444,3 +444,24 @@ func TestRunInAnAccountThatTheBackupLacksIsBilledToThatAccount(t *testing.T) {
 	r.recoverJobs([]*core.Job{&record})
 	want(t, "payers", slices.Collect(maps.Keys(r.costs())), []cluster.Payer{{Account: "later", User: spec.User}})
 }
+
+func TestJobThatWasSuspendedAtTheSaveIsBilledUntilThenIfItsNodeIsLost(t *testing.T) {
+	lost := billedSite(t)
+	id := lost.mustStart(lost.submit(job(cpus(1)))[0], "n1")
+	other := lost.submit(job(cpus(99)))[0]
+	lost.now = lost.now.Add(time.Minute)
+	lost.suspend(id)
+	lost.mustStart(other, "n1")
+	want(t, "resume", lost.code(core.ResumeJobs{JobSelection: selected(id), By: "ada"}), "")
+
+	r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+	savedAt := r.View().Rebuild().SavedAt
+	for _, ended := range []core.JobID{other, id} {
+		r.code(core.ReportJobs{Reports: []core.JobReport{{Job: ended, Attempt: 1, State: core.JobNodeFail, EndedAt: savedAt}}})
+	}
+	for _, attempt := range r.endedAttempts() {
+		if attempt.ID == id {
+			want(t, "minutes", attempt.Elapsed(attempt.EndedAt).Round(time.Minute), time.Minute)
+		}
+	}
+}

@@ -58,7 +58,8 @@ func (ap *Applier) ResumeSuspended() {
 	preemptors := ap.waitingPreemptors(allocated)
 	waits := func(id core.JobID) bool {
 		job := ap.Job(id)
-		return job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy] || !ap.hasCPUsFor(job)
+		isKept := job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy]
+		return isKept || ap.awaitsItsNode(job) || !ap.hasCPUsFor(job)
 	}
 	for _, job := range allocated {
 		if job.State != core.JobSuspended {
@@ -71,6 +72,12 @@ func (ap *Applier) ResumeSuspended() {
 		}
 	}
 	ap.Flush()
+}
+
+// awaitsItsNode reports whether a job is suspended as in the backup of a rebuild. It may yet end as of the save.
+func (ap *Applier) awaitsItsNode(job *core.Job) bool {
+	isAsSaved := !job.Paused().Since.After(ap.Rebuild.SavedAt)
+	return isAsSaved && ap.Has(feature.RebuildRecords) && ap.Rebuild.Unheard(ap.Node(job.BatchHost()))
 }
 
 func (ap *Applier) hasCPUsFor(job *core.Job) bool {
