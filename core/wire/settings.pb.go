@@ -196,6 +196,7 @@ type SettingsReport struct {
 	Missing       []string               `protobuf:"bytes,6,rep,name=missing,proto3" json:"missing,omitempty"`                                                                   // the files that its shared keys name, and that it cannot use
 	Own           map[string]string      `protobuf:"bytes,7,rep,name=own,proto3" json:"own,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // of a controller: digests of the keys that could be shared, and that only its config.hcl sets
 	Resized       bool                   `protobuf:"varint,8,opt,name=resized,proto3" json:"resized,omitempty"`                                                                  // the agent has started with a version that changes what it offers, so a smaller size is intended
+	Digest        string                 `protobuf:"bytes,9,opt,name=digest,proto3" json:"digest,omitempty"`                                                                     // of the text of the version in effect
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -286,12 +287,20 @@ func (x *SettingsReport) GetResized() bool {
 	return false
 }
 
+func (x *SettingsReport) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
 // Machines that differ from the shared settings in the same way.
 type SettingsFinding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`   // pending, blocked, failed, silent, unfollowed, override, own, missing or lost
-	Hosts         string                 `protobuf:"bytes,2,opt,name=hosts,proto3" json:"hosts,omitempty"` // a host list
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`   // the warning
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`     // pending, blocked, failed, silent, unfollowed, override, own, missing or lost
+	Hosts         string                 `protobuf:"bytes,2,opt,name=hosts,proto3" json:"hosts,omitempty"`   // a host list
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`     // the warning
+	Digest        string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"` // for lost: that of the machines' reports
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -343,6 +352,13 @@ func (x *SettingsFinding) GetHosts() string {
 func (x *SettingsFinding) GetText() string {
 	if x != nil {
 		return x.Text
+	}
+	return ""
+}
+
+func (x *SettingsFinding) GetDigest() string {
+	if x != nil {
+		return x.Digest
 	}
 	return ""
 }
@@ -824,7 +840,7 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x1a\n" +
 	"\brollback\x18\x04 \x01(\bR\brollback\x12\x0e\n" +
-	"\x02by\x18\x05 \x01(\tR\x02by\"\xb1\x02\n" +
+	"\x02by\x18\x05 \x01(\tR\x02by\"\xc9\x02\n" +
 	"\x0eSettingsReport\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\tR\x04seen\x12\x18\n" +
 	"\arunning\x18\x02 \x01(\x04R\arunning\x12\x18\n" +
@@ -833,14 +849,16 @@ const file_core_wire_settings_proto_rawDesc = "" +
 	"\toverrides\x18\x05 \x03(\tR\toverrides\x12\x18\n" +
 	"\amissing\x18\x06 \x03(\tR\amissing\x123\n" +
 	"\x03own\x18\a \x03(\v2!.rowel.v1.SettingsReport.OwnEntryR\x03own\x12\x18\n" +
-	"\aresized\x18\b \x01(\bR\aresized\x1a6\n" +
+	"\aresized\x18\b \x01(\bR\aresized\x12\x16\n" +
+	"\x06digest\x18\t \x01(\tR\x06digest\x1a6\n" +
 	"\bOwnEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"O\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"g\n" +
 	"\x0fSettingsFinding\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05hosts\x18\x02 \x01(\tR\x05hosts\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"*\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\tR\x06digest\"*\n" +
 	"\x12GetSettingsRequest\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\"\x82\x01\n" +
 	"\x13GetSettingsResponse\x124\n" +

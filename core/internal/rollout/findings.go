@@ -37,8 +37,8 @@ func (t *Table) Findings(settings core.SharedSettings, machines []Machine, membe
 	hosts := groups{}
 	if settings.Version == 0 {
 		for daemon := range t.reports {
-			if t.fresh(daemon).GetRunning() > 0 {
-				hosts.add(daemon, core.SettingsLost, "")
+			if r := t.fresh(daemon); r.GetRunning() > 0 {
+				hosts.add(daemon, core.SettingsLost, r.GetDigest())
 			}
 		}
 		return hosts.findings(0)
@@ -74,7 +74,11 @@ func (g groups) findings(version uint64) []*wire.SettingsFinding {
 	var findings []*wire.SettingsFinding
 	for d, names := range g {
 		list := core.FoldHosts(slices.SortedFunc(slices.Values(names), core.CompareHosts))
-		findings = append(findings, &wire.SettingsFinding{Kind: d.kind, Hosts: list, Text: d.sentence(list, version)})
+		finding := &wire.SettingsFinding{Kind: d.kind, Hosts: list, Text: d.sentence(list, version)}
+		if d.kind == core.SettingsLost {
+			finding.Digest = d.detail
+		}
+		findings = append(findings, finding)
 	}
 	slices.SortFunc(findings, func(a, b *wire.SettingsFinding) int {
 		return cmp.Or(strings.Compare(a.GetKind(), b.GetKind()), strings.Compare(a.GetText(), b.GetText()))
@@ -146,7 +150,7 @@ func (d difference) sentence(hosts string, version uint64) string {
 		return fmt.Sprintf(`%s does not follow the shared settings: run "rowel config adopt" there`, daemons)
 	case core.SettingsLost:
 		return daemons + " runs shared settings that the cluster has lost: " +
-			`publish that copy with "rowel config apply", as docs/shared-settings.md describes`
+			`first apply the unchanged text from shared-settings.json in its spool directory, as docs/shared-settings.md describes`
 	case core.SettingsOverride:
 		return fmt.Sprintf("%s overrides shared settings in its config.hcl: %s; delete these keys there, and restart it", daemons, d.detail)
 	case core.SettingsOwn:

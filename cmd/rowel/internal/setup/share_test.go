@@ -240,6 +240,9 @@ func TestAdoptionDoesNotReplaceSettingsThatOnlyNodesHave(t *testing.T) {
 	if _, err := s.controllers[0].machine().Adopt(t.Context(), false); core.KindOf(err) != core.Conflict {
 		t.Errorf("the adoption: %v", err)
 	}
+	if r := s.apply(`log { level = "debug" }`); r.code != 1 || !strings.Contains(r.stderr, "has lost") {
+		t.Errorf("another document: %v", r)
+	}
 	s.mustApply(lost)
 	_, err = s.controllers[0].machine().Adopt(t.Context(), false)
 	must(t, err)

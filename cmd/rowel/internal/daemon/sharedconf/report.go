@@ -3,6 +3,7 @@ package sharedconf
 import (
 	"crypto/sha256"
 	"fmt"
+	"strings"
 
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/wire"
@@ -20,7 +21,7 @@ func (f *Follower) publishReport() {
 		r.Seen = f.newest.ID
 	}
 	if running := f.running.Load(); running != nil {
-		r.Running = running.Number
+		r.Running, r.Digest = running.Number, Digest(running.Text)
 	}
 	if f.stored.Refused != nil {
 		r.Failure = wire.ValidText(f.stored.Refused.Reason)
@@ -29,6 +30,11 @@ func (f *Follower) publishReport() {
 		r.Overrides, r.Own = localKeys(f.local, shared, f.daemon)
 	}
 	f.report.Store(r)
+}
+
+// Digest identifies a document, apart from the white space around it.
+func Digest(text string) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.TrimSpace(text))))
 }
 
 // localKeys returns the shared keys that a file overrides, and for a controller digests of those that only the file has.

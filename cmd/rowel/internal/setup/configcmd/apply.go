@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func applyCommand() *cli.Command {
@@ -38,8 +39,11 @@ func apply(c *cli.Context) error {
 		return &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}
 	return remote.Do(c, func(cluster *client.Client) error {
-		present, _, err := cluster.SharedSettings(c.Context, false)
+		present, findings, err := cluster.SharedSettings(c.Context, false)
 		if err != nil {
+			return err
+		}
+		if err := checkLostCopies(text, findings); err != nil {
 			return err
 		}
 		whole, err := sharedconf.KeepImport(text, present.Text)
@@ -56,6 +60,20 @@ func apply(c *cli.Context) error {
 		warnOfUnknownNodes(c, cluster, whole)
 		return publish(c, cluster, present, whole, func() error { return cluster.PublishSettings(c.Context, present.Version, whole) })
 	})
+}
+
+// checkLostCopies refuses a text that would replace the only copies of the settings, unless it is one of them.
+func checkLostCopies(text string, findings []*wire.SettingsFinding) (refusal error) {
+	for _, finding := range findings {
+		if finding.GetKind() != core.SettingsLost {
+			continue
+		}
+		if finding.GetDigest() == sharedconf.Digest(text) {
+			return nil
+		}
+		refusal = core.Errorf(core.Conflict, "%s", finding.GetText())
+	}
+	return refusal
 }
 
 // readDocument refuses an empty file, which a failed generator leaves.
