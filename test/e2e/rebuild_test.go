@@ -81,8 +81,8 @@ func TestRebuildRecordsWhatItEndsAndStartsNoJobTwice(t *testing.T) {
 	c.awaitOutput("1:30:00", "squeue", "-h", "-j", raised, "--format=%l")
 	c.rowel("release", "--me")
 	c.awaitFile("again", "ran", 2)
-	c.awaitOutput("again|NODE_FAIL\nagain|RUNNING\nonce|NODE_FAIL\nwide|NODE_FAIL\nstepped|NODE_FAIL\ncancelled|CANCELLED\nunknown|NODE_FAIL\n",
-		"sacct", "-XDnP", "--format=JobName,State")
+	const states = "again|NODE_FAIL\nagain|RUNNING\nonce|NODE_FAIL\nwide|NODE_FAIL\nstepped|NODE_FAIL\ncancelled|CANCELLED by %d\nunknown|NODE_FAIL\n"
+	c.awaitOutput(fmt.Sprintf(states, os.Getuid()), "sacct", "-XDnP", "--format=JobName,State")
 
 	c.rowel("backup", "take-over-archive")
 	eventually(t, hangTimeout, "the archive has the ended attempts", func() bool { return len(rows(t, db)) == len(names) })
