@@ -39,7 +39,7 @@ func (m *Machine) start(ctx context.Context) error {
 	}
 	var units []string
 	if m.has(Controller) {
-		if err := m.checkPortsFree(next); err != nil {
+		if err := m.checkPortsFree(ctx, next); err != nil {
 			return err
 		}
 		units = append(units, controllerUnit, "rowel-backup.timer")
@@ -67,9 +67,11 @@ func (m *Machine) start(ctx context.Context) error {
 }
 
 // checkPortsFree tries the ports that a controller on this machine does not have yet.
-func (m *Machine) checkPortsFree(next *config.Config) error {
+func (m *Machine) checkPortsFree(ctx context.Context, next *config.Config) error {
+	// An interrupted command may have started the controller, which has not created its data yet.
+	hasPorts := m.hasData || m.Services.Control(ctx, "is-active", controllerUnit) == nil
 	for address, before := range map[string]string{next.ListenAPI(): m.config.ListenAPI(), next.ListenRaft(): m.config.ListenRaft()} {
-		if m.hasData && portOf(address) == portOf(before) {
+		if hasPorts && portOf(address) == portOf(before) {
 			continue
 		}
 		listener, err := net.Listen("tcp", address)
