@@ -76,11 +76,8 @@ func runAgent(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, stop := command.SignalContext(c.Context)
-	defer stop()
-	stops := make(chan os.Signal, 1) // ctx learns of a signal only later
-	signal.Notify(stops, unix.SIGTERM, unix.SIGINT)
-	defer signal.Stop(stops)
+	ctx, finish := catchStops(c.Context)
+	defer finish()
 	reapInheritedChildren()
 	settings, err := follow(ctx, c, local, config.AgentDaemon, (*config.Config).CheckAgent, newLogger(local, stderr))
 	if err != nil {
@@ -93,10 +90,7 @@ func runAgent(c *cli.Context) error {
 	}
 	logger.Info(errRestart.Error())
 	signal.Ignore(unix.SIGHUP) // until the next start handles it: a reload must not end the agent
-	wasStopped := ctx.Err() != nil
-	stop() // from here on, a signal ends the process at once, so that the restart cannot lose it
-	signal.Stop(stops)
-	if wasStopped || len(stops) > 0 {
+	if wasStopped := finish(); wasStopped {
 		return nil
 	}
 	return self.restart()

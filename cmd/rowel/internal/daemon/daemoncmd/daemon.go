@@ -39,10 +39,9 @@ func loadConfig(c *cli.Context, check func(*config.Config) error) (*config.Confi
 
 // loadDaemonConfig is loadConfig for a daemon's start. A signal meanwhile ends the daemon with code 0, even if the file hangs.
 func loadDaemonConfig(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, error) {
-	ctx, stop := command.SignalContext(ctx)
-	defer stop()
+	ctx, finish := catchStops(ctx)
 	loaded, err := awaitUnlessStopped(ctx, hclog.NewNullLogger(), func() (*config.Config, error) { return loadConfig(c, check) })
-	if ctx.Err() != nil {
+	if wasStopped := finish(); wasStopped {
 		return nil, &command.ExitError{Code: core.ExitOK}
 	}
 	return loaded, err

@@ -212,8 +212,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 
 // awaitWasm waits until the default policy runs as WebAssembly, and says so if that takes noticeable time.
 func awaitWasm(ctx context.Context, replica *controller.Controller, to io.Writer) error {
-	interruptible, stop := command.SignalContext(ctx) // Ctrl-C does not reach the compiler's process group
-	defer stop()
+	interruptible, finish := catchStops(ctx) // Ctrl-C does not reach the compiler's process group
 	brief, cancel := context.WithTimeout(interruptible, time.Second)
 	defer cancel()
 	err := replica.AwaitDefaultPolicy(brief)
@@ -221,7 +220,7 @@ func awaitWasm(ctx context.Context, replica *controller.Controller, to io.Writer
 		fmt.Fprintf(to, "Waiting for the policy %s to compile\n", plugin.DefaultPolicy)
 		err = replica.AwaitDefaultPolicy(interruptible)
 	}
-	if interruptible.Err() != nil {
+	if wasStopped := finish(); wasStopped {
 		return command.ExitWith(128 + int(unix.SIGINT))
 	}
 	return err

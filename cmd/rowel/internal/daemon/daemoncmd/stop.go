@@ -3,11 +3,15 @@ package daemoncmd
 import (
 	"context"
 	"os"
+	"os/signal"
 	"runtime"
 	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 )
 
 // The kernel gives a signal to the main thread, even while that waits for a file system that hangs. The daemon would
@@ -24,6 +28,19 @@ const stopGrace = 5 * time.Second
 
 // nodeStopGrace also leaves a compute node's agent time for its last reports.
 const nodeStopGrace = 15 * time.Second
+
+// catchStops is command.SignalContext for a phase after which the process goes on. finish ends the phase, and reports
+// whether it was stopped. A later signal ends the process at once, so that none is lost between two phases.
+func catchStops(parent context.Context) (ctx context.Context, finish func() (wasStopped bool)) {
+	stops := make(chan os.Signal, 1) // ctx learns of a signal only later
+	signal.Notify(stops, unix.SIGTERM, unix.SIGINT)
+	ctx, cancel := command.SignalContext(parent)
+	return ctx, func() bool {
+		cancel()
+		signal.Stop(stops)
+		return len(stops) > 0 || parent.Err() != nil
+	}
+}
 
 // awaitUnlessStopped returns the result of work, or the error of ctx soon after that is done. The process must then end.
 func awaitUnlessStopped[T any](ctx context.Context, logger hclog.Logger, work func() (T, error)) (T, error) {
