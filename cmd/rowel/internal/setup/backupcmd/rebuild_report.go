@@ -26,7 +26,7 @@ type endedAttempt struct {
 	User     string `json:"user"`     // the job's owner
 	Job      string `json:"job"`      // as squeue prints its ID
 	Name     string `json:"name"`     // the job's name
-	Requeued bool   `json:"requeued"` // the job runs again
+	Requeued bool   `json:"requeued"` // the job was requeued
 }
 
 // keptToken is a reusable join token that a rebuild has kept.
@@ -83,11 +83,13 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 		}
 	}
 	jobs, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
+	listed := map[endedAttempt]bool{}
 	for _, job := range jobs {
-		if job.EndedByRebuild() || job.EndedAt.Equal(rebuild.SavedAt) {
-			r.out.Ended = append(r.out.Ended, endedAttempt{
-				User: job.Spec.User, Job: job.DisplayID(), Name: job.Spec.Name, Requeued: job.QueuedAgain(),
-			})
+		ended := endedAttempt{User: job.Spec.User, Job: job.DisplayID(), Name: job.Spec.Name, Requeued: job.QueuedAgain()}
+		isOfRebuild := job.EndedByRebuild() || job.EndedAt.Equal(rebuild.SavedAt)
+		if isOfRebuild && !listed[ended] {
+			listed[ended] = true
+			r.out.Ended = append(r.out.Ended, ended)
 		}
 	}
 	slices.SortStableFunc(r.out.Ended, func(a, b endedAttempt) int { return cmp.Compare(a.User, b.User) })
@@ -109,7 +111,7 @@ func (r *restorer) endedText() string {
 		}
 		fate := "must be submitted again"
 		if ended.Requeued {
-			fate = "runs again"
+			fate = "was requeued" // and may have finished since
 		}
 		fmt.Fprintf(&b, "    job %s (%s) %s\n", ended.Job, view.Printable(ended.Name), fate)
 	}

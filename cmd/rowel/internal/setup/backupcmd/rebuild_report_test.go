@@ -19,7 +19,7 @@ func TestRebuildListsItsEndsByOwner(t *testing.T) {
 		{User: "ann", Job: "1", Name: "a\x1b", Requeued: true}, {User: "ann", Job: "2_1", Name: "b"}, {User: "bob", Job: "3", Name: "c"},
 	}}}
 	got := strings.Split(r.endedText(), "\n")
-	want := []string{"Tell their owners", "  ann", "runs again", "job 2_1 (b) must be", "  bob", "job 3 (c)", "yet: n[1-2]", "To list", "sacct", ""}
+	want := []string{"Tell their owners", "  ann", "was requeued", "job 2_1 (b) must be", "  bob", "job 3 (c)", "yet: n[1-2]", "To list", "sacct", ""}
 	for i, line := range got {
 		if len(got) != len(want) || !strings.Contains(line, want[i]) || strings.Contains(line, "\x1b") {
 			t.Fatalf("got %q", got)
@@ -60,6 +60,7 @@ func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs
 	add("zoe", func(job *core.Job) { job.EndedAt = c.savedAt })
 	add("ann", func(job *core.Job) { job.Coded, job.RequeuedBy = core.NewMessage("ended_by_rebuild"), "controller" })
 	add("bob", func(*core.Job) {}) // before the loss
+	jobs = append(jobs, jobs[1])    // a second attempt
 	if !f.Attempts || !f.Since.Equal(c.savedAt) || !slices.Equal(f.States, []core.JobState{core.JobNodeFail}) {
 		return nil, false, fmt.Errorf("the filter is %+v", f)
 	}
