@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -40,6 +41,19 @@ func TestStaticNodeAppearsInItsFirstState(t *testing.T) {
 		declare(staticNodes("s1", first))
 		want(t, first+" applies once", r.View().Node("s1").Schedulable(), true)
 	}
+}
+
+func TestDrainKeepsItsTimeAtTheFirstBoot(t *testing.T) {
+	r := powered(t, core.Power{})
+	r.specify(func(s *core.ClusterSpec) { s.Nodes = []core.NodeSpec{staticNodes("s[1-2]", "")} })
+	since := r.View().Node("s1").ChangedAt.Add(-time.Hour)
+	r.accepted(core.DrainNode{Name: "s1", Drain: true, Reason: "bad DIMM", By: "root", Since: since})
+	r.accepted(boot("s1"))
+	r.accepted(boot("s2"))
+	want(t, "the time of the drain", r.View().Node("s1").ChangedAt, since)
+	want(t, "the outages", len(slices.Collect(r.View().Outages())), 1)
+	other := r.View().Node("s2")
+	want(t, "the time of a node without a drain", other.ChangedAt, other.RegisteredAt)
 }
 
 func TestNodeThatIsNotDeclaredStaysOutOfService(t *testing.T) {

@@ -49,3 +49,6 @@ slurm scontrol update NodeName=n1 State=drain Reason='bad DIMM [a@b] x=y|z'
 slurm scontrol update NodeName=n3 AvailableFeatures=fast Weight=5
 slurm scontrol update PartitionName=main MaxTime=300
 slurm scontrol create PartitionName=extra Nodes='n[0,2]' MaxNodes=1
+
+# registered COUNT: so many nodes have had an agent. The others are only declared.
+registered() { [[ $(rowel nodes --json | grep -c '"registered_at": "') == "$1" ]]; }

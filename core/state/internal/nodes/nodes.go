@@ -60,7 +60,9 @@ func (m *Manager) Register(c core.RegisterNode) error {
 	node.OS = c.OS
 	node.IMEXChannels = c.IMEXChannels
 	node.RegisteredAt = m.At
-	if node.Down {
+	if node.Awaited() && node.Drain { // it has never failed, so its outage is the drain, which goes on
+		node.Down, node.DownReason = false, ""
+	} else if node.Down {
 		m.setDown(node, false, "")
 	}
 	staysFuture := node.DrainedBy == core.BySpecification && m.Rules.IsDeclared(c.Name) && !m.Rules.IsCloud(c.Name)

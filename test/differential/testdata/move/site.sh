@@ -6,7 +6,6 @@
 unchanged() { [[ $(pass) == *'Changes made: 0,'* ]] || { tail -n 20 import.log >&2 && false; }; }
 used() { "$@" -nPU -u ann -A optics -o RawUsage; }
 near() { ((${1%.*} >= $2 - 5 && ${1%.*} <= $2 + 5)) || { echo "$1 is not near $2" >&2 && false; }; }
-registered() { [[ $(sinfo -h -n "$1" -o %n) ]]; }
 
 slurm scontrol update NodeName=n0 State=down Reason='power supply'
 slurm scontrol update NodeName=n2 State=drain Reason='rowel: moved'
@@ -19,7 +18,7 @@ rowel export | cmp - before.hcl
 pass >/dev/null
 unchanged
 for node in n0 n1 n2 n3; do start_agent $node; done
-for node in n0 n1 n2 n3; do eventually registered $node; done
+eventually registered 4
 
 same sinfo -h -p main -n n0,n1 -N -o '%N;%E;%u;%H'
 prints 'down drained' eval 'sinfo -h -p main -n n0,n1 -N -o %T | xargs'

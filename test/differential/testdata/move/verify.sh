@@ -9,7 +9,6 @@ finds() { # PATTERN...
 	prints 1 echo $status
 	for pattern; do grep -q -- "$pattern" verify.log || { echo "not found: $pattern" >&2 && cat verify.log >&2 && false; }; done
 }
-registered() { [[ $(sinfo -h -N -p main | wc -l) == "$1" ]]; }
 
 start_controller
 finds 'config: account optics: Slurm: present; Rowel: absent'
@@ -24,6 +23,8 @@ wait $! || true
 pass --force >/dev/null
 for node in n0 n1 n2 n3; do start_agent $node; done
 eventually registered 4
+eventually eval 'prints 4 sinfo -h -p main -n n0 -o %c'
+scontrol update NodeName=n0 State=resume # it had less than was declared
 eventually rowel import slurm --verify >verify.log
 prints '' cat verify.log
 
