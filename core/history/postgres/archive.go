@@ -62,18 +62,16 @@ const (
 // Open returns the archive. It connects when it is first used, so that a database that is
 // away keeps no controller from starting. The error is of kind Invalid and about the DSN.
 func Open(c Config) (*Archive, error) {
-	config, err := pgxpool.ParseConfig(c.DSN)
+	config, err := parseDSN(c.DSN)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, "accounting.postgres.dsn: %w", err) // pgx leaves the password out
+		return nil, err
 	}
-	config.MaxConns, config.MinConns = maxConnections, 0
-	config.ConnConfig.ConnectTimeout = connectTimeout
-	config.ConnConfig.LookupFunc = nameservice.Host
-	config.ConnConfig.RuntimeParams["application_name"] = "rowel"
-	// Named prepared statements, pgx's default, belong to a server connection, which a pooler such as PgBouncer changes
-	// between transactions. This mode sends the same binary parameters with unnamed statements.
-	if !strings.Contains(c.DSN, "default_query_exec_mode") {
-		config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	config.BeforeConnect = func(_ context.Context, connection *pgx.ConnConfig) error {
+		current, err := parseDSN(c.DSN) // a password or a certificate may have been replaced
+		if err == nil {
+			*connection = *current.ConnConfig
+		}
+		return err
 	}
 	pool, err := pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
@@ -83,6 +81,24 @@ func Open(c Config) (*Archive, error) {
 		pool: pool, cluster: c.Cluster, logger: c.Logger, readers: make(chan struct{}, maxReaders),
 		lineage: c.Lineage, tookOver: make(chan struct{}, 1),
 	}, nil
+}
+
+// parseDSN also reads the files that a DSN names.
+func parseDSN(dsn string) (*pgxpool.Config, error) {
+	config, err := pgxpool.ParseConfig(dsn)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "accounting.postgres.dsn: %w", err) // pgx leaves the password out
+	}
+	config.MaxConns, config.MinConns = maxConnections, 0
+	config.ConnConfig.ConnectTimeout = connectTimeout
+	config.ConnConfig.LookupFunc = nameservice.Host
+	config.ConnConfig.RuntimeParams["application_name"] = "rowel"
+	// Named prepared statements, pgx's default, belong to a server connection, which a pooler such as PgBouncer changes
+	// between transactions. This mode sends the same binary parameters with unnamed statements.
+	if !strings.Contains(dsn, "default_query_exec_mode") {
+		config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+	}
+	return config, nil
 }
 
 // beginQuery waits for a query's turn, and returns the context that bounds it. The caller calls end.
