@@ -27,6 +27,7 @@ type endedAttempt struct {
 	Job      string `json:"job"`      // as squeue prints its ID
 	Name     string `json:"name"`     // the job's name
 	Requeued bool   `json:"requeued"` // the job was requeued
+	Held     bool   `json:"held"`     // it waits for an operator's release, for example because it was suspended
 }
 
 // keptToken is a reusable join token that a rebuild has kept.
@@ -57,6 +58,7 @@ func tokensText(tokens []keptToken) string {
 // rebuiltCluster is what findEnded asks of a client.
 type rebuiltCluster interface {
 	Nodes(ctx context.Context, stale bool) ([]*core.Node, error)
+	JobSummaries(context.Context, client.JobFilter) ([]*core.Job, error)
 	History(context.Context, client.HistoryFilter) (jobs []*core.Job, truncated bool, _ error)
 }
 
@@ -83,9 +85,15 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 		}
 	}
 	jobs, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
+	if err != nil {
+		return err
+	}
+	held, err := heldByOperator(ctx, cluster, jobs)
 	listed := map[endedAttempt]bool{}
 	for _, job := range jobs {
-		ended := endedAttempt{User: job.Spec.User, Job: job.DisplayID(), Name: job.Spec.Name, Requeued: job.QueuedAgain()}
+		ended := endedAttempt{
+			User: job.Spec.User, Job: job.DisplayID(), Name: job.Spec.Name, Requeued: job.QueuedAgain(), Held: held[job.ID],
+		}
 		isOfRebuild := job.EndedByRebuild() || job.EndedAt.Equal(rebuild.SavedAt)
 		if isOfRebuild && !listed[ended] {
 			listed[ended] = true
@@ -94,6 +102,23 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 	}
 	slices.SortStableFunc(r.out.Ended, func(a, b endedAttempt) int { return cmp.Compare(a.User, b.User) })
 	return err
+}
+
+// heldByOperator returns those jobs of some attempts that are pending, and that their owners cannot release.
+func heldByOperator(ctx context.Context, cluster rebuiltCluster, attempts []*core.Job) (map[core.JobID]bool, error) {
+	if len(attempts) == 0 {
+		return nil, nil
+	}
+	filter := client.JobFilter{States: []core.JobState{core.JobPending}}
+	for _, attempt := range attempts {
+		filter.IDs = append(filter.IDs, attempt.ID)
+	}
+	pending, err := cluster.JobSummaries(ctx, filter)
+	held := map[core.JobID]bool{}
+	for _, job := range pending {
+		held[job.ID] = job.Held == core.HeldByOperator
+	}
+	return held, err
 }
 
 // endedText lists the attempts by owner, and says how to see those that end later.
@@ -110,7 +135,9 @@ func (r *restorer) endedText() string {
 			fmt.Fprintf(&b, "  %s\n", view.Printable(ended.User))
 		}
 		fate := "must be submitted again"
-		if ended.Requeued {
+		if ended.Held {
+			fate = `was requeued, and waits for your "scontrol release"`
+		} else if ended.Requeued {
 			fate = "was requeued" // and may have finished since
 		}
 		fmt.Fprintf(&b, "    job %s (%s) %s\n", ended.Job, view.Printable(ended.Name), fate)

@@ -16,10 +16,12 @@ import (
 
 func TestRebuildListsItsEndsByOwner(t *testing.T) {
 	r := &restorer{out: snapshotRestoreOutput{AbsentNodes: []string{"n1", "n2"}, Ended: []endedAttempt{
-		{User: "ann", Job: "1", Name: "a\x1b", Requeued: true}, {User: "ann", Job: "2_1", Name: "b"}, {User: "bob", Job: "3", Name: "c"},
+		{User: "ann", Job: "1", Name: "a\x1b", Requeued: true},
+		{User: "ann", Job: "2_1", Name: "b"},
+		{User: "bob", Job: "3", Name: "c", Requeued: true, Held: true},
 	}}}
 	got := strings.Split(r.endedText(), "\n")
-	want := []string{"Tell their owners", "  ann", "was requeued", "job 2_1 (b) must be", "  bob", "job 3 (c)", "yet: n[1-2]", "To list", "sacct", ""}
+	want := []string{"Tell their owners", "  ann", "was requeued", "job 2_1 (b) must be", "  bob", "(c) was requeued, and waits", "yet: n[1-2]", "To list", "sacct", ""}
 	for i, line := range got {
 		if len(got) != len(want) || !strings.Contains(line, want[i]) || strings.Contains(line, "\x1b") {
 			t.Fatalf("got %q", got)
@@ -51,6 +53,13 @@ func (c returningNodes) Nodes(context.Context, bool) ([]*core.Node, error) {
 	return nodes, c.err
 }
 
+func (c returningNodes) JobSummaries(_ context.Context, f client.JobFilter) ([]*core.Job, error) {
+	if !slices.Contains(f.IDs, 2) {
+		return nil, fmt.Errorf("the filter is %+v", f)
+	}
+	return []*core.Job{{ID: 1, Held: core.HeldByUser}, {ID: 2, Held: core.HeldByOperator}}, nil
+}
+
 func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs []*core.Job, _ bool, _ error) {
 	add := func(user string, edit func(*core.Job)) {
 		job := &core.Job{ID: core.JobID(len(jobs) + 1), State: core.JobNodeFail, Spec: &core.JobSpec{User: user, Name: "j"}, EndedAt: time.Now()}
@@ -60,7 +69,7 @@ func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs
 	add("zoe", func(job *core.Job) { job.EndedAt = c.savedAt })
 	add("ann", func(job *core.Job) { job.Coded, job.RequeuedBy = core.NewMessage("ended_by_rebuild"), "controller" })
 	add("bob", func(*core.Job) {}) // before the loss
-	jobs = append(jobs, jobs[1])    // a second attempt
+	jobs = append(jobs, jobs[1])   // a second attempt
 	if !f.Attempts || !f.Since.Equal(c.savedAt) || !slices.Equal(f.States, []core.JobState{core.JobNodeFail}) {
 		return nil, false, fmt.Errorf("the filter is %+v", f)
 	}
@@ -88,7 +97,7 @@ func TestRebuildWaitsWhileItsNodesReturn(t *testing.T) {
 			if err != nil || time.Since(began) != test.waits || !slices.Equal(r.out.AbsentNodes, test.absent) {
 				t.Errorf("%s: after %v, %q are absent: %v", name, time.Since(began), r.out.AbsentNodes, err)
 			}
-			if got := fmt.Sprint(r.out.Ended); got != "[{ann 2 j true} {zoe 1 j false}]" {
+			if got := fmt.Sprint(r.out.Ended); got != "[{ann 2 j true true} {zoe 1 j false false}]" {
 				t.Errorf("%s: ended: %s", name, got)
 			}
 			cluster.err = context.Canceled
