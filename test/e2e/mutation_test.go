@@ -34,6 +34,7 @@ var mutations = []mutation{
 	{"snapshot-errors", "core/consensus/internal/failstop/latch.go", "(l *Latch) Fail(", "if kind == DeathSnapshotStore || kind == DeathStateMachine { return }", "TestTimedFailStop/snapshot", "no 503"},
 	{"listener", "core/consensus/internal/failstop/latch.go", "(l *Latch) Fail(", "if kind == DeathTransport { return }", "TestTimedFailStop/port", "no 503"},
 	{"dead-probe", "core/probe/probe.go", "(c *Check) Set(", "if word == Dead { return }", "TestTimedFailStop/removed", "no 503"},
+	{name: "dead-probe", file: "core/probe/relay.go", function: "reportOf(", statement: "if word == Dead { word = OK }"},
 	{"exit", "core/supervisor/death.go", "(w DeathWatch) end(", "return", "TestTimedFailStop/removed", "no exit 70"},
 	{"crash", "core/supervisor/guard.go", "judge(", `return status.ExitStatus(), ""`, "TestTimedCrashExits70", "no exit 70"},
 	{"stall-notice", "core/consensus/internal/failstop/stall_watchdog.go", "(w *StallWatchdog) IsStalled(", "return false", "TestTimedStalledDisk", "no 503"},

@@ -59,8 +59,8 @@ func loginNode(t *testing.T, s site) {
 	s.login.write(t, "/etc/rowel/config.hcl", config)
 	s.login.sh(t, `cd /home/ada; rowel tls issue agent login1; install -D -m 644 tls/ca.pem /etc/rowel/tls/ca.pem
 		cp tls/login1.pem /etc/rowel/tls/own.pem; cp tls/login1.key /etc/rowel/tls/own.key; systemctl enable --now rowel-agent`)
-	s.machines["ctl-1"].sh(t, span(t, page, "rowel export")+"\ncat >>spec.hcl <<'END'\n"+block(t, page, "login_nodes")+"END\n"+
-		span(t, page, "rowel apply")+" --yes")
+	s.machines["ctl-1"].sh(t, span(t, page, "rowel export > spec.hcl")+"\ncat >>spec.hcl <<'END'\n"+block(t, page, "login_nodes")+"END\n"+
+		span(t, page, "rowel apply spec.hcl")+" --yes")
 	// An empty HOME hides the saved login.
 	s.login.until(t, asUser("HOME=/nonexistent rowel run --chdir /tmp -- id -un"), "ada\n")
 }

@@ -24,6 +24,7 @@ func TestJourneySettings(t *testing.T) {
 	}
 	first, second, diskless := s.machines["ctl-1"], s.machines["ctl-2"], s.machines["n002"]
 	first.sh(t, fmt.Sprintf("cat >>/etc/rowel/config.hcl <<'END'\nmail { program = \"/usr/local/bin/mailer\" }\n"+
+		"backup { kept_elsewhere = [\"/usr/local/bin\"] }\n"+
 		"accounting {\n  postgres { dsn = \"%s password=se:cret\" }\n}\nEND", database))
 	const initialize = "rowel init prod --controllers 'ctl-[1-3]' --nodes n001 --login-nodes login1"
 	s.join(t, first.invite(t, initialize+" --advertise "+addressOf("ctl-1")), "n001", "login1", "ctl-2", "ctl-3")
