@@ -48,7 +48,8 @@ type recollection struct {
 	reports []core.JobReport // of the attempts that the state knows on this node
 	records []*core.Job      // of those that began after the save
 
-	suspensions []core.RecalledSuspension
+	suspensions   []core.RecalledSuspension
+	cancellations []core.Command
 }
 
 // addResult takes in an attempt that has ended on the node. An end that a controller has ordered counts only if the job was
@@ -66,13 +67,15 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	saved := r.running(report.Job, report.Attempt)
 	switch {
 	case launch == nil && saved != nil && (isOwn || wasCancelled):
-		r.addSuspension(result.GetSuspension(), report.EndedAt)
+		r.addLastSuspension(saved, result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
 		r.addComponentReports(saved, report, result)
 	case launch == nil && saved != nil && saved.State == core.JobSuspended && report.State == core.JobNodeFail:
 		r.reports = append(r.reports, r.blameReboot(report)) // the registration would resume it first
 	case launch == nil && isOwn && r.hasLateResult(r.view, report):
 		r.reports = append(r.reports, report)
+	case launch == nil && wasCancelled && r.wasRequeuedFromHere(report):
+		r.addCancellation(r.view.Job(report.Job), cancelledBy)
 	case launch == nil:
 	case isOwn && launch.BatchHost() == r.node && r.replacesLoss(report):
 		r.reports = append(r.reports, report)
@@ -109,6 +112,25 @@ func (r *recollection) running(id core.JobID, number uint32) *core.Job {
 		return job
 	}
 	return nil
+}
+
+// wasRequeuedFromHere reports whether a job waits to repeat an attempt that ran on this node, which had been marked down.
+func (r *recollection) wasRequeuedFromHere(report core.JobReport) bool {
+	job := r.view.Job(report.Job)
+	if job == nil || job.State != core.JobPending || job.Attempt != report.Attempt {
+		return false
+	}
+	nodes, _ := core.ExpandHosts(job.Paused().EarlierNodes) // the state has folded them
+	return slices.Contains(nodes, r.node)
+}
+
+// addCancellation cancels a pending job. A heterogeneous one cannot start without one of its components.
+func (r *recollection) addCancellation(job *core.Job, by string) {
+	selection := core.SelectionOf(job)
+	if leader := job.HetLeader(); leader != 0 {
+		selection = core.JobSelection{Refs: []core.JobRef{{ID: leader}}}
+	}
+	r.cancellations = append(r.cancellations, core.CancelJobs{JobSelection: selection, By: by})
 }
 
 // replacesLoss reports whether a result corrects a NODE_FAIL that the archive has brought. For a record that the rebuild
@@ -202,7 +224,7 @@ func (r *recollection) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var commands []core.Command
+	commands := r.cancellations
 	for some := range slices.Chunk(r.suspensions, maxBatch) { // before the reports, which close the bills
 		commands = append(commands, core.RecoverJobs{Suspensions: some})
 	}

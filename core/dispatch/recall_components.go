@@ -14,16 +14,25 @@ func (r *recollection) addComponentReports(leader *core.Job, report core.JobRepo
 	for _, component := range componentsIn(result, leader) {
 		kept[component.ID] = component
 	}
-	for id := range leader.Components() {
-		component := r.view.Job(id)
-		if id == leader.ID || component == nil || !component.State.Allocated() {
-			continue
-		}
-		if kept[id] != nil {
-			component = kept[id]
+	for _, component := range r.otherComponents(leader) {
+		if alone := kept[component.ID]; alone != nil && alone.State.Terminal() {
+			r.setSuspended(component, alone.Paused().Earlier)
+			component = alone
+		} else if order := result.GetSuspension(); isNewer(order, component) {
+			r.setSuspended(component, suspendedUntil(order, report.EndedAt))
 		}
 		r.reports = append(r.reports, endOf(component, report))
 	}
+}
+
+// otherComponents returns the rest of a heterogeneous job, as far as it holds resources.
+func (r *recollection) otherComponents(job *core.Job) (others []*core.Job) {
+	for id := range job.Components() {
+		if other := r.view.Job(id); id != job.ID && other != nil && other.State.Allocated() {
+			others = append(others, other)
+		}
+	}
+	return others
 }
 
 // componentsIn returns the other components that a node has kept with the result of their leader.

@@ -9,34 +9,46 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// addSuspensions takes in the last orders for the attempts that continue. The others end as of the save.
+// addSuspensions takes in the last orders for the attempts that continue. The others end as of the save. An order holds for
+// all components of a job, which resume only together. The node of one that has ended corrects that when it returns.
 func (r *recollection) addSuspensions(orders []*wire.SuspendJob, running []*wire.RunningJob) {
 	for _, order := range orders {
 		isOfOrder := func(run *wire.RunningJob) bool {
 			return run.GetJob() == order.GetJob() && run.GetAttempt() == order.GetAttempt()
 		}
-		if r.spool.beforeReboot == nil && slices.ContainsFunc(running, isOfOrder) {
-			r.addSuspension(order, time.Now())
+		job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
+		continues := job != nil && r.spool.beforeReboot == nil && slices.ContainsFunc(running, isOfOrder)
+		if !continues || !isNewer(order, job) {
+			continue
+		}
+		total := suspendedUntil(order, time.Now())
+		r.setSuspended(job, total)
+		for _, other := range r.otherComponents(job) {
+			r.setSuspended(other, total)
 		}
 	}
 }
 
-// addSuspension takes in the last order that has suspended or resumed a saved attempt on the node. until is the attempt's
-// end, or the present.
-func (r *recollection) addSuspension(order *wire.SuspendJob, until time.Time) {
-	if job := r.running(core.JobID(order.GetJob()), order.GetAttempt()); job != nil {
-		r.correctSuspension(job, order, until)
+// addLastSuspension takes in the last order, if any, for a saved attempt that has ended. It says nothing of other components.
+func (r *recollection) addLastSuspension(job *core.Job, order *wire.SuspendJob, end time.Time) {
+	mayHaveLeadersTotal := job.Spec.On().HetOffset > 0
+	if mayHaveLeadersTotal || isNewer(order, job) {
+		r.setSuspended(job, suspendedUntil(order, end))
 	}
 }
 
-// correctSuspension acts only on an order that is newer than the save. A job that is suspended by such an order runs on,
-// because the state lacks the reason: the job that had preempted it may be lost.
-func (r *recollection) correctSuspension(job *core.Job, order *wire.SuspendJob, until time.Time) {
-	saved, earlier := job.Paused(), time.Duration(order.GetEarlierNanoseconds())
+// isNewer reports whether an order was given after the save.
+func isNewer(order *wire.SuspendJob, job *core.Job) bool {
+	saved, earlier := job.Paused().Earlier, time.Duration(order.GetEarlierNanoseconds())
 	isOtherState := order.GetSuspended() != (job.State == core.JobSuspended)
-	isNewer := earlier > saved.Earlier || (earlier == saved.Earlier && isOtherState)
-	if order != nil && isNewer && r.view.Has(feature.RebuildRecords) {
-		r.suspensions = append(r.suspensions, core.RecalledSuspension{Job: job.ID, Attempt: job.Attempt, Total: suspendedUntil(order, until)})
+	return order != nil && (earlier > saved || (earlier == saved && isOtherState))
+}
+
+// setSuspended corrects for how long a saved attempt was suspended. One that is suspended now runs on, because the state
+// lacks the reason: the job that had preempted it may be lost.
+func (r *recollection) setSuspended(job *core.Job, total time.Duration) {
+	if r.view.Has(feature.RebuildRecords) {
+		r.suspensions = append(r.suspensions, core.RecalledSuspension{Job: job.ID, Attempt: job.Attempt, Total: total})
 	}
 }
 

@@ -25,6 +25,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // room is a Dispatch over a real state store whose log is the test itself.
 type room struct {
+	skipped time.Duration // by the clock of the log, which otherwise advances by a second for each entry
+
 	hooks bool // agents run them at allocation
 
 	confirmsEnds bool
@@ -121,7 +123,7 @@ func (r *room) Propose(ctx context.Context, command core.Command) (core.Result, 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	index := r.store.View().Index() + 1
-	results, err := r.store.Apply(index, time.Unix(1_800_000_000+int64(index), 0), [][]byte{data})
+	results, err := r.store.Apply(index, time.Unix(1_800_000_000+int64(index), 0).Add(r.skipped), [][]byte{data})
 	if err != nil {
 		return nil, err
 	}

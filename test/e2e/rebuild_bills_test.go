@@ -103,3 +103,51 @@ func TestRebuildWithoutAnArchiveBillsWhatHasRun(t *testing.T) {
 		t.Errorf("the job that was suspended until the rebuild has run for %d s, and the other for %d s", frozen.seconds, thawed.seconds)
 	}
 }
+
+func TestRebuildTakesTheEndsOfANodeThatWasMarkedDown(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	const tolerance = 3 // seconds
+	c := newCluster(t, 1, "health { down_after = \"6s\" }\n")
+	late, backup := c.addAgent("n1", 16), filepath.Join(c.dir, "nightly.backup")
+	c.addAgent("n2", 16)
+	finished := c.submitNoted("finished", "true", "--requeue", "-wn1", ":", "--requeue", "--mem=10", "-wn2")
+	shortened := c.submitNoted("shortened", "true", "--requeue", "-wn2", ":", "--requeue", "--mem=10", "-wn1")
+	cancelled := c.submitNoted("cancelled", "true", "--requeue", "-wn1")
+	names := []string{"finished", "shortened", "cancelled"}
+	for _, name := range names {
+		c.awaitFile(name, "ran", 1)
+	}
+	time.Sleep(tolerance * time.Second)
+	c.rowel("backup", "save", backup)
+
+	time.Sleep(2 * tolerance * time.Second)
+	c.rowel("scancel", shortened+"+1", cancelled)
+	writeFile(t, c.dir, "finished.go", "", 0o644)
+	eventually(t, hangTimeout, "one leader is left", func() bool { return strings.Count(c.rowel("squeue", "-h"), "\n") == 1 })
+	want := c.finishedRuns()
+
+	controller := c.replicas[0]
+	controller.kill()
+	late.kill()
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	eventually(t, hangTimeout, "all are requeued", func() bool { return c.rowel("squeue", "-h", "--format=%t") == strings.Repeat("PD\n", 5) })
+	late.start()
+	eventually(t, hangTimeout, "the queue is empty", func() bool { return c.rowel("squeue", "-h") == "" })
+
+	got := c.finishedRuns()
+	for _, id := range []string{finished + "+0", finished + "+1"} {
+		if difference := got[id].seconds - want[id].seconds; got[id].state != "COMPLETED" || max(difference, -difference) > tolerance {
+			t.Errorf("job %s was %v, and is %v", id, want[id], got[id])
+		}
+	}
+	for _, name := range names {
+		if starts := c.contents(name); starts != "ran\n" {
+			t.Errorf("the log of %s is %q", name, starts)
+		}
+	}
+}

@@ -69,7 +69,7 @@ func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	if j.lostWithCluster(job, end) {
 		end.EndedAt = j.Rebuild.SavedAt
 	}
-	if j.lostInOutage(job, end) {
+	if j.lostInOutage(job, end) || j.followsLossInOutage(job) {
 		end.EndedAt, end.Ran = j.Rebuild.SavedAt, 0
 	}
 	switch end.source {

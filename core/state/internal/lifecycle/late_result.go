@@ -92,6 +92,9 @@ func (j *Jobs) followLateResult(job, leader *core.Job) bool {
 	result := *lost
 	result.ModifyIndex = j.Index
 	if lost.State == core.JobNodeFail || lost.State == core.JobRequeued { // else it ended alone
+		if lost.EndedAt.Equal(j.Rebuild.SavedAt) && j.Has(feature.RebuildRecords) { // it had its nodes at least until the rebuild
+			j.correctEnd(&result, core.JobReport{EndedAt: db.Earlier(leader.EndedAt, j.Rebuild.At)})
+		}
 		end := Decided(leader.State, leader.Reason, leader.CodedMessage())
 		end.ExitCode, end.Signal = leader.ExitCode, leader.Signal
 		j.SetResult(&result, end)
@@ -127,8 +130,18 @@ func (j *Jobs) ReplaceEnd(lost *core.Job, result core.Job) bool {
 	return own || waits
 }
 
-// withResult returns a NODE_FAIL record with the reported end, and corrects its payer's bill.
+// withResult returns a NODE_FAIL record with the reported result.
 func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
+	j.correctEnd(&job, report)
+	job.ModifyIndex = j.Index
+	j.SetResult(&job, endingOf(report))
+	setPlacementUsage(&job, report)
+	job.Usage = usageWith(report.Usage, job.Placements)
+	return job
+}
+
+// correctEnd gives the copy of a record the reported time of its end, and corrects its payer's bill.
+func (j *Jobs) correctEnd(job *core.Job, report core.JobReport) {
 	presumed := job.EndedAt
 	if job.Failed().Waived { // nothing is billed so far
 		presumed = presumed.Add(-job.Elapsed(presumed))
@@ -139,14 +152,9 @@ func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
 	pause := job.Paused()
 	job.SetPause(core.Pause{Earlier: min(pause.Earlier, job.EndedAt.Sub(job.StartedAt)), Released: pause.Released, Backoff: pause.Backoff})
 	if job.EndedAt.Before(presumed) {
-		j.Usage.Refund(&job, usage.Billed(&job), job.EndedAt, presumed)
+		j.Usage.Refund(job, usage.Billed(job), job.EndedAt, presumed)
 	} else if j.Billing {
-		j.Usage.EditBill(j.Rules.Payer(job.Spec)).Cost += j.Usage.CostBetween(&job, usage.Billed(&job), presumed, job.EndedAt)
+		j.Usage.EditBill(j.Rules.Payer(job.Spec)).Cost += j.Usage.CostBetween(job, usage.Billed(job), presumed, job.EndedAt)
 	}
 	job.SetFailure(withTasks(core.Failure{}, report.Failure))
-	job.ModifyIndex = j.Index
-	j.SetResult(&job, endingOf(report))
-	setPlacementUsage(&job, report)
-	job.Usage = usageWith(report.Usage, job.Placements)
-	return job
 }

@@ -38,6 +38,19 @@ func (j *Jobs) lostInOutage(job *core.Job, end Ending) bool {
 	return isNodeFailure && (j.At.Sub(j.Rebuild.At) <= maxRebuildWait || j.Rebuild.Unheard(j.Node(job.Failed().Node)))
 }
 
+// followsLossInOutage reports whether a job is a saved component whose leader has failed as of the save.
+func (j *Jobs) followsLossInOutage(job *core.Job) bool {
+	isSaved := job.State.Allocated() && !job.StartedAt.After(j.Rebuild.SavedAt)
+	if !isSaved || job.Spec.On().HetOffset == 0 || !j.Has(feature.RebuildRecords) {
+		return false
+	}
+	leader := j.Job(job.HetLeader())
+	if leader.State == core.JobPending {
+		leader = j.Tables.FindAttempt(leader.ID, leader.Attempt)
+	}
+	return leader != nil && leader.State == core.JobNodeFail && leader.EndedAt.Equal(j.Rebuild.SavedAt)
+}
+
 // AwaitNodes delays the pending jobs of a rebuilt cluster, unless no node is to be waited for.
 func (j *Jobs) AwaitNodes() {
 	j.Flush()

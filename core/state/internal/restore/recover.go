@@ -118,6 +118,9 @@ func (e *entry) recover(record core.Job) bool {
 		own = e.takeElement(own, &record)
 	}
 	job := e.EditJob(own.ID)
+	if runs {
+		e.takeSuspensions(job, &record)
+	}
 	switch {
 	case runs && record.QueuedAgain():
 		e.requeueAsOf(job, record.EndedAt, core.JobRequeued)

@@ -1,0 +1,104 @@
+package state
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+)
+
+// rebuildWithArchive is rebuildNow with the records of all attempts that have ended.
+func (r *replica) rebuildWithArchive(saved []byte) *replica {
+	next := atLevel(feature.RebuildRecords, newReplica(r.t))
+	next.now, next.keys = r.now.Add(time.Hour), r.keys
+	past, err := PackHistory(r.endedAttempts())
+	must(err)
+	one[core.Restored](next, core.RestoreState{
+		Upload: next.uploadPacked(next.pack(past, saved)), Foreign: true, ClusterID: "lost", HistoryBytes: uint64(len(past)),
+	})
+	return next
+}
+
+// billedMinutes returns the usage of the only payer.
+func (r *replica) billedMinutes() (minutes uint64) {
+	for _, seconds := range r.costs() {
+		minutes += (seconds + 30) / 60
+	}
+	return minutes
+}
+
+func TestArchiveBillsASavedAttemptAsTheLostClusterDid(t *testing.T) {
+	const steps = 5
+	for seed := range uint64(60) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		id := lost.mustStart(lost.submit(job(cpus(1), requeueable))[0], "n1")
+		var saved []byte
+		saveAt := random.IntN(steps)
+		for step := range steps {
+			lost.now = lost.now.Add(time.Duration(10+10*random.IntN(3)) * time.Minute)
+			switch {
+			case step == saveAt:
+				lost.addNode("spare", 1, 0) // the save has the time of the last entry
+				saved = snapshot(t, lost.Store)
+			case random.IntN(3) == 0:
+			case lost.View().Job(id).State == core.JobRunning:
+				lost.suspend(id)
+			default:
+				want(t, "resume", lost.code(core.ResumeJobs{JobSelection: selected(id), By: "ada"}), "")
+			}
+		}
+		lost.now = lost.now.Add(10 * time.Minute)
+		if random.IntN(2) == 0 {
+			lost.requeue(id)
+		} else {
+			want(t, "cancel", lost.code(core.CancelJobs{JobSelection: selected(id), By: "ada"}), "")
+		}
+		lost.exitStopped()
+
+		r := lost.rebuildWithArchive(saved)
+		checkInvariants(t, r.View())
+		want(t, fmt.Sprint("minutes with seed ", seed), r.billedMinutes(), lost.billedMinutes())
+	}
+}
+
+func TestComponentSharesTheLossAndTheLateEndOfItsLeader(t *testing.T) {
+	for name, test := range map[string]struct {
+		rule      func(*core.JobSpec)
+		survives  bool // the component's node
+		states    string
+		leaderRan time.Duration
+		minutes   uint64 // of both
+	}{
+		"both nodes are away": {rule: requeueable, states: "PD PD", leaderRan: 30 * time.Minute, minutes: 60},
+		"it is requeued":      {rule: requeueable, survives: true, states: "PD PD", leaderRan: 30 * time.Minute, minutes: 60},
+		"it starts once":      {rule: startsOnce, survives: true, states: "NF NF", leaderRan: 30 * time.Minute, minutes: 60},
+		"the leader runs on":  {rule: requeueable, survives: true, states: "PD PD", leaderRan: 100 * time.Minute, minutes: 170},
+	} {
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		leader := lost.submitHet(job(test.rule), job(test.rule))
+		lost.plan(lost.hetStarts(leader)...)
+		started := lost.now
+		lost.now = lost.now.Add(10 * time.Minute)
+		lost.addNode("spare", 1, 0)
+
+		r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+		if test.survives {
+			r.accepted(core.RegisterNode{Name: "n1", Agent: "a", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+		} else {
+			r.markDown("n1")
+		}
+		r.markDown("n0")
+		r.exitStopped()
+		r.wantHet(leader, test.states)
+		want(t, name+": minutes until the save", r.billedMinutes(), 20)
+
+		r.now = r.now.Add(time.Hour)
+		r.tell(leader, core.JobReport{State: core.JobCompleted, EndedAt: started.Add(test.leaderRan)})
+		r.wantHet(leader, "CD CD")
+		want(t, name+": minutes", r.billedMinutes(), test.minutes)
+	}
+}
