@@ -134,7 +134,9 @@ test-migration: plugins ## unpack Slurm 24.11 and move running sites from it; re
 test-fidelity: plugins ## run a workload on Slurm 24.11 and on Rowel, and compare each record with its replay; 17 minutes; requires root
 	$(WITH_SLURM) go test -count=1 -v -parallel 6 -timeout 60m -run '^TestFidelity$$' ./test/differential -fidelity $(TESTFLAGS)
 
-test-kubelet: image ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
+test-kubelet: ## test the image and the manifests with a real kubelet in a QEMU guest; requires root
+	bash -c '. test/scripts/tools.sh && install_debian buildah=buildah'
+	@$(MAKE) --no-print-directory image
 	kubernetes/test/kubelet/run.sh $(IMAGE) $(TESTFLAGS)
 
 # SEEDS on the command line overrides this default.
