@@ -21,9 +21,12 @@ func healthChecks(t *testing.T, m *machine) {
 	m.program(t, "/opt/nccl-tests/build/all_reduce_perf", `[ "$(id -un)" = nobody ]`)
 	m.program(t, "/usr/bin/nvidia-smi", `[ "$1" = -q ] || exec printf 'GPU 0: NVIDIA H100 (UUID: GPU-1)\n\t Link 0: 26.562 GB/s\n'
 		echo '<?xml version="1.0" ?><nvidia_smi_log><gpu id="A"><gpu_recovery_action>None</gpu_recovery_action></gpu></nvidia_smi_log>'`)
-	m.program(t, "/opt/rocm/bin/amd-smi", `echo '[{"gpu": 0, "ecc": {"total_uncorrectable_count": 0}}]'`)
+	m.program(t, "/opt/rocm-6.4/bin/amd-smi", `echo '[{"gpu": 0, "ecc": {"total_uncorrectable_count": 0}}]'`)
 	m.program(t, "/usr/bin/dmesg", `[ ! -e /run/xid ] || echo 'NVRM: Xid (PCI:0000:3b:00): 79'`)
-	m.configure(t, block(t, checks, `command "nhc"`), block(t, checks, `command "nvlink"`), block(t, cookbook, `command "nccl"`))
+	// The agent defines the commands for NVIDIA only on such hardware.
+	const nvidia = `command "rowel-nvidia-smi" { argv = ["/usr/bin/nvidia-smi", "-q", "-x"] }
+		command "rowel-nvlink" { argv = ["/usr/bin/nvidia-smi", "nvlink", "-s"] }`
+	m.configure(t, block(t, checks, `command "nhc"`), block(t, checks, `command "rowel-amd-smi"`), nvidia, block(t, cookbook, `command "nccl"`))
 	const often = " --interval 1s --fail-after 1 --recover-after 1"
 
 	t.Run("disk", func(t *testing.T) {
@@ -47,8 +50,8 @@ func healthChecks(t *testing.T, m *machine) {
 		awaitVerdict(t, m, "command", "fit")
 	})
 	t.Run("gpu", func(t *testing.T) {
-		m.sh(t, "rowel plugin activate gpu --grant command:nvidia-smi --grant command:nvlink --grant command:amd-smi "+
-			span(t, cookbook, "command:dmesg")+often)
+		m.sh(t, "rowel plugin activate gpu --grant command:rowel-nvidia-smi --grant command:rowel-nvlink --grant command:rowel-amd-smi "+
+			span(t, cookbook, "command:rowel-dmesg")+often)
 		m.deactivateLater(t, "gpu")
 		awaitVerdict(t, m, "gpu", "fit")
 		m.sh(t, "touch /run/xid")
