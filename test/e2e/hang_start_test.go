@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 func TestDaemonsStopWhileTheirFilesHangAtTheStart(t *testing.T) {
@@ -57,4 +60,20 @@ func threadInFUSE(pid int) int {
 		}
 	}
 	return 0
+}
+
+func TestControllerStopsAtAnyMomentOfItsStart(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	controller := newCluster(t, 1, "").replicas[0]
+	controller.stop()
+	for delay := time.Millisecond; delay < time.Second; delay += delay/8 + time.Millisecond {
+		controller.start()
+		time.Sleep(delay)
+		controller.stop()
+		// A service manager also accepts the end by the signal itself while it is not handled yet.
+		if end := controller.cmd.ProcessState; end.Exited() && !end.Success() {
+			t.Errorf("stopped after %v: %v", delay, end)
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
+	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/reconfigure"
@@ -62,7 +63,8 @@ func runController(c *cli.Context) error {
 		FrozenAfter: 2 * max(loaded.Raft.StallTimeout, 5*time.Second), // twice the silence after which /livez fails
 		Prepare:     func(reports io.Reader) error { return serveProbes(c.Context, loaded, reports, guardLogger) },
 	})
-	if guarded.Code == core.ExitRestart && guarded.Stopped {
+	diedOfSignal := guarded.Code == 128+int(unix.SIGTERM) || guarded.Code == 128+int(unix.SIGINT) // before it could handle one
+	if guarded.Stopped && (guarded.Code == core.ExitRestart || diedOfSignal) {
 		return nil
 	}
 	// systemd has heard that the controller stops, and its watchdog would not wait for a long start.
