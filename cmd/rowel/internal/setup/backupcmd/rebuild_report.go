@@ -104,15 +104,17 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 	return err
 }
 
-// heldByOperator returns those jobs of some attempts that are pending, and that their owners cannot release.
+// heldByOperator returns the pending jobs that the owners of some attempts cannot release.
 func heldByOperator(ctx context.Context, cluster rebuiltCluster, attempts []*core.Job) (map[core.JobID]bool, error) {
 	if len(attempts) == 0 {
 		return nil, nil
 	}
 	filter := client.JobFilter{States: []core.JobState{core.JobPending}}
 	for _, attempt := range attempts {
-		filter.IDs = append(filter.IDs, attempt.ID)
+		filter.Users = append(filter.Users, attempt.Spec.User) // the ID of a job that the state lacks would be refused
 	}
+	slices.Sort(filter.Users)
+	filter.Users = slices.Compact(filter.Users)
 	pending, err := cluster.JobSummaries(ctx, filter)
 	held := map[core.JobID]bool{}
 	for _, job := range pending {

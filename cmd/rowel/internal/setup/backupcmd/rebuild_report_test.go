@@ -54,7 +54,7 @@ func (c returningNodes) Nodes(context.Context, bool) ([]*core.Node, error) {
 }
 
 func (c returningNodes) JobSummaries(_ context.Context, f client.JobFilter) ([]*core.Job, error) {
-	if !slices.Contains(f.IDs, 2) {
+	if len(f.IDs) > 0 || !slices.Equal(f.Users, []string{"ann", "bob", "zoe"}) {
 		return nil, fmt.Errorf("the filter is %+v", f)
 	}
 	return []*core.Job{{ID: 1, Held: core.HeldByUser}, {ID: 2, Held: core.HeldByOperator}}, nil
