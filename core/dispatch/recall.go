@@ -31,7 +31,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 		r.addResult(result)
 	}
 	if r.view.Has(feature.RebuildRecords) {
-		r.addUnfinished(answer.GetRecalled().GetUnfinished(), hello.GetRunning())
+		r.addUnfinished(answer.GetRecalled(), hello.GetRunning())
 		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
 			return err
@@ -83,7 +83,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 		r.addFinished(launch, report, result)
 	case !r.view.Has(feature.RebuildRecords):
 	case !wasOrdered || launch.BatchHost() != r.node:
-		r.addWithoutResult(launch)
+		r.addWithoutResult(launch, result.GetComponents())
 	case launch.Spec.On().HetOffset > 0: // its leader's node knows why it has ended
 	case wasCancelled || r.startsOnce(launch):
 		launch.CancelledBy = cancelledBy
@@ -97,7 +97,7 @@ func (r *recollection) addFinished(launch *core.Job, report core.JobReport, resu
 		launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
 	}
 	r.add(withResult(launch, report))
-	for _, component := range componentsIn(result, launch) {
+	for _, component := range componentsIn(result.GetComponents(), launch) {
 		if !component.State.Terminal() {
 			component.CancelledBy, component.Pause = launch.CancelledBy, launch.Pause
 			component = withResult(component, endOf(component, report))
@@ -141,29 +141,38 @@ func (r *recollection) replacesLoss(report core.JobReport) bool {
 
 // addUnfinished ends the attempts that began after the save, and have no result. Without their launch, which an older agent
 // does not send, only the jobs that must not start twice get a record.
-func (r *recollection) addUnfinished(launches []*wire.Job, running []*wire.RunningJob) {
-	for _, kept := range launches {
+func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.RunningJob) {
+	for _, kept := range recalled.GetUnfinished() {
 		if launch := r.laterLaunch(kept); launch != nil {
-			r.addWithoutResult(launch)
+			r.addWithoutResult(launch, recalled.GetComponents())
 		}
 	}
 	for _, run := range running {
 		id, afterSave := core.JobID(run.GetJob()), r.view.Rebuild().SavedAt.Add(time.Millisecond)
 		record := state.StartedOnce(r.view.Job(id), run.GetAttempt(), afterSave, []string{r.node})
-		if record != nil && !slices.ContainsFunc(r.records, func(other *core.Job) bool { return other.ID == id }) {
+		if record != nil && !r.hasRecord(id) {
 			r.add(record)
 		}
 	}
 }
 
-// addWithoutResult leaves an attempt to its first node, unless the job must not start twice: that node may be lost.
-func (r *recollection) addWithoutResult(launch *core.Job) {
-	if launch.BatchHost() == r.node || (r.startsOnce(launch) && r.isWaiting(launch)) {
+// addWithoutResult leaves an attempt to the node of its script, unless the job must not start twice: that node may be lost.
+func (r *recollection) addWithoutResult(launch *core.Job, components []*wire.Job) {
+	switch hasScript := launch.BatchHost() == r.node && launch.Spec.On().HetOffset == 0; {
+	case hasScript:
 		r.add(state.EndedByRebuild(launch))
+		r.addKilledComponents(componentsIn(components, launch))
+	case r.startsOnce(launch) && r.isWaiting(launch):
+		r.add(state.EndedByRebuild(launch))
+		r.addStartedComponents(launch)
 	}
 }
 
 func (r *recollection) add(record *core.Job) { r.records = append(r.records, record) }
+
+func (r *recollection) hasRecord(id core.JobID) bool {
+	return slices.ContainsFunc(r.records, func(record *core.Job) bool { return record.ID == id })
+}
 
 // laterLaunch returns the record of an attempt that began on this node after the save, or nil.
 func (r *recollection) laterLaunch(kept *wire.Job) *core.Job {

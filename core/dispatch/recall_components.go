@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -11,7 +12,7 @@ func (r *recollection) addComponentReports(leader *core.Job, report core.JobRepo
 		return
 	}
 	kept := map[core.JobID]*core.Job{}
-	for _, component := range componentsIn(result, leader) {
+	for _, component := range componentsIn(result.GetComponents(), leader) {
 		kept[component.ID] = component
 	}
 	for _, component := range r.otherComponents(leader) {
@@ -25,6 +26,26 @@ func (r *recollection) addComponentReports(leader *core.Job, report core.JobRepo
 	}
 }
 
+// addKilledComponents records the other components of an attempt that the rebuild ends.
+func (r *recollection) addKilledComponents(components []*core.Job) {
+	for _, component := range components {
+		if !component.State.Terminal() { // else it has ended alone
+			component = state.EndedByRebuild(component)
+		}
+		r.add(component)
+	}
+}
+
+// addStartedComponents ends the rest of a job that must not start twice. A pending leader would requeue its components.
+func (r *recollection) addStartedComponents(launch *core.Job) {
+	for id := range launch.Components() {
+		record := state.StartedOnce(r.view.Job(id), launch.Attempt, launch.StartedAt, []string{r.node})
+		if id != launch.ID && record != nil && !r.hasRecord(id) {
+			r.add(record)
+		}
+	}
+}
+
 // otherComponents returns the rest of a heterogeneous job, as far as it holds resources.
 func (r *recollection) otherComponents(job *core.Job) (others []*core.Job) {
 	for id := range job.Components() {
@@ -35,9 +56,12 @@ func (r *recollection) otherComponents(job *core.Job) (others []*core.Job) {
 	return others
 }
 
-// componentsIn returns the other components that a node has kept with the result of their leader.
-func componentsIn(result *wire.KeptResult, leader *core.Job) (all []*core.Job) {
-	for _, kept := range result.GetComponents() {
+// componentsIn returns the other components of a leader among those that its node has kept.
+func componentsIn(records []*wire.Job, leader *core.Job) (all []*core.Job) {
+	if leader.HetLeader() != leader.ID {
+		return nil
+	}
+	for _, kept := range records {
 		component, err := wire.ToJob(kept)
 		if err == nil && len(component.Placements) > 0 && component.ID != leader.ID && component.HetLeader() == leader.ID {
 			all = append(all, component)

@@ -108,3 +108,41 @@ func TestComponentsThatEndWithTheirLeaderShareItsSuspension(t *testing.T) {
 		}
 	})
 }
+
+// laterComponents returns the launches of a heterogeneous job that was submitted after the save.
+func (r rebuilt) laterComponents() (leader, worker *wire.Job) {
+	for _, id := range []core.JobID{savedLeader, savedWorker} {
+		job := *r.job(id)
+		spec, terms := *job.Spec, *job.Spec.Terms
+		job.ID, job.Spec, spec.Terms = id+100, &spec, &terms
+		job.StartedAt = r.View().Rebuild().SavedAt.Add(time.Minute)
+		leader, worker = worker, wire.FromJob(&job)
+	}
+	return leader, worker
+}
+
+func TestLeadersNodeSpeaksForAllComponentsOfALaterAttempt(t *testing.T) {
+	for want, hasFinished := range map[string]bool{
+		"104 COMPLETED 1m0s 0:0 n1; 105 COMPLETED 1m0s 0:0 n2": true,
+		"104 NODE_FAIL 0s 1:0 n1; 105 NODE_FAIL 0s 1:0 n2":     false,
+	} {
+		inEitherOrder(t, func(t *testing.T, lost *room, returns func(first, second func())) {
+			r := rebuildAfter(lost, func() { lost.startOnBoth() })
+			defer r.stop()
+			r.skipped = time.Hour
+			leader, worker := r.laterComponents()
+			ofLeader := &wire.Recalled{Unfinished: []*wire.Job{leader}, Components: []*wire.Job{worker}}
+			if hasFinished {
+				ofLeader = r.result(leader, core.JobReport{State: core.JobCompleted, Ran: time.Minute})
+				ofLeader.Results[0].Components = []*wire.Job{worker}
+			}
+			returns(
+				func() { r.recall("n1", ofLeader, 1, savedLeader) },
+				func() { r.recall("n2", &wire.Recalled{Unfinished: []*wire.Job{worker}}, savedWorker) },
+			)
+			if got := r.ended(); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}

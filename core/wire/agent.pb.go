@@ -3020,6 +3020,7 @@ type Recalled struct {
 	Unfinished    []*Job                 `protobuf:"bytes,2,rep,name=unfinished,proto3" json:"unfinished,omitempty"`                   // the attempts without a result that were launched here, or have had steps here
 	TimeLimits    []*SetTimeLimit        `protobuf:"bytes,3,rep,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // the last change for each attempt that still runs
 	Suspensions   []*SuspendJob          `protobuf:"bytes,4,rep,name=suspensions,proto3" json:"suspensions,omitempty"`                 // the last order for each attempt without a result
+	Components    []*Job                 `protobuf:"bytes,5,rep,name=components,proto3" json:"components,omitempty"`                   // KeptResult.components of the attempts without a result
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3078,6 +3079,13 @@ func (x *Recalled) GetTimeLimits() []*SetTimeLimit {
 func (x *Recalled) GetSuspensions() []*SuspendJob {
 	if x != nil {
 		return x.Suspensions
+	}
+	return nil
+}
+
+func (x *Recalled) GetComponents() []*Job {
+	if x != nil {
+		return x.Components
 	}
 	return nil
 }
@@ -3416,7 +3424,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12)\n" +
 	"\x10age_milliseconds\x18\x06 \x01(\x03R\x0fageMilliseconds\"\b\n" +
-	"\x06Recall\"\xda\x01\n" +
+	"\x06Recall\"\x89\x02\n" +
 	"\bRecalled\x12.\n" +
 	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\x12-\n" +
 	"\n" +
@@ -3424,7 +3432,10 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"unfinished\x127\n" +
 	"\vtime_limits\x18\x03 \x03(\v2\x16.rowel.v1.SetTimeLimitR\n" +
 	"timeLimits\x126\n" +
-	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\"\xec\x02\n" +
+	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\x12-\n" +
+	"\n" +
+	"components\x18\x05 \x03(\v2\r.rowel.v1.JobR\n" +
+	"components\"\xec\x02\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
@@ -3621,20 +3632,21 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	53, // 82: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
 	26, // 83: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
 	28, // 84: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	53, // 85: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48, // 86: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26, // 87: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25, // 88: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28, // 89: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53, // 90: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15, // 91: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,  // 92: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 93: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	93, // [93:94] is the sub-list for method output_type
-	92, // [92:93] is the sub-list for method input_type
-	92, // [92:92] is the sub-list for extension type_name
-	92, // [92:92] is the sub-list for extension extendee
-	0,  // [0:92] is the sub-list for field type_name
+	53, // 85: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
+	53, // 86: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48, // 87: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26, // 88: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25, // 89: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28, // 90: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53, // 91: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15, // 92: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,  // 93: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 94: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	94, // [94:95] is the sub-list for method output_type
+	93, // [93:94] is the sub-list for method input_type
+	93, // [93:93] is the sub-list for extension type_name
+	93, // [93:93] is the sub-list for extension extendee
+	0,  // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

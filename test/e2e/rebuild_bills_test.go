@@ -151,3 +151,39 @@ func TestRebuildTakesTheEndsOfANodeThatWasMarkedDown(t *testing.T) {
 		}
 	}
 }
+
+func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	backup := filepath.Join(c.dir, "nightly.backup")
+	c.addAgent("n1", 16)
+	c.addAgent("n2", 16)
+	submitHet := func(name string, options ...string) string {
+		return c.submitNoted(name, "true", append(options, "-wn1", ":", "--mem=10", "-wn2")...)
+	}
+	once := submitHet("once", "-H", "--no-requeue")
+	c.rowel("backup", "save", backup)
+	c.rowel("scontrol", "release", once)
+	finished, killed := submitHet("finished"), submitHet("killed")
+	for _, name := range []string{"once", "finished", "killed"} {
+		c.awaitFile(name, "ran", 1)
+	}
+
+	controller := c.replicas[0]
+	controller.kill()
+	writeFile(t, c.dir, "finished.go", "", 0o644)
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	list := c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	if strings.Contains(list, "(finished)") || strings.Contains(list, "requeued") || strings.Count(list, "must be submitted again") != 4 {
+		t.Errorf("the restore prints:\n%s", list)
+	}
+	for id, state := range map[string]string{once: "NODE_FAIL", finished: "COMPLETED", killed: "NODE_FAIL"} {
+		if got := c.rowel("sacct", "-XDnP", "-j", id, "--format=State"); got != state+"\n"+state+"\n" {
+			t.Errorf("the components of job %s are %q, want %s", id, got, state)
+		}
+	}
+}

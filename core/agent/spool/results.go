@@ -162,6 +162,7 @@ func (s *Spool) Recall() (*wire.Recalled, error) {
 		}
 		if known.GetJob() != nil {
 			all.Unfinished = append(all.Unfinished, known.GetJob())
+			all.Components = append(all.Components, known.GetComponents()...)
 		}
 		if known.GetTimeLimit() != nil {
 			all.TimeLimits = append(all.TimeLimits, known.GetTimeLimit())
