@@ -94,6 +94,10 @@ type JobReport struct {
 	EndedAt time.Time     // by the agent's clock in its report, by the leader's in a command; zero: now
 	Ran     time.Duration // from launch to end, by a monotonic clock; 0: not measured
 
+	// Suspended is the part of Ran in which the attempt was suspended. Only a late result after a rebuild has it, because
+	// the backup lacks the later suspensions. Feature level 9.
+	Suspended time.Duration
+
 	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.
 	Completing bool
 

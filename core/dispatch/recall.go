@@ -73,12 +73,12 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case launch == nil && saved != nil && saved.State == core.JobSuspended && report.State == core.JobNodeFail:
 		r.reports = append(r.reports, r.blameReboot(report)) // the registration would resume it first
 	case launch == nil && isOwn && r.hasLateResult(r.view, report):
-		r.reports = append(r.reports, report)
+		r.addLateResult(report, result.GetSuspension())
 	case launch == nil && wasCancelled && r.wasRequeuedFromHere(report):
 		r.addCancellation(r.view.Job(report.Job), cancelledBy)
 	case launch == nil:
 	case isOwn && launch.BatchHost() == r.node && r.replacesLoss(report):
-		r.reports = append(r.reports, report)
+		r.addLateResult(report, result.GetSuspension())
 	case isOwn && launch.BatchHost() == r.node:
 		r.addFinished(launch, report, result)
 	case !r.view.Has(feature.RebuildRecords):

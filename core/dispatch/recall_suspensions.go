@@ -37,6 +37,14 @@ func (r *recollection) addLastSuspension(job *core.Job, order *wire.SuspendJob, 
 	}
 }
 
+// addLateResult takes in the result of an attempt that was presumed lost, with its last order, if any.
+func (r *recollection) addLateResult(report core.JobReport, order *wire.SuspendJob) {
+	if r.view.Has(feature.RebuildRecords) {
+		report.Suspended = suspendedUntil(order, report.EndedAt)
+	}
+	r.reports = append(r.reports, report)
+}
+
 // isNewer reports whether an order was given after the save.
 func isNewer(order *wire.SuspendJob, job *core.Job) bool {
 	saved, earlier := job.Paused().Earlier, time.Duration(order.GetEarlierNanoseconds())

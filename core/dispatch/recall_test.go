@@ -117,7 +117,7 @@ func (r rebuilt) greet(hello *wire.AgentHello, answer *wire.Recalled) (isAsked, 
 		case m := <-a.down:
 			if m.GetRecall() != nil {
 				isAsked = true
-				a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: answer}})
+				a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: answer}, SentAt: wire.FromTime(time.Now())})
 			} else if m.GetWelcome() != nil {
 				isWelcomed = proto.Equal(m.GetWelcome().GetCluster(), &wire.ClusterBinding{
 					Id: "own", Restores: r.View().Restores(), FeatureLevel: r.View().Level(), Replaces: []string{"lost"},
@@ -419,4 +419,19 @@ func TestSuspendedJobOfARebootedNodeEndsAsOfTheSave(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNodeThatWasMarkedDownRecallsTheSuspensionOfItsResult(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuild(lost)
+		defer r.stop()
+		r.skipped = time.Hour
+		report := core.JobReport{Job: 1, Attempt: 1, State: core.JobCompleted, EndedAt: r.job(1).StartedAt, Ran: 30 * time.Minute}
+		r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true, Reason: "silent"}}})
+		resumed := &wire.SuspendJob{Job: 1, Attempt: 1, EarlierNanoseconds: int64(10 * time.Minute)}
+		r.recall("n1", &wire.Recalled{Results: []*wire.KeptResult{{Report: wire.FromReport(report), Suspension: resumed}}})
+		if got, want := r.ended(), "1 COMPLETED 20m0s 0:0 n1"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
 }

@@ -102,3 +102,28 @@ func TestComponentSharesTheLossAndTheLateEndOfItsLeader(t *testing.T) {
 		want(t, name+": minutes", r.billedMinutes(), test.minutes)
 	}
 }
+
+func TestLateResultBringsTheSuspensionsSinceTheSave(t *testing.T) {
+	for _, isSuspendedAtTheSave := range []bool{false, true} {
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		leader := lost.submitHet(job(requeueable), job(requeueable))
+		lost.plan(lost.hetStarts(leader)...)
+		started := lost.now
+		lost.now = lost.now.Add(10 * time.Minute)
+		if isSuspendedAtTheSave {
+			want(t, "suspend", lost.code(core.SuspendJobs{JobSelection: selected(leader), By: "ada"}), "")
+		}
+		lost.now = lost.now.Add(5 * time.Minute)
+		lost.addNode("spare", 1, 0)
+
+		r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+		r.markDown("n0")
+		r.markDown("n1")
+		r.tell(leader, core.JobReport{State: core.JobCompleted, EndedAt: started.Add(50 * time.Minute), Suspended: 20 * time.Minute})
+		r.wantHet(leader, "CD CD")
+		for id := range r.View().Job(leader).Components() {
+			want(t, "run time", r.View().Job(id).Elapsed(r.now).Round(time.Minute), 30*time.Minute)
+		}
+		want(t, fmt.Sprint("minutes, if suspended at the save: ", isSuspendedAtTheSave), r.billedMinutes(), 60)
+	}
+}

@@ -2260,6 +2260,7 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 		decodeFailure(v.Failure, m.Failure)
 	}
 	v.Survivors = m.Survivors
+	v.Suspended = toNanoseconds(m.SuspendedNanoseconds)
 	afterDecodeJobReport(v, m)
 	return nil
 }
@@ -4776,6 +4777,7 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 		encodeFailure(m.Failure, v.Failure)
 	}
 	m.Survivors = v.Survivors
+	m.SuspendedNanoseconds = fromNanoseconds(v.Suspended)
 	afterEncodeJobReport(m, v)
 }
 

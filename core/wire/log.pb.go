@@ -3872,27 +3872,28 @@ func (x *ReportJobs) GetReports() []*JobReport {
 }
 
 type JobReport struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Job            uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Attempt        uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	State          JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
-	Reason         string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Message        string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	ExitCode       int32                  `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
-	Signal         int32                  `protobuf:"varint,7,opt,name=signal,proto3" json:"signal,omitempty"`
-	Unstarted      bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"`                                  // the job never started on the node
-	Drain          string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`                                           // reason to drain the node; empty: do not drain it
-	FaultyNode     string                 `protobuf:"bytes,10,opt,name=faulty_node,json=faultyNode,proto3" json:"faulty_node,omitempty"`              // the node whose own fault ended the attempt
-	UnknownUser    bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot resolve the job's user; the leader decides whether the node or the job is at fault
-	EndedAt        *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                       // from an agent by its clock, in the log by the leader's; not set: now
-	RanNanoseconds int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
-	Completing     bool                   `protobuf:"varint,14,opt,name=completing,proto3" json:"completing,omitempty"`                               // the job's processes have exited and an epilog runs; a final report follows
-	Usage          *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
-	Counters       *Counters              `protobuf:"bytes,15,opt,name=counters,proto3" json:"counters,omitempty"`
-	Failure        *Failure               `protobuf:"bytes,16,opt,name=failure,proto3" json:"failure,omitempty"`
-	Survivors      bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"` // the drain is for processes that survived SIGKILL, and ends with them
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Job                  uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt              uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	State                JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
+	Reason               string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message              string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	ExitCode             int32                  `protobuf:"varint,6,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	Signal               int32                  `protobuf:"varint,7,opt,name=signal,proto3" json:"signal,omitempty"`
+	Unstarted            bool                   `protobuf:"varint,8,opt,name=unstarted,proto3" json:"unstarted,omitempty"`                                  // the job never started on the node
+	Drain                string                 `protobuf:"bytes,9,opt,name=drain,proto3" json:"drain,omitempty"`                                           // reason to drain the node; empty: do not drain it
+	FaultyNode           string                 `protobuf:"bytes,10,opt,name=faulty_node,json=faultyNode,proto3" json:"faulty_node,omitempty"`              // the node whose own fault ended the attempt
+	UnknownUser          bool                   `protobuf:"varint,11,opt,name=unknown_user,json=unknownUser,proto3" json:"unknown_user,omitempty"`          // the node cannot resolve the job's user; the leader decides whether the node or the job is at fault
+	EndedAt              *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`                       // from an agent by its clock, in the log by the leader's; not set: now
+	RanNanoseconds       int64                  `protobuf:"varint,13,opt,name=ran_nanoseconds,json=ranNanoseconds,proto3" json:"ran_nanoseconds,omitempty"` // from launch to end, by a monotonic clock; 0: not measured
+	Completing           bool                   `protobuf:"varint,14,opt,name=completing,proto3" json:"completing,omitempty"`                               // the job's processes have exited and an epilog runs; a final report follows
+	Usage                *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                          // not set: not measured
+	Counters             *Counters              `protobuf:"bytes,15,opt,name=counters,proto3" json:"counters,omitempty"`
+	Failure              *Failure               `protobuf:"bytes,16,opt,name=failure,proto3" json:"failure,omitempty"`
+	Survivors            bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"`                                                   // the drain is for processes that survived SIGKILL, and ends with them
+	SuspendedNanoseconds int64                  `protobuf:"varint,18,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // of a late result after a rebuild: the total of its suspensions; 0: as recorded
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *JobReport) Reset() {
@@ -4049,6 +4050,13 @@ func (x *JobReport) GetSurvivors() bool {
 		return x.Survivors
 	}
 	return false
+}
+
+func (x *JobReport) GetSuspendedNanoseconds() int64 {
+	if x != nil {
+		return x.SuspendedNanoseconds
+	}
+	return 0
 }
 
 type RecordSteps struct {
@@ -7840,7 +7848,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xe2\x04\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\x97\x05\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -7863,7 +7871,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05usage\x18( \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12.\n" +
 	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12+\n" +
 	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1c\n" +
-	"\tsurvivors\x18\x11 \x01(\bR\tsurvivors\"^\n" +
+	"\tsurvivors\x18\x11 \x01(\bR\tsurvivors\x123\n" +
+	"\x15suspended_nanoseconds\x18\x12 \x01(\x03R\x14suspendedNanoseconds\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +

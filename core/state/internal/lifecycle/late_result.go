@@ -93,7 +93,7 @@ func (j *Jobs) followLateResult(job, leader *core.Job) bool {
 	result.ModifyIndex = j.Index
 	if lost.State == core.JobNodeFail || lost.State == core.JobRequeued { // else it ended alone
 		if lost.EndedAt.Equal(j.Rebuild.SavedAt) && j.Has(feature.RebuildRecords) { // it had its nodes at least until the rebuild
-			j.correctEnd(&result, core.JobReport{EndedAt: db.Earlier(leader.EndedAt, j.Rebuild.At)})
+			j.correctEnd(&result, core.JobReport{EndedAt: db.Earlier(leader.EndedAt, j.Rebuild.At), Suspended: leader.Paused().Earlier})
 		}
 		end := Decided(leader.State, leader.Reason, leader.CodedMessage())
 		end.ExitCode, end.Signal = leader.ExitCode, leader.Signal
@@ -142,14 +142,18 @@ func (j *Jobs) withResult(job core.Job, report core.JobReport) core.Job {
 
 // correctEnd gives the copy of a record the reported time of its end, and corrects its payer's bill.
 func (j *Jobs) correctEnd(job *core.Job, report core.JobReport) {
-	presumed := job.EndedAt
+	presumed, billed := job.EndedAt, job.Ran(job.EndedAt)
 	if job.Failed().Waived { // nothing is billed so far
-		presumed = presumed.Add(-job.Elapsed(presumed))
+		presumed, billed = presumed.Add(-job.Elapsed(presumed)), 0
 	}
 	if !report.EndedAt.IsZero() {
 		job.EndedAt = db.Earlier(db.Later(report.EndedAt, job.StartedAt.Add(max(report.Ran, 0))), j.At)
 	}
 	pause := job.Paused()
+	if report.Suspended > 0 && j.Has(feature.RebuildRecords) {
+		pause.Earlier = min(report.Suspended, job.EndedAt.Sub(job.StartedAt))
+		presumed = job.StartedAt.Add(billed + pause.Earlier) // the end for which its bill is right
+	}
 	job.SetPause(core.Pause{Earlier: min(pause.Earlier, job.EndedAt.Sub(job.StartedAt)), Released: pause.Released, Backoff: pause.Backoff})
 	if job.EndedAt.Before(presumed) {
 		j.Usage.Refund(job, usage.Billed(job), job.EndedAt, presumed)
