@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -145,4 +147,112 @@ func TestLeadersNodeSpeaksForAllComponentsOfALaterAttempt(t *testing.T) {
 			}
 		})
 	}
+}
+
+func describeEnd(job *core.Job, since time.Time) string {
+	return fmt.Sprintf("%s %s %q %d:%d after %v, suspended for %v", job.State, job.Reason, job.Message, job.ExitCode, job.Signal,
+		job.EndedAt.Sub(since).Round(time.Minute), job.Paused().Earlier)
+}
+
+func TestComponentHasItsOwnEndOrThatOfItsLeader(t *testing.T) {
+	for want, hasEndedAlone := range map[string]bool{
+		`FAILED NonZeroExitCode "of the script" 3:6 after 30m0s, suspended for 8m0s`: false,
+		`TIMEOUT TimeLimit "of the component" 2:9 after 10m0s, suspended for 1m0s`:   true,
+	} {
+		for _, isSaved := range []bool{true, false} {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuildAfter(lost, func() { lost.startOnBoth() })
+				defer r.stop()
+				r.skipped = time.Hour
+				leader, kept := r.laterComponents()
+				if isSaved {
+					leader, kept = wire.FromJob(r.job(savedLeader)), wire.FromJob(r.job(savedWorker))
+				}
+				worker, _ := wire.ToJob(kept)
+				began := worker.StartedAt
+				if hasEndedAlone {
+					worker.State, worker.Reason, worker.Message = core.JobTimeout, core.ReasonTimeLimit, "of the component"
+					worker.ExitCode, worker.Signal, worker.EndedAt = 2, 9, began.Add(10*time.Minute)
+					worker.SetPause(core.Pause{Earlier: time.Minute})
+				}
+				answer := r.result(leader, core.JobReport{
+					State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, Message: "of the script", ExitCode: 3, Signal: 6,
+					EndedAt: began.Add(30 * time.Minute), Ran: 30 * time.Minute,
+				})
+				answer.Results[0].Components = []*wire.Job{wire.FromJob(worker)}
+				answer.Results[0].Suspension = &wire.SuspendJob{EarlierNanoseconds: int64(8 * time.Minute)}
+				r.recall("n1", answer, 1, savedLeader)
+
+				ended := r.record(worker.ID)
+				if got := describeEnd(ended, began); got != want {
+					t.Errorf("saved: %t; got %s, want %s", isSaved, got, want)
+				}
+			})
+		}
+	}
+}
+
+// record returns that of a job's only attempt, which has ended.
+func (r rebuilt) record(id core.JobID) *core.Job {
+	for job := range r.View().AttemptsEndedSince(0) {
+		if job.ID == id {
+			return job
+		}
+	}
+	return r.job(id)
+}
+
+func TestNodeRecordsNoComponentOfAnotherJob(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildAfter(lost, func() { lost.startOnBoth() })
+		defer r.stop()
+		r.skipped = time.Hour
+		leader, worker := r.laterComponents()
+		foreign, unplaced := proto.CloneOf(worker), proto.CloneOf(worker)
+		foreign.Id, unplaced.Placements = 205, nil
+		answer := r.result(leader, core.JobReport{State: core.JobCompleted, Ran: time.Minute})
+		answer.Results[0].Components = []*wire.Job{leader, foreign, unplaced, {}}
+		r.recall("n1", answer, 1, savedLeader)
+		if got, want := r.ended(), "104 COMPLETED 1m0s 0:0 n1"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestNodeOfAComponentKeepsItsJobFromStartingTwice(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildAfter(lost, func() { lost.submitBoth(func(s *core.JobSpec) { s.NoRequeue = true }) })
+		defer r.stop()
+		r.skipped = time.Hour
+		r.recall("n2", &wire.Recalled{Unfinished: []*wire.Job{r.launch(savedWorker, "n2")}}, savedWorker)
+		if got, want := r.ended(), "4 NODE_FAIL 0s 1:0 n2; 5 NODE_FAIL 0s 1:0 n2"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestComponentThatItsNodeLacksWaitsForTheNodeOfItsLeader(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildAfter(lost, func() { lost.startOnBoth() })
+		defer r.stop()
+		r.skipped = time.Hour
+		connect := func(node string, runs ...core.JobID) {
+			hello := helloOf(node, runs...)
+			hello.Recalls = false
+			a := r.open(node)
+			a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
+			if a.next().GetWelcome() == nil {
+				t.Fatalf("%s is not welcomed", node)
+			}
+			time.Sleep(time.Second)
+		}
+		connect("n2")
+		if got := r.job(savedWorker).State; got != core.JobRunning {
+			t.Errorf("before the leader's node has returned, it is %s", got)
+		}
+		connect("n1", 1, savedLeader)
+		if got := r.job(savedWorker).State; got != core.JobNodeFail {
+			t.Errorf("after that, it is %s", got)
+		}
+	})
 }

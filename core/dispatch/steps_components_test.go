@@ -8,16 +8,25 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// startOnBoth starts a heterogeneous job with a component on n1 and one on n2.
-func (r *room) startOnBoth() (leader core.JobID) {
+// submitBoth submits a heterogeneous job with two components.
+func (r *room) submitBoth(edits ...func(*core.JobSpec)) (leader core.JobID) {
 	r.t.Helper()
 	component := core.Submission{
 		Spec:    core.JobSpec{Name: "j", User: "ada", Partition: core.DefaultPartition, WorkDir: "/", Nodes: 1, Tasks: 1, CPUsPerTask: 1},
 		Payload: core.Payload{Argv: []string{"/bin/true"}},
 	}
+	for _, edit := range edits {
+		edit(&component.Spec)
+	}
 	jobs := []core.Submission{component, component}
 	core.JoinComponents(jobs)
-	leader = r.apply(core.SubmitJobs{RequestKey: "both", Jobs: jobs}).(core.Submitted).Jobs[0]
+	return r.apply(core.SubmitJobs{RequestKey: "both", Jobs: jobs}).(core.Submitted).Jobs[0]
+}
+
+// startOnBoth starts a heterogeneous job with a component on n1 and one on n2.
+func (r *room) startOnBoth(edits ...func(*core.JobSpec)) (leader core.JobID) {
+	r.t.Helper()
+	leader = r.submitBoth(edits...)
 	r.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{
 		{Job: leader, Nodes: []string{"n1"}}, {Job: leader + 1, Nodes: []string{"n2"}},
 	}}})
