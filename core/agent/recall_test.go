@@ -20,3 +20,32 @@ func TestCancellationIsRecalledWithItsResult(t *testing.T) {
 		return len(results) == 1 && results[0].GetCancellation().GetCancelledBy() == "ann" && results[0].GetReport().GetRanNanoseconds() > 0
 	})
 }
+
+func TestLeadersNodeRecallsItsComponentsAndItsSuspension(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	leader := testJob(t, 1)
+	s.launch(leader, script("echo $$ >pid; exec sleep 300"))
+	pidIn(t, leader.Spec.WorkDir+"/pid")
+	components := []*wire.LaunchComponent{{Job: wire.FromJob(leader)}, {Job: &wire.Job{Id: 2, Attempt: 1}}, {Job: &wire.Job{Id: 3, Attempt: 1}}}
+	for _, component := range components[:2] { // the second also runs here
+		if err := n.agent.keepLaunch(&wire.Launch{Job: component.GetJob(), Components: components}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, id := range []uint64{9, 1} { // job 9 does not run here
+		end := &wire.ComponentEnd{Leader: &wire.RunningJob{Job: id, Attempt: 1}, Record: &wire.Job{Id: 3, Attempt: 1, CancelledBy: "ann"}}
+		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_ComponentEnd{ComponentEnd: end}})
+	}
+	order := &wire.SuspendJob{Job: 1, Attempt: 1, EarlierNanoseconds: 5}
+	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Suspend{Suspend: order}})
+	within(t, "all is kept", func() bool {
+		recalled := n.agent.recalled().GetRecalled()
+		others, orders := recalled.GetComponents(), recalled.GetSuspensions()
+		hasComponents := len(others) == 2 && others[0].GetCancelledBy() == "" && others[1].GetCancelledBy() == "ann"
+		return hasComponents && len(recalled.GetUnfinished()) == 2 && len(orders) == 1 && orders[0].GetEarlierNanoseconds() == 5
+	})
+	s.terminate(leader)
+	s.report()
+}
