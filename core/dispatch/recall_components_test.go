@@ -179,6 +179,9 @@ func TestComponentHasItsOwnEndOrThatOfItsLeader(t *testing.T) {
 					State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, Message: "of the script", ExitCode: 3, Signal: 6,
 					EndedAt: began.Add(30 * time.Minute), Ran: 30 * time.Minute,
 				})
+				if isSaved {
+					answer.Results[0].Job = nil // the clock of the new log is behind, so its launch would seem to follow the save
+				}
 				answer.Results[0].Components = []*wire.Job{wire.FromJob(worker)}
 				answer.Results[0].Suspension = &wire.SuspendJob{EarlierNanoseconds: int64(8 * time.Minute)}
 				r.recall("n1", answer, 1, savedLeader)

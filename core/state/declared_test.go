@@ -54,6 +54,10 @@ func TestDrainKeepsItsTimeAtTheFirstBoot(t *testing.T) {
 	want(t, "the outages", len(slices.Collect(r.View().Outages())), 1)
 	other := r.View().Node("s2")
 	want(t, "the time of a node without a drain", other.ChangedAt, other.RegisteredAt)
+
+	r.markDown("s1")
+	r.accepted(boot("s1"))
+	want(t, "the time after a failure", r.View().Node("s1").ChangedAt, r.View().Node("s1").RegisteredAt)
 }
 
 func TestNodeThatIsNotDeclaredStaysOutOfService(t *testing.T) {

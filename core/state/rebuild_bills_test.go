@@ -127,3 +127,48 @@ func TestLateResultBringsTheSuspensionsSinceTheSave(t *testing.T) {
 		want(t, fmt.Sprint("minutes, if suspended at the save: ", isSuspendedAtTheSave), r.billedMinutes(), 60)
 	}
 }
+
+func TestOnlyARebuildMovesTheEndOfAComponent(t *testing.T) {
+	for name, isRebuilt := range map[string]bool{"without a rebuild": false, "a failure after a rebuild": true} {
+		r := atLevel(feature.RebuildRecords, billedSite(t))
+		leader := r.submitHet(job(requeueable), job(requeueable))
+		r.plan(r.hetStarts(leader)...)
+		if isRebuilt {
+			r, _ = r.rebuildNow(snapshot(t, r.Store))
+			for _, node := range []string{"n0", "n1"} {
+				r.accepted(core.RegisterNode{Name: node, Agent: "a", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+			}
+		}
+		r.now = r.now.Add(10 * time.Minute)
+		r.markDown("n0")
+		r.exitStopped()
+		stopped := r.now
+
+		r.now = r.now.Add(time.Hour)
+		usage := core.Usage{CPUTime: time.Minute}
+		r.tell(leader, core.JobReport{State: core.JobCompleted, EndedAt: r.now, Usage: usage, SystemTime: time.Second})
+		r.wantHet(leader, "CD CD")
+		want(t, name+": the component's end", r.View().Job(leader+1).EndedAt, stopped)
+		result := r.View().Job(leader)
+		want(t, name+": the leader's usage", []any{result.Usage, result.Placements[0].SystemTime}, []any{usage, time.Second})
+		want(t, name+": its index", result.ModifyIndex, r.View().Index())
+	}
+}
+
+func TestSuspensionIsNoLongerThanItsAttempt(t *testing.T) {
+	for total, minutes := range map[time.Duration]uint64{-time.Hour: 60, 100 * time.Hour: 0} {
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		id := lost.mustStart(lost.submit(job(cpus(1)))[0], "n1")
+		saved, started := snapshot(t, lost.Store), lost.now
+
+		r, _ := lost.rebuildNow(saved)
+		r.accepted(core.RecoverJobs{Suspensions: []core.RecalledSuspension{{Job: id, Attempt: 1, Total: total}}})
+		want(t, "of one that continues", r.View().Job(id).Paused().Earlier.Round(time.Minute), time.Duration(60-minutes)*time.Minute)
+
+		r, _ = lost.rebuildNow(saved)
+		r.markDown("n1")
+		r.tell(id, core.JobReport{State: core.JobCompleted, EndedAt: started.Add(time.Hour), Suspended: total})
+		want(t, "the bill of a late result", r.billedMinutes(), minutes)
+		want(t, "its suspension", r.View().Job(id).Paused().Earlier.Round(time.Minute), time.Duration(60-minutes)*time.Minute)
+	}
+}
