@@ -143,6 +143,9 @@ type Pause struct {
 	Rerun Message
 
 	EarlierNodes string // host list of the last attempt before this one that had nodes. Feature level 9
+
+	// UntilSave is for how long a restored attempt had been suspended when it was saved. Feature level 9.
+	UntilSave time.Duration
 }
 
 // RerunForNode returns the node for whose fault an automation has had the job run again, or "".

@@ -172,3 +172,45 @@ func TestSuspensionIsNoLongerThanItsAttempt(t *testing.T) {
 		want(t, "its suspension", r.View().Job(id).Paused().Earlier.Round(time.Minute), time.Duration(60-minutes)*time.Minute)
 	}
 }
+
+// A surviving node recalls the later suspensions of a job before the job fails with another node.
+func TestEndAsOfTheSaveHasOnlyTheSuspensionsUntilThen(t *testing.T) {
+	for seed := range uint64(80) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		rule := []func(*core.JobSpec){requeueable, startsOnce}[random.IntN(2)]
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		id := lost.mustStart(lost.submit(job(cpus(1), rule))[0], "n1")
+		toggle := func(r *replica) {
+			if r.View().Job(id).State == core.JobRunning {
+				r.suspend(id)
+			} else {
+				want(t, "resume", r.code(core.ResumeJobs{JobSelection: selected(id), By: "ada"}), "")
+			}
+		}
+		for range random.IntN(4) {
+			lost.now = lost.now.Add(10 * time.Minute)
+			toggle(lost)
+		}
+		lost.now = lost.now.Add(10 * time.Minute)
+		lost.addNode("spare", 1, 0) // the save has the time of the last entry
+		saved := lost.View().Job(id)
+		ran := saved.Ran(lost.now).Round(time.Minute)
+
+		r, _ := lost.rebuildNow(snapshot(t, lost.Store))
+		if random.IntN(4) > 0 {
+			total := lost.now.Sub(saved.StartedAt) - ran + 25*time.Minute
+			r.accepted(core.RecoverJobs{Suspensions: []core.RecalledSuspension{{Job: id, Attempt: 1, Total: total}}})
+		}
+		for range random.IntN(3) {
+			r.now = r.now.Add(time.Minute)
+			toggle(r)
+		}
+		r.markDown("n1")
+		r.exitStopped()
+
+		checkInvariants(t, r.View())
+		ended := r.endedAttempts()[0]
+		want(t, fmt.Sprint("run time with seed ", seed), ended.Elapsed(r.now).Round(time.Minute), ran)
+		want(t, fmt.Sprint("minutes with seed ", seed), r.billedMinutes(), uint64(ran/time.Minute))
+	}
+}

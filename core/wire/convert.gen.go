@@ -2127,6 +2127,7 @@ func decodeJob(v *core.Job, m *Job) (err error) {
 	}
 	vPause.Rerun = ToMessage(m.Rerun)
 	vPause.EarlierNodes = m.EarlierNodes
+	vPause.UntilSave = toNanoseconds(m.SuspendedUntilSaveNanoseconds)
 	vPlaced.Imported = core.Columns(m.Imported)
 	if vPlaced != (core.Placer{}) {
 		v.Placed = new(vPlaced)
@@ -4671,6 +4672,7 @@ func encodeJob(m *Job, v *core.Job) {
 	}
 	m.Rerun = FromMessage(vPause.Rerun)
 	m.EarlierNodes = vPause.EarlierNodes
+	m.SuspendedUntilSaveNanoseconds = fromNanoseconds(vPause.UntilSave)
 	m.Imported = string(vPlaced.Imported)
 }
 

@@ -1526,66 +1526,67 @@ func (x *Placement) GetCounters() *Counters {
 }
 
 type Job struct {
-	state                protoimpl.MessageState `protogen:"open.v1"`
-	Id                   uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Spec                 *JobSpec               `protobuf:"bytes,2,opt,name=spec,proto3" json:"spec,omitempty"`
-	State                JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
-	Reason               string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Message              string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	Priority             uint32                 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
-	Attempt              uint32                 `protobuf:"varint,7,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	ArrayId              uint64                 `protobuf:"varint,8,opt,name=array_id,json=arrayId,proto3" json:"array_id,omitempty"`
-	ArrayIndex           uint32                 `protobuf:"varint,9,opt,name=array_index,json=arrayIndex,proto3" json:"array_index,omitempty"`
-	ArrayPending         []*IndexRange          `protobuf:"bytes,10,rep,name=array_pending,json=arrayPending,proto3" json:"array_pending,omitempty"`
-	ArrayRunning         uint32                 `protobuf:"varint,11,opt,name=array_running,json=arrayRunning,proto3" json:"array_running,omitempty"`
-	Placements           []*Placement           `protobuf:"bytes,12,rep,name=placements,proto3" json:"placements,omitempty"`
-	Policy               string                 `protobuf:"bytes,13,opt,name=policy,proto3" json:"policy,omitempty"`
-	Cycle                uint64                 `protobuf:"varint,14,opt,name=cycle,proto3" json:"cycle,omitempty"`
-	SubmittedAt          *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"`
-	StartedAt            *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
-	EndedAt              *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`
-	ExitCode             int32                  `protobuf:"varint,18,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
-	Signal               int32                  `protobuf:"varint,19,opt,name=signal,proto3" json:"signal,omitempty"`
-	CancelledBy          string                 `protobuf:"bytes,20,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"`
-	ModifyIndex          uint64                 `protobuf:"varint,21,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
-	Held                 uint32                 `protobuf:"varint,22,opt,name=held,proto3" json:"held,omitempty"`                                                             // 0: no, 1: by its owner, 2: by an operator
-	RequeuedBy           string                 `protobuf:"bytes,23,opt,name=requeued_by,json=requeuedBy,proto3" json:"requeued_by,omitempty"`                                // until its processes are gone
-	Awaits               *Awaits                `protobuf:"bytes,24,opt,name=awaits,proto3" json:"awaits,omitempty"`                                                          // not set: no unsatisfied dependencies
-	Usage                *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                                            // not set: not measured
-	PreemptedBy          uint64                 `protobuf:"varint,50,opt,name=preempted_by,json=preemptedBy,proto3" json:"preempted_by,omitempty"`                            // the preempting job; 0: none
-	SuspendedAt          *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: not suspended
-	SuspendedNanoseconds int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // total of earlier suspensions
-	Interactive          bool                   `protobuf:"varint,60,opt,name=interactive,proto3" json:"interactive,omitempty"`                                               // an allocation of salloc or srun, without a batch script; set from feature level 4
-	Result               JobState               `protobuf:"varint,61,opt,name=result,proto3,enum=rowel.v1.JobState" json:"result,omitempty"`                                  // of a COMPLETING job whose processes have exited by themselves
-	FailedStarts         uint32                 `protobuf:"varint,62,opt,name=failed_starts,json=failedStarts,proto3" json:"failed_starts,omitempty"`                         // attempts of which nothing ran, through no fault of a node
-	ArrayFailed          bool                   `protobuf:"varint,63,opt,name=array_failed,json=arrayFailed,proto3" json:"array_failed,omitempty"`                            // a forgotten element of its array has failed
-	ReleasedAt           *timestamppb.Timestamp `protobuf:"bytes,64,opt,name=released_at,json=releasedAt,proto3" json:"released_at,omitempty"`                                // when its last hold or dependency ended
-	Billing              uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
-	Weighted             bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
-	JobsPerCpu           uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
-	Restarts             uint32                 `protobuf:"varint,111,opt,name=restarts,proto3" json:"restarts,omitempty"`                                                    // earlier starts since the last restore, if they are 1000 or more
-	Blocked              string                 `protobuf:"bytes,130,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                       // host list of all nodes in the blocks that it has to itself
-	ImexChannel          uint32                 `protobuf:"varint,131,opt,name=imex_channel,json=imexChannel,proto3" json:"imex_channel,omitempty"`                           // 0: none was allocated
-	Recovery             *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
-	QuickRequeues        uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
-	DelayedUntil         *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
-	FreedAt              *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
-	Coded                *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
-	HeldEnd              *HeldEnd               `protobuf:"bytes,73,opt,name=held_end,json=heldEnd,proto3" json:"held_end,omitempty"`
-	GraceSince           *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=grace_since,json=graceSince,proto3" json:"grace_since,omitempty"` // when it was preempted, if it had a grace time
-	GraceUntil           *timestamppb.Timestamp `protobuf:"bytes,81,opt,name=grace_until,json=graceUntil,proto3" json:"grace_until,omitempty"`
-	NextHeld             uint32                 `protobuf:"varint,82,opt,name=next_held,json=nextHeld,proto3" json:"next_held,omitempty"` // these take effect when it is requeued
-	NextHeldBy           string                 `protobuf:"bytes,83,opt,name=next_held_by,json=nextHeldBy,proto3" json:"next_held_by,omitempty"`
-	NextSpec             *JobSpec               `protobuf:"bytes,84,opt,name=next_spec,json=nextSpec,proto3" json:"next_spec,omitempty"`                                // not set: unchanged
-	NotAccruing          bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"`                      // a limit on accruing jobs stops its age priority
-	AccruesAt            *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                             // when that last changed
-	SuspensionUnbilled   bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"` // the present suspension costs nothing
-	Failure              *Failure               `protobuf:"bytes,112,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // not set: nothing is known beyond its exit status
-	Rerun                *CodedMessage          `protobuf:"bytes,113,opt,name=rerun,proto3" json:"rerun,omitempty"`                                                     // why an automation has had the job run again; this attempt appends to the output
-	EarlierNodes         string                 `protobuf:"bytes,114,opt,name=earlier_nodes,json=earlierNodes,proto3" json:"earlier_nodes,omitempty"`                   // host list of the attempt before
-	Imported             string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                               // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	state                         protoimpl.MessageState `protogen:"open.v1"`
+	Id                            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Spec                          *JobSpec               `protobuf:"bytes,2,opt,name=spec,proto3" json:"spec,omitempty"`
+	State                         JobState               `protobuf:"varint,3,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
+	Reason                        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Message                       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Priority                      uint32                 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
+	Attempt                       uint32                 `protobuf:"varint,7,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	ArrayId                       uint64                 `protobuf:"varint,8,opt,name=array_id,json=arrayId,proto3" json:"array_id,omitempty"`
+	ArrayIndex                    uint32                 `protobuf:"varint,9,opt,name=array_index,json=arrayIndex,proto3" json:"array_index,omitempty"`
+	ArrayPending                  []*IndexRange          `protobuf:"bytes,10,rep,name=array_pending,json=arrayPending,proto3" json:"array_pending,omitempty"`
+	ArrayRunning                  uint32                 `protobuf:"varint,11,opt,name=array_running,json=arrayRunning,proto3" json:"array_running,omitempty"`
+	Placements                    []*Placement           `protobuf:"bytes,12,rep,name=placements,proto3" json:"placements,omitempty"`
+	Policy                        string                 `protobuf:"bytes,13,opt,name=policy,proto3" json:"policy,omitempty"`
+	Cycle                         uint64                 `protobuf:"varint,14,opt,name=cycle,proto3" json:"cycle,omitempty"`
+	SubmittedAt                   *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=submitted_at,json=submittedAt,proto3" json:"submitted_at,omitempty"`
+	StartedAt                     *timestamppb.Timestamp `protobuf:"bytes,16,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	EndedAt                       *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`
+	ExitCode                      int32                  `protobuf:"varint,18,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	Signal                        int32                  `protobuf:"varint,19,opt,name=signal,proto3" json:"signal,omitempty"`
+	CancelledBy                   string                 `protobuf:"bytes,20,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"`
+	ModifyIndex                   uint64                 `protobuf:"varint,21,opt,name=modify_index,json=modifyIndex,proto3" json:"modify_index,omitempty"`
+	Held                          uint32                 `protobuf:"varint,22,opt,name=held,proto3" json:"held,omitempty"`                                                             // 0: no, 1: by its owner, 2: by an operator
+	RequeuedBy                    string                 `protobuf:"bytes,23,opt,name=requeued_by,json=requeuedBy,proto3" json:"requeued_by,omitempty"`                                // until its processes are gone
+	Awaits                        *Awaits                `protobuf:"bytes,24,opt,name=awaits,proto3" json:"awaits,omitempty"`                                                          // not set: no unsatisfied dependencies
+	Usage                         *Usage                 `protobuf:"bytes,40,opt,name=usage,proto3" json:"usage,omitempty"`                                                            // not set: not measured
+	PreemptedBy                   uint64                 `protobuf:"varint,50,opt,name=preempted_by,json=preemptedBy,proto3" json:"preempted_by,omitempty"`                            // the preempting job; 0: none
+	SuspendedAt                   *timestamppb.Timestamp `protobuf:"bytes,51,opt,name=suspended_at,json=suspendedAt,proto3" json:"suspended_at,omitempty"`                             // not set: not suspended
+	SuspendedNanoseconds          int64                  `protobuf:"varint,52,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // total of earlier suspensions
+	Interactive                   bool                   `protobuf:"varint,60,opt,name=interactive,proto3" json:"interactive,omitempty"`                                               // an allocation of salloc or srun, without a batch script; set from feature level 4
+	Result                        JobState               `protobuf:"varint,61,opt,name=result,proto3,enum=rowel.v1.JobState" json:"result,omitempty"`                                  // of a COMPLETING job whose processes have exited by themselves
+	FailedStarts                  uint32                 `protobuf:"varint,62,opt,name=failed_starts,json=failedStarts,proto3" json:"failed_starts,omitempty"`                         // attempts of which nothing ran, through no fault of a node
+	ArrayFailed                   bool                   `protobuf:"varint,63,opt,name=array_failed,json=arrayFailed,proto3" json:"array_failed,omitempty"`                            // a forgotten element of its array has failed
+	ReleasedAt                    *timestamppb.Timestamp `protobuf:"bytes,64,opt,name=released_at,json=releasedAt,proto3" json:"released_at,omitempty"`                                // when its last hold or dependency ended
+	Billing                       uint64                 `protobuf:"varint,65,opt,name=billing,proto3" json:"billing,omitempty"`                                                       // the allocation's weighted size, if weighted
+	Weighted                      bool                   `protobuf:"varint,66,opt,name=weighted,proto3" json:"weighted,omitempty"`                                                     // billing weights applied when the job started
+	JobsPerCpu                    uint32                 `protobuf:"varint,67,opt,name=jobs_per_cpu,json=jobsPerCpu,proto3" json:"jobs_per_cpu,omitempty"`                             // how many jobs of its partition may share its CPUs; 0: it shares none
+	Restarts                      uint32                 `protobuf:"varint,111,opt,name=restarts,proto3" json:"restarts,omitempty"`                                                    // earlier starts since the last restore, if they are 1000 or more
+	Blocked                       string                 `protobuf:"bytes,130,opt,name=blocked,proto3" json:"blocked,omitempty"`                                                       // host list of all nodes in the blocks that it has to itself
+	ImexChannel                   uint32                 `protobuf:"varint,131,opt,name=imex_channel,json=imexChannel,proto3" json:"imex_channel,omitempty"`                           // 0: none was allocated
+	Recovery                      *Recovery              `protobuf:"bytes,68,opt,name=recovery,proto3" json:"recovery,omitempty"`
+	QuickRequeues                 uint32                 `protobuf:"varint,69,opt,name=quick_requeues,json=quickRequeues,proto3" json:"quick_requeues,omitempty"` // in a row, without a long run in between
+	DelayedUntil                  *timestamppb.Timestamp `protobuf:"bytes,70,opt,name=delayed_until,json=delayedUntil,proto3" json:"delayed_until,omitempty"`     // the end of the delay after its last requeue
+	FreedAt                       *timestamppb.Timestamp `protobuf:"bytes,71,opt,name=freed_at,json=freedAt,proto3" json:"freed_at,omitempty"`                    // when a job that it preempted last exited
+	Coded                         *CodedMessage          `protobuf:"bytes,72,opt,name=coded,proto3" json:"coded,omitempty"`                                       // the message; not set: free text, or stored below feature level 6
+	HeldEnd                       *HeldEnd               `protobuf:"bytes,73,opt,name=held_end,json=heldEnd,proto3" json:"held_end,omitempty"`
+	GraceSince                    *timestamppb.Timestamp `protobuf:"bytes,80,opt,name=grace_since,json=graceSince,proto3" json:"grace_since,omitempty"` // when it was preempted, if it had a grace time
+	GraceUntil                    *timestamppb.Timestamp `protobuf:"bytes,81,opt,name=grace_until,json=graceUntil,proto3" json:"grace_until,omitempty"`
+	NextHeld                      uint32                 `protobuf:"varint,82,opt,name=next_held,json=nextHeld,proto3" json:"next_held,omitempty"` // these take effect when it is requeued
+	NextHeldBy                    string                 `protobuf:"bytes,83,opt,name=next_held_by,json=nextHeldBy,proto3" json:"next_held_by,omitempty"`
+	NextSpec                      *JobSpec               `protobuf:"bytes,84,opt,name=next_spec,json=nextSpec,proto3" json:"next_spec,omitempty"`                                                                      // not set: unchanged
+	NotAccruing                   bool                   `protobuf:"varint,90,opt,name=not_accruing,json=notAccruing,proto3" json:"not_accruing,omitempty"`                                                            // a limit on accruing jobs stops its age priority
+	AccruesAt                     *timestamppb.Timestamp `protobuf:"bytes,91,opt,name=accrues_at,json=accruesAt,proto3" json:"accrues_at,omitempty"`                                                                   // when that last changed
+	SuspensionUnbilled            bool                   `protobuf:"varint,95,opt,name=suspension_unbilled,json=suspensionUnbilled,proto3" json:"suspension_unbilled,omitempty"`                                       // the present suspension costs nothing
+	Failure                       *Failure               `protobuf:"bytes,112,opt,name=failure,proto3" json:"failure,omitempty"`                                                                                       // not set: nothing is known beyond its exit status
+	Rerun                         *CodedMessage          `protobuf:"bytes,113,opt,name=rerun,proto3" json:"rerun,omitempty"`                                                                                           // why an automation has had the job run again; this attempt appends to the output
+	EarlierNodes                  string                 `protobuf:"bytes,114,opt,name=earlier_nodes,json=earlierNodes,proto3" json:"earlier_nodes,omitempty"`                                                         // host list of the attempt before
+	SuspendedUntilSaveNanoseconds int64                  `protobuf:"varint,132,opt,name=suspended_until_save_nanoseconds,json=suspendedUntilSaveNanoseconds,proto3" json:"suspended_until_save_nanoseconds,omitempty"` // of a restored attempt: total of its suspensions when it was saved
+	Imported                      string                 `protobuf:"bytes,110,opt,name=imported,proto3" json:"imported,omitempty"`                                                                                     // of a job that ran under Slurm: further columns of sacct, each as NUL, name, "=" and value
+	unknownFields                 protoimpl.UnknownFields
+	sizeCache                     protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
@@ -2008,6 +2009,13 @@ func (x *Job) GetEarlierNodes() string {
 		return x.EarlierNodes
 	}
 	return ""
+}
+
+func (x *Job) GetSuspendedUntilSaveNanoseconds() int64 {
+	if x != nil {
+		return x.SuspendedUntilSaveNanoseconds
+	}
+	return 0
 }
 
 func (x *Job) GetImported() string {
@@ -4573,7 +4581,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xdb\x11\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xa5\x12\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +
@@ -4642,7 +4650,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x13suspension_unbilled\x18_ \x01(\bR\x12suspensionUnbilled\x12+\n" +
 	"\afailure\x18p \x01(\v2\x11.rowel.v1.FailureR\afailure\x12,\n" +
 	"\x05rerun\x18q \x01(\v2\x16.rowel.v1.CodedMessageR\x05rerun\x12#\n" +
-	"\rearlier_nodes\x18r \x01(\tR\fearlierNodes\x12\x1a\n" +
+	"\rearlier_nodes\x18r \x01(\tR\fearlierNodes\x12H\n" +
+	" suspended_until_save_nanoseconds\x18\x84\x01 \x01(\x03R\x1dsuspendedUntilSaveNanoseconds\x12\x1a\n" +
 	"\bimported\x18n \x01(\tR\bimported\"\xb2\x02\n" +
 	"\aFailure\x12+\n" +
 	"\x05first\x18\x01 \x01(\v2\x15.rowel.v1.TaskFailureR\x05first\x12#\n" +

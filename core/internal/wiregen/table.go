@@ -31,7 +31,8 @@ var codecs = map[string]string{
 // renamed gives the path in core's struct for the fields that have another name there.
 var renamed = map[string]string{
 	"Job.SuspendedAt": "Pause.Since", "Job.SuspendedNanoseconds": "Pause.Earlier", "Job.SuspensionUnbilled": "Pause.Unbilled",
-	"Job.ReleasedAt": "Pause.Released", "Job.FreedAt": "Pause.Freed", "Job.HeldEnd": "Pause.End", "Job.AccruesAt": "Pause.Accrues",
+	"Job.SuspendedUntilSaveNanoseconds": "Pause.UntilSave",
+	"Job.ReleasedAt":                    "Pause.Released", "Job.FreedAt": "Pause.Freed", "Job.HeldEnd": "Pause.End", "Job.AccruesAt": "Pause.Accrues",
 	"Job.QuickRequeues": "Pause.Backoff.Requeues", "Job.DelayedUntil": "Pause.Backoff.Until",
 	"Job.GraceSince": "Pause.Grace.Since", "Job.GraceUntil": "Pause.Grace.Until", "Job.Held": "Held",
 	"Job.NextHeld": "Pause.Next.Held", "Job.NextHeldBy": "Pause.Next.HeldBy", "Job.NextSpec": "Pause.Next.Spec",

@@ -34,7 +34,8 @@ func (j *Jobs) Resume(job *core.Job) {
 	db.ClearReason(job)
 	pause := job.Paused()
 	job.SetPause(core.Pause{
-		Earlier: pause.Earlier, Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next, EarlierNodes: pause.EarlierNodes,
+		Earlier: pause.Earlier, UntilSave: pause.UntilSave,
+		Released: pause.Released, Backoff: pause.Backoff, Next: pause.Next, EarlierNodes: pause.EarlierNodes,
 	})
 	j.Reservations.EndWithReservation(job)
 }

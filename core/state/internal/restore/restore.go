@@ -72,6 +72,9 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	next.Mail = core.RecordMail{} // the saved jobs have had their mail
 	next.Settings = e.Settings    // they name programs that run as root, and any admin can restore
 	since.recovers = c.Foreign && c.ClusterID != "" && !c.Rerun
+	if e.Has(feature.RebuildRecords) {
+		next.noteSavedSuspensions(saved.At)
+	}
 	next.mergePresent(&since)
 	replayed := len(next.Events)
 	if recorded {

@@ -1,13 +1,28 @@
 package restore
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
-	"github.com/rowelhq/rowel/core/state/internal/usage"
 )
+
+// noteSavedSuspensions sets core.Pause.UntilSave, since an attempt may end as of the save after further suspensions.
+func (e *entry) noteSavedSuspensions(savedAt time.Time) {
+	for _, saved := range slices.Collect(e.Tables.Jobs.In(db.PhaseAllocated)) {
+		pause := saved.Paused()
+		pause.UntilSave = pause.Earlier
+		if !pause.Since.IsZero() {
+			pause.UntilSave += e.Usage.Between(pause.Since, savedAt)
+		}
+		if pause.UntilSave != saved.Paused().UntilSave {
+			e.EditJob(saved.ID).SetPause(pause)
+		}
+	}
+	e.Flush()
+}
 
 // correctSuspension takes in what a node recalls of a saved attempt. If that is suspended, it resumes once its CPUs are free.
 func (e *entry) correctSuspension(s core.RecalledSuspension) {
@@ -37,14 +52,5 @@ func (e *entry) setSuspendedTime(job *core.Job, total time.Duration) {
 		pause.Since = e.At
 	}
 	job.SetPause(pause)
-
-	running := *job
-	running.Pause = nil
-	more := job.Ran(e.At) - before
-	if more < 0 {
-		e.Usage.Refund(job, usage.Billed(&running), e.At.Add(more), e.At)
-	} else if e.Billing {
-		cost := e.Usage.CostBetween(job, usage.Billed(&running), e.At.Add(-more), e.At)
-		e.Usage.EditBill(e.Rules.Payer(job.Spec)).Cost += cost
-	}
+	e.Usage.CorrectRunTime(job, job.Ran(e.At)-before)
 }

@@ -18,8 +18,11 @@ func (l *Ledger) Backdate(job *core.Job, report core.JobReport) time.Time {
 	if report.EndedAt.IsZero() {
 		return l.At
 	}
-	pause := job.Paused()
 	end := db.Earlier(db.Later(report.EndedAt, job.StartedAt.Add(max(report.Ran, 0))), l.At)
+	if !l.Rebuild.At.IsZero() && end.Equal(l.Rebuild.SavedAt) {
+		l.dropSuspensionsSinceSave(job)
+	}
+	pause := job.Paused()
 	if began := end.Add(-report.Ran); report.Ran > 0 && !pause.Suspended() && began.Sub(job.StartedAt) > startTolerance {
 		l.Refund(job, Billed(job), job.StartedAt, began)
 		job.StartedAt = began
@@ -29,6 +32,26 @@ func (l *Ledger) Backdate(job *core.Job, report core.JobReport) time.Time {
 		l.Refund(job, cluster.Held(job.Spec, job.Placements), end, pause.Since)
 	}
 	return end
+}
+
+// dropSuspensionsSinceSave keeps those suspensions from being subtracted from the run before them.
+func (l *Ledger) dropSuspensionsSinceSave(job *core.Job) {
+	if pause := job.Paused(); pause.Earlier > pause.UntilSave {
+		l.CorrectRunTime(job, pause.Earlier-pause.UntilSave)
+		pause.Earlier = pause.UntilSave
+		job.SetPause(pause)
+	}
+}
+
+// CorrectRunTime bills an attempt for more run time, or for less if that is negative, as if it had just passed.
+func (l *Ledger) CorrectRunTime(job *core.Job, more time.Duration) {
+	running := *job
+	running.Pause = nil
+	if more < 0 {
+		l.Refund(job, Billed(&running), l.At.Add(more), l.At)
+	} else if l.Billing {
+		l.EditBill(l.Rules.Payer(job.Spec)).Cost += l.CostBetween(job, Billed(&running), l.At.Add(-more), l.At)
+	}
 }
 
 // Refund takes what a job was charged between two past times off its payer's bill, with the decay since.
