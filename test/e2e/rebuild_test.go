@@ -71,7 +71,7 @@ func TestRebuildRecordsWhatItEndsAndStartsNoJobTwice(t *testing.T) {
 	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
 	listing := c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
 	for _, want := range []string{
-		"job 2 (again) was requeued", "job 3 (once) must be", "job 4 (wide) must be", "job 5 (stepped) must be", "job 7 (unknown) must be",
+		"job 2 (again) was requeued", "job 3 (once) was not", "job 4 (wide) was not", "job 5 (stepped) was not", "job 7 (unknown) was not",
 		"have not reconnected yet: n1",
 	} {
 		if !strings.Contains(listing, want) {

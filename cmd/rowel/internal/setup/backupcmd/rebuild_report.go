@@ -128,15 +128,20 @@ func (r *restorer) endedText() string {
 	if len(r.out.Ended)+len(r.out.AbsentNodes) == 0 {
 		return ""
 	}
+	advice, notRequeued := "Tell their owners", "must be submitted again"
+	if len(r.out.AbsentNodes) > 0 {
+		advice = "A node that has not reconnected may have their results, so check again before you tell their owners"
+		notRequeued = "was not requeued"
+	}
 	var b strings.Builder
 	for i, ended := range r.out.Ended {
 		if i == 0 {
-			b.WriteString("The rebuild has ended these attempts as NODE_FAIL. Tell their owners:\n")
+			fmt.Fprintf(&b, "The rebuild has ended these attempts as NODE_FAIL. %s:\n", advice)
 		}
 		if i == 0 || ended.User != r.out.Ended[i-1].User {
 			fmt.Fprintf(&b, "  %s\n", view.Printable(ended.User))
 		}
-		fate := "must be submitted again"
+		fate := notRequeued
 		if ended.Held {
 			fate = `was requeued, and waits for your "scontrol release"`
 		} else if ended.Requeued {

@@ -21,7 +21,10 @@ func TestRebuildListsItsEndsByOwner(t *testing.T) {
 		{User: "bob", Job: "3", Name: "c", Requeued: true, Held: true},
 	}}}
 	got := strings.Split(r.endedText(), "\n")
-	want := []string{"Tell their owners", "  ann", "was requeued", "job 2_1 (b) must be", "  bob", "(c) was requeued, and waits", "yet: n[1-2]", "To list", "sacct", ""}
+	want := []string{
+		"may have their results", "  ann", "was requeued", "job 2_1 (b) was not requeued", "  bob", "(c) was requeued, and waits",
+		"yet: n[1-2]", "To list", "sacct", "",
+	}
 	for i, line := range got {
 		if len(got) != len(want) || !strings.Contains(line, want[i]) || strings.Contains(line, "\x1b") {
 			t.Fatalf("got %q", got)
