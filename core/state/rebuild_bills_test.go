@@ -173,6 +173,38 @@ func TestSuspensionIsNoLongerThanItsAttempt(t *testing.T) {
 	}
 }
 
+func TestLossThatAnotherNodeThanTheFirstReportsIsANodeFailure(t *testing.T) {
+	loss := core.JobReport{State: core.JobNodeFail, Reason: core.ReasonNodeDown, FaultyNode: "n1"}
+	for name, test := range map[string]struct {
+		level     uint32
+		isRebuilt bool
+		state     core.JobState
+		minutes   uint64
+	}{
+		"in service":          {level: feature.ReportedLosses, state: core.JobNodeFail, minutes: 20},
+		"during an outage":    {level: feature.ReportedLosses, isRebuilt: true, state: core.JobNodeFail, minutes: 20},
+		"at an earlier level": {level: feature.ReportedLosses - 1, state: core.JobRequeued, minutes: 20},
+	} {
+		r := atLevel(test.level, billedSite(t))
+		id := r.mustStart(r.submit(job(on(2), cpus(1), requeueable))[0], "n0", "n1")
+		r.now = r.now.Add(10 * time.Minute)
+		r.addNode("spare", 1, 0) // the save has the time of the last entry
+		if test.isRebuilt {
+			r, _ = r.rebuildNow(snapshot(t, r.Store))
+			r.accepted(core.RegisterNode{Name: "n0", Agent: "a", BootID: "1/s", Capacity: core.Resources{CPUs: 99}})
+		}
+		r.tell(id, loss)
+		wantState(r, id, core.JobCompleting)
+		r.exitStopped()
+
+		wantState(r, id, core.JobPending)
+		ended := r.endedAttempts()[0]
+		want(t, name, ended.State, test.state)
+		want(t, name+": the node is named", ended.Failed().Node == "n1", test.state == core.JobNodeFail)
+		want(t, name+": minutes", r.billedMinutes(), test.minutes)
+	}
+}
+
 // A surviving node recalls the later suspensions of a job before the job fails with another node.
 func TestEndAsOfTheSaveHasOnlyTheSuspensionsUntilThen(t *testing.T) {
 	for seed := range uint64(80) {

@@ -152,16 +152,8 @@ func (d *disaster) strike() (began time.Time) {
 	}
 	lost := d.agents[1:3]
 	for i, node := range lost {
-		node.kill()
 		spool := filepath.Join(d.dir, fmt.Sprint("n", i+3))
-		eventually(d.t, hangTimeout, "nothing is left of the node", func() bool {
-			left := processesOf(d.t.(*testing.T), spool)
-			for _, process := range left {
-				pid, _ := strconv.Atoi(filepath.Base(strings.Fields(process)[0]))
-				_ = syscall.Kill(pid, syscall.SIGKILL)
-			}
-			return len(left) == 0
-		})
+		killNode(d.t.(*testing.T), node, spool)
 		node.changeBootID()
 		if d.db != nil {
 			removeAll(d.t, spool)
@@ -183,6 +175,19 @@ func (d *disaster) strike() (began time.Time) {
 	})
 	lost[d.random.IntN(2)].start() // the other returns after the restore
 	return began
+}
+
+// killNode kills an agent and its jobs.
+func killNode(t *testing.T, agent *process, spool string) {
+	agent.kill()
+	eventually(t, hangTimeout, "nothing is left of the node", func() bool {
+		left := processesOf(t, spool)
+		for _, process := range left {
+			pid, _ := strconv.Atoi(filepath.Base(strings.Fields(process)[0]))
+			_ = syscall.Kill(pid, syscall.SIGKILL)
+		}
+		return len(left) == 0
+	})
 }
 
 // returnOldControllers starts a majority of the lost controllers in place of their successors, until they have left service.

@@ -152,6 +152,40 @@ func TestRebuildTakesTheEndsOfANodeThatWasMarkedDown(t *testing.T) {
 	}
 }
 
+// The boot ID stays, as when a node's container restarts, so only the agent can report the loss.
+func TestRebuildEndsAJobWhoseSecondNodeHasLostItsTasks(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	const outage = 5 * time.Second
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2)
+	second, backup := c.addAgent("n2", 2), filepath.Join(c.dir, "nightly.backup")
+	id := c.sbatch("test -e rebuilt || "+rowel+" srun sh -c 'echo ran >>tasks; exec sleep 600'", "-N2", "--requeue")
+	c.awaitFile("tasks", "ran", 2)
+	c.rowel("backup", "save", backup)
+
+	controller := c.replicas[0]
+	controller.kill()
+	lostAt := time.Now()
+	killNode(t, second, filepath.Join(c.dir, "n2"))
+	time.Sleep(outage)
+	writeFile(t, c.dir, "rebuilt", "", 0o644)
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	second.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+
+	c.finish(id, hangTimeout)
+	c.awaitOutput("COMPLETED", "sacct", "-XDnP", "--format=State")
+	attempts := strings.Fields(c.rowel("sacct", "-XDnP", "--format=State,FailedNode,End"))
+	end, err := time.ParseInLocation("2006-01-02T15:04:05", strings.TrimPrefix(attempts[0], "NODE_FAIL|n2|"), time.Local)
+	if err != nil || end.After(lostAt) {
+		t.Errorf("want a NODE_FAIL on n2 before the loss at %v, got %q", lostAt, attempts)
+	}
+}
+
 func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

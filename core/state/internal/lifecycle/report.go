@@ -77,12 +77,14 @@ func (j *Jobs) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 	if job.State == core.JobCompleting {
 		return true
 	}
-	if job.Spec.NoRequeue || !report.Unstarted && !job.Spec.Requeue {
-		if report.Reason != core.ReasonNodeDown || report.Unstarted || !AwaitsScript(job, j.Level) {
-			return false
-		}
+	isFinal := job.Spec.NoRequeue || !report.Unstarted && !job.Spec.Requeue
+	hasLostNode := report.Reason == core.ReasonNodeDown && !report.Unstarted && AwaitsScript(job, j.Level)
+	if hasLostNode && (isFinal || j.Has(feature.ReportedLosses)) {
 		j.stopScript(job, core.Text(report.Message))
 		return true
+	}
+	if isFinal {
+		return false
 	}
 	job = j.EditJob(job.ID)
 	j.Transition(job, core.JobCompleting)
