@@ -109,3 +109,53 @@ func TestSurvivorRemainsOneUntilAnotherPackageCatchesIt(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 }
+
+const embeddingSource = `package sdk
+
+import _ "embed"
+
+//go:embed sdk.go
+var Source string
+
+func Large(n int) bool { return n > 9 }
+`
+
+const embeddingTest = `package sdk
+
+import "testing"
+
+func TestLarge(t *testing.T) {
+	if Large(9) {
+		t.Fail()
+	}
+}
+`
+
+const sourceReadersTest = `package reader
+
+import ("strings"; "testing"; "example/sdk")
+
+func TestSmall(t *testing.T) {
+	if Small(1) || !strings.Contains(sdk.Source, "n > 9") {
+		t.Fail()
+	}
+}
+`
+
+func TestOtherPackagesSeeEmbeddedSourcesWithoutSwitches(t *testing.T) {
+	root := newRepository(t, map[string]string{"go.mod": "module example\ngo 1.26\n"})
+	writeFiles(t, root, map[string]string{
+		"sdk/sdk.go":            embeddingSource,
+		"sdk/sdk_test.go":       embeddingTest,
+		"reader/reader.go":      "package reader\n\nfunc Small(n int) bool { return n < 1 }\n",
+		"reader/reader_test.go": sourceReadersTest,
+	})
+	e := experiment{root: root, since: "HEAD", limit: time.Hour, only: regexp.MustCompile(""), sample: 100}
+	caught := map[string]int{}
+	for _, o := range e.run(t) {
+		caught[o.dir] = len(o.caught)
+	}
+	if diff := cmp.Diff(map[string]int{"reader": 1, "sdk": 1}, caught); diff != "" {
+		t.Error(diff)
+	}
+}

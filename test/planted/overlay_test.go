@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"go/ast"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -14,9 +15,30 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// plant returns the faults in the chosen lines, and the file for go's flag -overlay that compiles their switches in.
-// Files for other platforms and generated ones get none.
-func plant(t *testing.T, root string, chosen changes) (faults []fault, overlay string) {
+// isEmbedded reports whether core/plugin embeds the sources at a path of the repository. An overlay changes that copy too,
+// and then no shipped plugin can be loaded.
+func isEmbedded(name string) bool {
+	top, _, _ := strings.Cut(name, "/")
+	return top == "sdk" || top == "plugins"
+}
+
+// overlays has the files for go's flag -overlay, which compiles the switches in.
+type overlays struct {
+	all             string
+	withoutEmbedded string
+}
+
+// of returns the overlay for the tests of a directory.
+func (o overlays) of(dir string) string {
+	if isEmbedded(dir) {
+		return o.all
+	}
+	return o.withoutEmbedded
+}
+
+// plant returns the faults in the chosen lines, and their overlays. Files for other platforms and generated ones get none.
+func plant(t *testing.T, root string, chosen changes) ([]fault, overlays) {
+	var faults []fault
 	work, replaced := t.TempDir(), map[string]string{}
 	replace := func(path string, source []byte) {
 		replaced[path] = filepath.Join(work, fmt.Sprint(len(replaced), ".go"))
@@ -42,11 +64,21 @@ func plant(t *testing.T, root string, chosen changes) (faults []fault, overlay s
 	for _, pkg := range switched {
 		replace(filepath.Join(pkg.Dir, "planted_switches.go"), fmt.Appendf(nil, switches, pkg.Name, len(faults)+1))
 	}
+	all := writeOverlay(t, replaced)
+	maps.DeleteFunc(replaced, func(original, _ string) bool {
+		name, err := filepath.Rel(root, original)
+		must(t, err)
+		return isEmbedded(name)
+	})
+	return faults, overlays{all: all, withoutEmbedded: writeOverlay(t, replaced)}
+}
+
+func writeOverlay(t *testing.T, replaced map[string]string) string {
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
 	must(t, err)
-	overlay = filepath.Join(work, "overlay.json")
+	overlay := filepath.Join(t.TempDir(), "overlay.json")
 	must(t, os.WriteFile(overlay, text, 0o600))
-	return faults, overlay
+	return overlay
 }
 
 // load returns the packages of the chosen files with their types, in the order of their paths.

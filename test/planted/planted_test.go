@@ -66,8 +66,8 @@ func (o *outcome) addCaught(caught []fault) {
 func (e experiment) run(t *testing.T) []*outcome {
 	ctx, cancel := context.WithTimeout(t.Context(), e.limit)
 	defer cancel()
-	faults, overlay := plant(t, e.root, changedLines(t, e.root, e.since, e.paths))
-	tr := &trial{t: t, ctx: ctx, root: e.root, overlay: overlay, faults: len(faults), only: e.only, traces: map[string][]trace{}}
+	faults, overlays := plant(t, e.root, changedLines(t, e.root, e.since, e.paths))
+	tr := &trial{t: t, ctx: ctx, root: e.root, overlays: overlays, faults: len(faults), only: e.only, traces: map[string][]trace{}}
 
 	outcomes := e.draw(faults)
 	for _, o := range outcomes {

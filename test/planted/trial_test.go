@@ -19,12 +19,12 @@ import (
 
 // trial runs tests against faults until its context ends.
 type trial struct {
-	t       *testing.T
-	ctx     context.Context
-	root    string
-	overlay string
-	faults  int            // how many have a switch
-	only    *regexp.Regexp // chooses tests by name
+	t        *testing.T
+	ctx      context.Context
+	root     string
+	overlays overlays
+	faults   int            // how many have a switch
+	only     *regexp.Regexp // chooses tests by name
 
 	traces map[string][]trace // by directory, the quickest first; only the test's goroutine
 }
@@ -90,7 +90,7 @@ func (tr *trial) tracesOf(dir string) []trace {
 		return traces
 	}
 	b := binary{dir: filepath.Join(tr.root, dir), path: filepath.Join(tr.t.TempDir(), "tests")}
-	names := tr.compile(b)
+	names := tr.compile(b, tr.overlays.of(dir))
 	traces := make([]trace, len(names))
 	tr.each(len(names), func(i int) { traces[i] = tr.trace(b, names[i]) })
 	traces = slices.DeleteFunc(traces, func(test trace) bool { return test.reached == nil })
@@ -100,11 +100,11 @@ func (tr *trial) tracesOf(dir string) []trace {
 }
 
 // compile writes the binary and returns the names of its chosen tests.
-func (tr *trial) compile(b binary) []string {
+func (tr *trial) compile(b binary, overlay string) []string {
 	if tests, _ := filepath.Glob(filepath.Join(b.dir, "*_test.go")); len(tests) == 0 {
 		return nil
 	}
-	compile := command(tr.ctx, tr.root, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", tr.overlay, "-c", "-o", b.path, b.dir)
+	compile := command(tr.ctx, tr.root, "go", "test", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-c", "-o", b.path, b.dir)
 	out, err := compile.CombinedOutput()
 	if err == nil {
 		out, err = tr.run(b, time.Minute, "PLANTED_FAULT=0", "-test.list", "^(Test|Fuzz|Example)")
