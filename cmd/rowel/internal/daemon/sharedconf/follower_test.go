@@ -148,3 +148,55 @@ func TestDaemonDoesNotRestartAsAnotherOne(t *testing.T) {
 		}
 	}
 }
+
+func TestStoredVersionThatNoLongerFitsTheFileIsRefused(t *testing.T) {
+	good := &Version{ID: "1", Number: 1, Text: warnings}
+	f := newTestNode(t, "").openWith(config.AgentDaemon, Stored{Good: good, Next: &Version{ID: "2", Number: 2, Text: "unknown = 1"}})
+	if r := f.Report(); f.Config.Log.Level != "warn" || r.GetRunning() != 1 || r.GetSeen() != "2" || r.GetFailure() == "" {
+		t.Errorf("it reports %v", r)
+	}
+}
+
+func TestDaemonDoesNotRestartWithABrokenFile(t *testing.T) {
+	reload := func() (*config.Config, error) { return nil, errors.New("line 3 is broken") }
+	f := Open(newTestNode(t, "").local, config.AgentDaemon, reload, hclog.NewNullLogger())
+	f.consider(&Version{ID: "1", Number: 1, Text: warnings})
+	if r := f.Report(); r.GetPending() || !strings.Contains(r.GetFailure(), "line 3") {
+		t.Errorf("it reports %v", r)
+	}
+}
+
+func TestDaemonDoesNotRestartForAVersionThatItCannotStore(t *testing.T) {
+	n := newTestNode(t, "")
+	must(0, os.MkdirAll(Path(n.local, config.AgentDaemon), 0o755))(t)
+	f := n.openOnce(config.AgentDaemon)
+	f.consider(&Version{ID: "1", Number: 1, Text: warnings})
+	if r := f.Report(); r.GetPending() || r.GetFailure() == "" {
+		t.Errorf("it reports %v", r)
+	}
+}
+
+func TestRunningAgentAcceptsNoVersionWithAMissingCommand(t *testing.T) {
+	n := newTestNode(t, "")
+	n.versions = []string{warnings}
+	n.wantRun("warn", "")
+	n.versions = append(n.versions, `command "c" { argv = ["/absent"] }`)
+	n.wantRun("warn", "/absent")
+}
+
+func TestFailureWithoutAVersionOnTrialIsFinal(t *testing.T) {
+	f := newTestNode(t, "").openWith(config.AgentDaemon, Stored{Good: &Version{ID: "1", Number: 1}})
+	if f.Finish(errors.New("the port is in use")) {
+		t.Error("it would restart for ever")
+	}
+}
+
+func TestControllerReportsADigestOfAKeyThatOnlyItHas(t *testing.T) {
+	digestOf := func(level string) string {
+		f := newTestNode(t, fmt.Sprintf("log { level = %q }", level)).openOnce(config.ControllerDaemon)
+		return f.Report().GetOwn()["log.level"]
+	}
+	if warn, debug := digestOf("warn"), digestOf("debug"); warn == debug || warn != digestOf("warn") || strings.Contains(warn, "warn") {
+		t.Errorf("got %q and %q", warn, debug)
+	}
+}
