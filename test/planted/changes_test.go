@@ -37,8 +37,14 @@ func changedLines(t *testing.T, root, since string, paths []string) changes {
 	if since == "" {
 		whole = append(whole, "--cached")
 	} else {
-		diff := []string{"diff", "--unified=0", "--find-renames", "--no-color", "--no-ext-diff", "--dst-prefix=b/", since, "--"}
-		chosen = parseDiff(git(t, root, append(diff, paths...)...))
+		// Given the paths, git would take a file that has moved there for a new one.
+		diff := git(t, root, "diff", "--unified=0", "--find-renames", "--no-color", "--no-ext-diff", "--dst-prefix=b/", since, "--")
+		added := parseDiff(diff)
+		for file := range strings.SplitSeq(git(t, root, append([]string{"ls-files", "-z", "--"}, paths...)...), "\x00") {
+			if lines := added[file]; lines != nil {
+				chosen[file] = lines
+			}
+		}
 	}
 	for file := range strings.SplitSeq(git(t, root, slices.Concat(whole, []string{"--"}, paths)...), "\x00") {
 		chosen[file] = []span{{1, math.MaxInt}}
@@ -124,6 +130,7 @@ func TestChangedLinesAreThoseOfTheProduct(t *testing.T) {
 	}{
 		"since a commit":   {"HEAD", nil, changes{"a/a.go": {{2, 3}, {6, 6}}, "b/new.go": all}},
 		"below a path":     {"HEAD", []string{"a"}, changes{"a/a.go": {{2, 3}, {6, 6}}}},
+		"moved to a path":  {"HEAD", []string{"b"}, changes{"b/new.go": all}},
 		"without a commit": {"", []string{"b"}, changes{"b/b.go": all, "b/moved.go": all, "b/new.go": all}},
 	} {
 		if diff := cmp.Diff(c.want, changedLines(t, dir, c.since, c.paths)); diff != "" {
