@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/migrate/sitedir"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/comparison"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/replay/simulatecmd"
+	"github.com/rowelhq/rowel/core"
 )
 
 // assessor has the part of "rowel assess" that needs no Slurm. Its argument is a directory that is already filled.
@@ -130,4 +131,16 @@ func TestShortSimulationKeepsNoRunsAndAnnouncesNothing(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, sitedir.RunsDir)); err == nil || got.Code != 0 || strings.Contains(got.Stderr, "replaying") {
 		t.Errorf("its directory gives %v, after %+v", err, got)
 	}
+}
+
+func TestReplayRemovesItsCodeCacheAndNeedsAPlaceForIt(t *testing.T) {
+	dir, temporary := (&replayCase{jobs: "ann 0 10"}).write(t), t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	assessor.Run(t, "assess", "--runs=1", dir)
+	assessor.Run(t, "assess", "--time-step=2h", dir)
+	if left, _ := os.ReadDir(temporary); len(left) > 0 {
+		t.Errorf("it leaves %v", left)
+	}
+	t.Setenv("TMPDIR", filepath.Join(temporary, "absent"))
+	assessor.Run(t, "assess", dir).Fails(t, core.ExitCannotOpen, "absent")
 }
