@@ -84,7 +84,7 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 			break
 		}
 	}
-	jobs, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: rebuild.SavedAt, Attempts: true})
+	jobs, err := failedSince(ctx, cluster, rebuild.SavedAt)
 	if err != nil {
 		return err
 	}
@@ -102,6 +102,22 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 	}
 	slices.SortStableFunc(r.out.Ended, func(a, b endedAttempt) int { return cmp.Compare(a.User, b.User) })
 	return err
+}
+
+// failedSince returns the attempts that have ended as NODE_FAIL, and the saved ones that will once their scripts have exited.
+func failedSince(ctx context.Context, cluster rebuiltCluster, savedAt time.Time) ([]*core.Job, error) {
+	ending, err := cluster.JobSummaries(ctx, client.JobFilter{States: []core.JobState{core.JobCompleting}}) // first, so that none is missed
+	if err != nil {
+		return nil, err
+	}
+	failed, _, err := cluster.History(ctx, client.HistoryFilter{States: []core.JobState{core.JobNodeFail}, Since: savedAt, Attempts: true})
+	for _, job := range ending {
+		if job.Reason == core.ReasonNodeDown && !job.StartedAt.After(savedAt) {
+			job.State, job.EndedAt = core.JobNodeFail, savedAt
+			failed = append(failed, job)
+		}
+	}
+	return failed, err
 }
 
 // heldByOperator returns the pending jobs that the owners of some attempts cannot release.

@@ -57,7 +57,15 @@ func (c returningNodes) Nodes(context.Context, bool) ([]*core.Node, error) {
 }
 
 func (c returningNodes) JobSummaries(_ context.Context, f client.JobFilter) ([]*core.Job, error) {
-	if len(f.IDs) > 0 || !slices.Equal(f.Users, []string{"ann", "bob", "zoe"}) {
+	if slices.Equal(f.States, []core.JobState{core.JobCompleting}) {
+		spec := &core.JobSpec{User: "cy", Name: "slow"}
+		return []*core.Job{
+			{ID: 7, Spec: spec, StartedAt: c.savedAt, Reason: core.ReasonNodeDown, RequeuedBy: "controller"},
+			{ID: 8, Spec: spec, StartedAt: c.savedAt},
+			{ID: 9, Spec: spec, StartedAt: time.Now(), Reason: core.ReasonNodeDown},
+		}, nil
+	}
+	if len(f.IDs) > 0 || !slices.Equal(f.Users, []string{"ann", "bob", "cy", "zoe"}) {
 		return nil, fmt.Errorf("the filter is %+v", f)
 	}
 	return []*core.Job{{ID: 1, Held: core.HeldByUser}, {ID: 2, Held: core.HeldByOperator}}, nil
@@ -100,7 +108,7 @@ func TestRebuildWaitsWhileItsNodesReturn(t *testing.T) {
 			if err != nil || time.Since(began) != test.waits || !slices.Equal(r.out.AbsentNodes, test.absent) {
 				t.Errorf("%s: after %v, %q are absent: %v", name, time.Since(began), r.out.AbsentNodes, err)
 			}
-			if got := fmt.Sprint(r.out.Ended); got != "[{ann 2 j true true} {zoe 1 j false false}]" {
+			if got := fmt.Sprint(r.out.Ended); got != "[{ann 2 j true true} {cy 7 slow true false} {zoe 1 j false false}]" {
 				t.Errorf("%s: ended: %s", name, got)
 			}
 			cluster.err = context.Canceled
