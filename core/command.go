@@ -101,7 +101,9 @@ type JobReport struct {
 	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.
 	Completing bool
 
-	Failure *Failure // without the fields of NODE_FAIL; nil: none. Feature level 8
+	// Failure is nil if there is none. Feature level 8. Of the fields of NODE_FAIL it has only Node and Cause, from level 9,
+	// if the failed node is another than the reporting one.
+	Failure *Failure
 
 	Survivors bool // Drain is for processes that survived SIGKILL, and ends with them. Feature level 9
 }

@@ -32,7 +32,15 @@ const (
 	CauseDown    = "down"    // it has stopped responding, has rebooted, or was set down
 	CauseDrained = "drained" // it has drained itself, as by a failed epilog
 	CauseLaunch  = "launch"  // it could not run the job
+
+	// CauseUnconfirmedShutdown is a shutdown that only the job's own srun has reported. Feature level 9.
+	CauseUnconfirmedShutdown = "unconfirmed_shutdown"
 )
+
+// IsWaivedBy reports whether a partition's rules waive the bill of an attempt that has ended with this failure of a node.
+func (f Failure) IsWaivedBy(rules *JobRules) bool {
+	return !*rules.BillNodeFailures && f.Cause != CauseUnconfirmedShutdown
+}
 
 // TaskFailure is the end of a task that has failed by itself.
 type TaskFailure struct {

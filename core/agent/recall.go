@@ -65,7 +65,7 @@ func (a *Agent) keepChanges(j *job) {
 	a.logSpoolFailure(j.attempt, err)
 }
 
-// keepCancellation notes that a job must not run again, for a cluster that is rebuilt from a backup in which it may.
+// keepCancellation notes why a job is stopped, for a cluster that is rebuilt from a backup in which it may still run.
 func (a *Agent) keepCancellation(j *job, order *wire.Terminate) {
 	a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
 }

@@ -21,6 +21,21 @@ func TestCancellationIsRecalledWithItsResult(t *testing.T) {
 	})
 }
 
+func TestOrderToStopForAnotherNodeIsRecalled(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	job := testJob(t, 1)
+	s.launch(job, script("echo $$ >pid; exec sleep 300"))
+	pidIn(t, job.Spec.WorkDir+"/pid")
+	order := &wire.Terminate{Job: 1, Attempt: 1, Cause: wire.KillCause_KILL_CAUSE_NODE_FAILURE, Failure: &wire.Failure{Node: "n2"}}
+	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
+	s.report()
+	within(t, "the order is kept", func() bool {
+		results := n.agent.recalled().GetRecalled().GetResults()
+		return len(results) == 1 && results[0].GetCancellation().GetFailure().GetNode() == "n2"
+	})
+}
+
 func TestLeadersNodeRecallsItsComponentsAndItsSuspension(t *testing.T) {
 	t.Parallel()
 	n, s := connected(t)

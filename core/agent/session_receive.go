@@ -129,7 +129,8 @@ func (a *Agent) terminate(order *wire.Terminate) {
 	if j != nil {
 		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause(), order.GetExit())
 	}
-	if j != nil && order.GetCancelledBy() != "" {
+	isPreempted := order.GetCause() == wire.KillCause_KILL_CAUSE_PREEMPTION
+	if j != nil && (order.GetCancelledBy() != "" || order.GetFailure() != nil || isPreempted) {
 		go a.keepCancellation(j, order)
 	}
 	if order.GetConfirm() {

@@ -3,7 +3,6 @@ package dispatch
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/avoid"
-	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -52,34 +51,6 @@ func (s *session) endSurvivorsDrain() {
 	if node := s.term.view().Node(s.node); node != nil && node.Survivors {
 		s.term.reports.add(queuedReport{report: core.JobReport{Survivors: true}, from: s, kind: nodeDrain, more: true})
 	}
-}
-
-// blameShutdown makes a node failure of a job that has ended by itself while one of its nodes shuts down. Its script may have
-// seen only that the tasks there were terminated, or that they saved a checkpoint and exited with 0.
-func (s *session) blameShutdown(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
-	endedByItself := report.State == core.JobFailed || report.State == core.JobCompleted
-	if !endedByItself || job.BatchHost() != s.node || job.Spec.On().NoKill {
-		return report
-	}
-	// The job's srun has heard of the shutdown. It is the user's process, so its word must not waive a bill.
-	if report.Reason == core.ReasonNodeDown && *view.Rules().JobRules(job.Spec.Partition).BillNodeFailures {
-		report.State = core.JobNodeFail
-		return report
-	}
-	nodes := job.NodeNames()
-	for id := range job.Components() {
-		if component := view.Job(id); component != nil && id != job.ID {
-			nodes = append(nodes, component.NodeNames()...)
-		}
-	}
-	if report.State == core.JobCompleted {
-		nodes = nodes[1:] // its own shim knows whether the script had ended before the signal
-	}
-	if node := s.term.avoided.ShuttingDown(nodes); node != "" {
-		report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
-		report.Message = node + " was shut down while the job ran"
-	}
-	return report
 }
 
 func (s *session) knownUsers(messages []*wire.JobUser) (known []avoid.User) {

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -60,18 +61,23 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 		return
 	}
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
-	isOwn := state.IsOwnResult(report) && report.Ran != 0
-	launch, wasOrdered := r.laterLaunch(result.GetJob()), report.State == core.JobCancelled
+	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
+	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
+
+	isOwn := isOwnResult(report)
+	isForOthers := namesFailure(report) || report.State == core.JobPreempted
+	wasOrdered := report.State == core.JobCancelled || report.State == core.JobPreempted
 	cancelledBy := cut(result.GetCancellation().GetCancelledBy(), core.MaxNameBytes)
 	wasCancelled := wasOrdered && cancelledBy != ""
-	saved := r.running(report.Job, report.Attempt)
 	switch {
 	case launch == nil && saved != nil && (isOwn || wasCancelled):
 		r.addLastSuspension(saved, result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
 		r.addComponentReports(saved, report, result)
+	case launch == nil && saved != nil && isForOthers:
+		r.addLoss(report)
 	case launch == nil && saved != nil && saved.State == core.JobSuspended && report.State == core.JobNodeFail:
-		r.reports = append(r.reports, r.blameReboot(report)) // the registration would resume it first
+		r.reports = append(r.reports, report) // the registration would resume it first
 	case launch == nil && isOwn && r.hasLateResult(r.view, report):
 		r.addLateResult(report, result.GetSuspension())
 	case launch == nil && wasCancelled && r.wasRequeuedFromHere(report):
@@ -82,6 +88,8 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case isOwn && launch.BatchHost() == r.node:
 		r.addFinished(launch, report, result)
 	case !r.view.Has(feature.RebuildRecords):
+	case isForOthers && r.startsOnce(launch):
+		r.addFinished(launch, report, result)
 	case !wasOrdered || launch.BatchHost() != r.node:
 		r.addWithoutResult(launch, result.GetComponents())
 	case launch.Spec.On().HetOffset > 0: // its leader's node knows why it has ended
@@ -96,10 +104,12 @@ func (r *recollection) addFinished(launch *core.Job, report core.JobReport, resu
 	if r.view.Has(feature.RebuildRecords) {
 		launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
 	}
+	r.noteFailure(launch, report)
 	r.add(withResult(launch, report))
 	for _, component := range componentsIn(result.GetComponents(), launch) {
 		if !component.State.Terminal() {
 			component.CancelledBy, component.Pause = launch.CancelledBy, launch.Pause
+			r.noteFailure(component, report)
 			component = withResult(component, endOf(component, report))
 		}
 		r.add(component)
@@ -143,7 +153,12 @@ func (r *recollection) replacesLoss(report core.JobReport) bool {
 // does not send, only the jobs that must not start twice get a record.
 func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.RunningJob) {
 	for _, kept := range recalled.GetUnfinished() {
-		if launch := r.laterLaunch(kept); launch != nil {
+		launch := r.laterLaunch(kept)
+		switch {
+		case launch == nil:
+		case launch.HetLeader() == 0 && isListed(running, kept.GetId(), kept.GetAttempt()): // its first node may be lost
+			r.add(state.EndedByRebuild(launch))
+		default:
 			r.addWithoutResult(launch, recalled.GetComponents())
 		}
 	}
@@ -166,6 +181,10 @@ func (r *recollection) addWithoutResult(launch *core.Job, components []*wire.Job
 		r.add(state.EndedByRebuild(launch))
 		r.addStartedComponents(launch)
 	}
+}
+
+func isListed(running []*wire.RunningJob, job uint64, attempt uint32) bool {
+	return slices.ContainsFunc(running, func(run *wire.RunningJob) bool { return run.GetJob() == job && run.GetAttempt() == attempt })
 }
 
 func (r *recollection) add(record *core.Job) { r.records = append(r.records, record) }
@@ -262,7 +281,8 @@ func (r *recollection) store(ctx context.Context) error {
 func withResult(job *core.Job, report core.JobReport) *core.Job {
 	job.State, job.Reason, job.Message = report.State, report.Reason, report.Message
 	job.ExitCode, job.Signal, job.Usage = report.ExitCode, report.Signal, report.Usage
-	if job.State == core.JobCancelled && job.ExitCode == 0 && job.Signal == 0 { // programs take 0:0 for success
+	wasStopped := job.State == core.JobCancelled || job.State == core.JobPreempted
+	if wasStopped && job.ExitCode == 0 && job.Signal == 0 { // programs take 0:0 for success
 		job.Signal = int32(syscall.SIGTERM)
 	}
 	job.EndedAt = job.StartedAt.Add(max(report.Ran, 0))

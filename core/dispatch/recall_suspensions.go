@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -13,11 +12,8 @@ import (
 // all components of a job, which resume only together. The node of one that has ended corrects that when it returns.
 func (r *recollection) addSuspensions(orders []*wire.SuspendJob, running []*wire.RunningJob) {
 	for _, order := range orders {
-		isOfOrder := func(run *wire.RunningJob) bool {
-			return run.GetJob() == order.GetJob() && run.GetAttempt() == order.GetAttempt()
-		}
 		job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
-		continues := job != nil && r.spool.beforeReboot == nil && slices.ContainsFunc(running, isOfOrder)
+		continues := job != nil && r.spool.beforeReboot == nil && isListed(running, order.GetJob(), order.GetAttempt())
 		if !continues || !isNewer(order, job) {
 			continue
 		}

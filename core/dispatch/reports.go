@@ -306,7 +306,7 @@ func (s *session) interpret(view *state.View, report core.JobReport) core.JobRep
 	if job := view.Job(report.Job); job != nil && holdsNode(job, s.node) {
 		return s.blameShutdown(view, job, s.interpretLaunch(job, report))
 	}
-	return report
+	return withFailedNode(report, "", "")
 }
 
 // toFailure keeps what an agent may say of a failure, with the leader's time. It may be nil.
@@ -314,7 +314,12 @@ func (s *session) toFailure(reported *core.Failure) *core.Failure {
 	if reported == nil {
 		return nil
 	}
-	return &core.Failure{First: s.toTaskFailure(reported.First), OutputOffset: reported.OutputOffset, Silence: reported.Silence}
+	return &core.Failure{
+		First:        s.toTaskFailure(reported.First),
+		OutputOffset: reported.OutputOffset,
+		Silence:      reported.Silence,
+		Node:         cut(reported.Node, core.MaxNameBytes), // for believeSrun
+	}
 }
 
 func (s *session) toTaskFailure(reported core.TaskFailure) core.TaskFailure {

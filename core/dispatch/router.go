@@ -319,13 +319,16 @@ func killCause(job *core.Job) wire.KillCause {
 	return wire.KillCause_KILL_CAUSE_REQUEUE
 }
 
-// withCause completes a Terminate message for a job's first node, which writes the kill notice, and keeps a
-// cancellation for a rebuild.
+// withCause completes a Terminate message for a job's first node, which writes the kill notice, and keeps the
+// order for a rebuild.
 func withCause(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage {
 	order := m.GetTerminate()
 	order.Cause = killCause(job)
 	if job != nil && job.Attempt == order.GetAttempt() && job.RequeuedBy == "" {
 		order.CancelledBy = job.CancelledBy
+	}
+	if job != nil && job.Attempt == order.GetAttempt() && job.Failed().Node != "" {
+		order.Failure = &wire.Failure{Node: job.Failed().Node, Cause: job.Failed().Cause}
 	}
 	return m
 }

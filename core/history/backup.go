@@ -66,7 +66,7 @@ func (h *History) Unrecorded(ctx context.Context, index uint64, jobs []*core.Job
 		for _, job := range jobs {
 			key := recordKey(job.ID, AttemptOf(job))
 			old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key))
-			if err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) || (old.EndedByRebuild() && !job.PresumedEnd()) {
+			if err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) || (old.EndedByRebuild() && !job.EndedByRebuild()) {
 				missing = append(missing, job)
 			}
 		}

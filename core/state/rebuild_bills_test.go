@@ -246,3 +246,39 @@ func TestEndAsOfTheSaveHasOnlyTheSuspensionsUntilThen(t *testing.T) {
 		want(t, fmt.Sprint("minutes with seed ", seed), r.billedMinutes(), uint64(ran/time.Minute))
 	}
 }
+
+func TestArchiveKeepsTheWaiverOfASavedAttempt(t *testing.T) {
+	for name, rule := range map[string]func(*core.JobSpec){"requeued": requeueable, "final": startsOnce} {
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		lost.bill(func(spec *core.ClusterSpec) { spec.Jobs.BillNodeFailures = new(false) })
+		lost.mustStart(lost.submit(job(cpus(1), rule))[0], "n1")
+		lost.now = lost.now.Add(10 * time.Minute)
+		lost.addNode("spare", 1, 0) // the save has the time of the last entry
+		saved := snapshot(t, lost.Store)
+		lost.now = lost.now.Add(10 * time.Minute)
+		lost.markDown("n1")
+
+		r := lost.rebuildWithArchive(saved)
+		want(t, name+": minutes", r.billedMinutes(), 0)
+		want(t, name+": waived", r.endedAttempts()[0].Failed().Waived, true)
+	}
+}
+
+func TestRepeatedRebuildKeepsTheBillOfASuspendedAttempt(t *testing.T) {
+	for _, isSuspendedAtTheSave := range []bool{false, true} {
+		lost := atLevel(feature.RebuildRecords, billedSite(t))
+		id := lost.mustStart(lost.submit(job(cpus(1)))[0], "n1")
+		lost.now = lost.now.Add(10 * time.Minute)
+		if isSuspendedAtTheSave {
+			lost.suspend(id)
+		}
+		lost.addNode("spare", 1, 0) // the save has the time of the last entry
+		saved := snapshot(t, lost.Store)
+
+		r, _ := lost.rebuildNow(saved)
+		r.accepted(core.RecoverJobs{Suspensions: []core.RecalledSuspension{{Job: id, Attempt: 1, Total: 20 * time.Minute}}})
+		want(t, "minutes after the rebuild", r.billedMinutes(), 50)
+		one[core.Restored](r, core.RestoreState{Upload: r.uploadPacked(r.pack(nil, saved)), Foreign: true, ClusterID: "lost"})
+		want(t, "minutes after its repetition", r.billedMinutes(), 50)
+	}
+}

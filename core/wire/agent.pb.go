@@ -2359,6 +2359,7 @@ type Terminate struct {
 	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`                           // list the attempt in JobReports.cleared once nothing of it is left on the node
 	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                  // not set: unknown
 	CancelledBy   string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"` // the user who has cancelled the job; empty: it may run again
+	Failure       *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                            // the node whose failure ends the attempt, and its cause; not set: none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2440,6 +2441,13 @@ func (x *Terminate) GetCancelledBy() string {
 		return x.CancelledBy
 	}
 	return ""
+}
+
+func (x *Terminate) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
 }
 
 // Replace the time limit of a running job. It may be repeated.
@@ -3096,7 +3104,7 @@ type KeptResult struct {
 	Job           *Job                   `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as it was launched; not set: the spool no longer has that
 	Report        *JobReport             `protobuf:"bytes,2,opt,name=report,proto3" json:"report,omitempty"`
 	TimeLimit     *SetTimeLimit          `protobuf:"bytes,3,opt,name=time_limit,json=timeLimit,proto3" json:"time_limit,omitempty"`          // only in the spool
-	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`                     // not set: the job was not cancelled, or the agent was not told
+	Cancellation  *Terminate             `protobuf:"bytes,4,opt,name=cancellation,proto3" json:"cancellation,omitempty"`                     // the order that has stopped it; not set: none, or the agent was not told
 	Suspension    *SuspendJob            `protobuf:"bytes,5,opt,name=suspension,proto3" json:"suspension,omitempty"`                         // the last order; not set: none
 	Components    []*Job                 `protobuf:"bytes,6,rep,name=components,proto3" json:"components,omitempty"`                         // of the leader of a heterogeneous job: the others, as they were launched or have ended alone
 	ComponentEnd  *ComponentEnd          `protobuf:"bytes,7,opt,name=component_end,json=componentEnd,proto3" json:"component_end,omitempty"` // only in the spool
@@ -3373,7 +3381,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
 	"\rstep_defaults\x18\n" +
 	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\x12)\n" +
-	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xd8\x01\n" +
+	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\x85\x02\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -3381,7 +3389,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x05cause\x18\x04 \x01(\x0e2\x13.rowel.v1.KillCauseR\x05cause\x12\x18\n" +
 	"\aconfirm\x18\x05 \x01(\bR\aconfirm\x12%\n" +
 	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\x12!\n" +
-	"\fcancelled_by\x18\a \x01(\tR\vcancelledBy\"w\n" +
+	"\fcancelled_by\x18\a \x01(\tR\vcancelledBy\x12+\n" +
+	"\afailure\x18\b \x01(\v2\x11.rowel.v1.FailureR\afailure\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -3542,7 +3551,8 @@ var (
 		(*Activation)(nil),            // 56: rowel.v1.Activation
 		(*Payload)(nil),               // 57: rowel.v1.Payload
 		(*StepDefaults)(nil),          // 58: rowel.v1.StepDefaults
-		(*StepRange)(nil),             // 59: rowel.v1.StepRange
+		(*Failure)(nil),               // 59: rowel.v1.Failure
+		(*StepRange)(nil),             // 60: rowel.v1.StepRange
 	}
 )
 
@@ -3622,31 +3632,32 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	58, // 72: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
 	0,  // 73: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
 	13, // 74: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	6,  // 75: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 76: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 77: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	59, // 78: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	53, // 79: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 80: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	36, // 81: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	53, // 82: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
-	26, // 83: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	28, // 84: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	53, // 85: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
-	53, // 86: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48, // 87: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26, // 88: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25, // 89: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28, // 90: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53, // 91: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15, // 92: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,  // 93: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 94: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	94, // [94:95] is the sub-list for method output_type
-	93, // [93:94] is the sub-list for method input_type
-	93, // [93:93] is the sub-list for extension type_name
-	93, // [93:93] is the sub-list for extension extendee
-	0,  // [0:93] is the sub-list for field type_name
+	59, // 75: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
+	6,  // 76: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 77: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 78: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	60, // 79: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	53, // 80: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 81: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	36, // 82: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	53, // 83: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	26, // 84: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	28, // 85: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	53, // 86: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
+	53, // 87: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48, // 88: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26, // 89: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25, // 90: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28, // 91: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53, // 92: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15, // 93: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,  // 94: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 95: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	95, // [95:96] is the sub-list for method output_type
+	94, // [94:95] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

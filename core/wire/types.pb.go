@@ -2032,7 +2032,7 @@ type Failure struct {
 	OutputOffset       uint64                 `protobuf:"varint,2,opt,name=output_offset,json=outputOffset,proto3" json:"output_offset,omitempty"`                   // in the job's error stream, when that task failed; 0: unknown
 	SilenceNanoseconds int64                  `protobuf:"varint,3,opt,name=silence_nanoseconds,json=silenceNanoseconds,proto3" json:"silence_nanoseconds,omitempty"` // without output before the time limit; 0: unknown
 	Node               string                 `protobuf:"bytes,4,opt,name=node,proto3" json:"node,omitempty"`                                                        // the faulty node of a NODE_FAIL
-	Cause              string                 `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`                                                      // a health check's name, "down", "drained", "launch", or an automation's word
+	Cause              string                 `protobuf:"bytes,5,opt,name=cause,proto3" json:"cause,omitempty"`                                                      // a health check's name, "down", "drained", "launch", "unconfirmed_shutdown", or an automation's word
 	Blamed             bool                   `protobuf:"varint,6,opt,name=blamed,proto3" json:"blamed,omitempty"`                                                   // an automation has blamed the node
 	Waived             bool                   `protobuf:"varint,7,opt,name=waived,proto3" json:"waived,omitempty"`                                                   // the attempt is not billed
 	Evicted            bool                   `protobuf:"varint,8,opt,name=evicted,proto3" json:"evicted,omitempty"`                                                 // the job was running when the node was blamed

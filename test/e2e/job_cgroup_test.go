@@ -167,8 +167,8 @@ func shutDownSecondNode(t *testing.T, withoutController bool) {
 		controller.start()
 	}
 	for _, id := range []core.JobID{1, 2} {
-		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
-			t.Errorf("job %d is %s", id, job.State)
+		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail || job.Failed().Node != "n2" {
+			t.Errorf("job %d is %s, after a failure of %q", id, job.State, job.Failed().Node)
 		}
 	}
 }

@@ -95,6 +95,7 @@ func (n *failureNotes) blameNode(report *core.JobReport) {
 		report.ExitCode = core.ExitFailure
 	}
 	report.State, report.Reason, report.Message = core.JobFailed, core.ReasonNodeDown, n.node+" was shut down while the job ran"
+	n.failure.Node = n.node
 }
 
 // noteSilence measures how long ago the job last wrote output. It must precede the notice of the job's end.

@@ -75,6 +75,7 @@ type recordFailure struct {
 	OutOfMemory  bool          `json:"out_of_memory,omitempty"`
 	OutputOffset uint64        `json:"output_offset,omitempty"`
 	Silence      time.Duration `json:"silence_ns,omitempty"`
+	ShutDownNode string        `json:"shut_down_node,omitempty"`
 }
 
 func recordOfFailure(f *core.Failure) *recordFailure {
@@ -84,6 +85,7 @@ func recordOfFailure(f *core.Failure) *recordFailure {
 	return &recordFailure{
 		Step: f.First.Step, Task: f.First.Task, Node: f.First.Node, At: f.First.At, ExitCode: f.First.ExitCode,
 		Signal: f.First.Signal, OutOfMemory: f.First.OutOfMemory, OutputOffset: f.OutputOffset, Silence: f.Silence,
+		ShutDownNode: f.Node,
 	}
 }
 
@@ -94,7 +96,7 @@ func (f *recordFailure) failure() *core.Failure {
 	first := core.TaskFailure{
 		Step: f.Step, Task: f.Task, Node: f.Node, At: f.At, ExitCode: f.ExitCode, Signal: f.Signal, OutOfMemory: f.OutOfMemory,
 	}
-	return &core.Failure{First: first, OutputOffset: f.OutputOffset, Silence: f.Silence}
+	return &core.Failure{First: first, OutputOffset: f.OutputOffset, Silence: f.Silence, Node: f.ShutDownNode}
 }
 
 func (l recordLine) encode() ([]byte, error) {

@@ -52,7 +52,7 @@ func (s *Spool) KeepTimeLimit(order *wire.SetTimeLimit) error {
 	return s.keep(&wire.KeptResult{TimeLimit: order})
 }
 
-// KeepCancellation notes that an attempt is ended for good.
+// KeepCancellation notes the order that stops an attempt.
 func (s *Spool) KeepCancellation(order *wire.Terminate) error {
 	return s.keep(&wire.KeptResult{Cancellation: order})
 }
@@ -174,6 +174,13 @@ func (s *Spool) Recall() (*wire.Recalled, error) {
 	return all, err
 }
 
+// mayChange reports whether a kept result, which may be nil, gives way to a later one. After a reboot, the agent makes a
+// node failure of an unacknowledged end by a signal.
+func mayChange(kept *wire.JobReport) bool {
+	report, err := wire.ToReport(kept)
+	return kept == nil || err != nil || report.KilledAsByShutdown()
+}
+
 // keptAttempts merges the entries of each attempt, and returns the oldest first.
 func (s *Spool) keptAttempts() (all []*wire.KeptResult, _ error) {
 	attempts := map[Attempt]*wire.KeptResult{}
@@ -188,8 +195,12 @@ func (s *Spool) keptAttempts() (all []*wire.KeptResult, _ error) {
 		known.Job = cmp.Or(entry.GetJob(), known.GetJob())
 		known.TimeLimit = cmp.Or(entry.GetTimeLimit(), known.GetTimeLimit())
 		known.Suspension = cmp.Or(entry.GetSuspension(), known.GetSuspension())
-		known.Report = cmp.Or(known.GetReport(), entry.GetReport())
-		known.Cancellation = cmp.Or(known.GetCancellation(), entry.GetCancellation())
+		if entry.GetReport() != nil && mayChange(known.GetReport()) {
+			known.Report = entry.GetReport()
+		}
+		if entry.GetCancellation() != nil && known.GetCancellation().GetCancelledBy() == "" {
+			known.Cancellation = entry.GetCancellation()
+		}
 		if len(entry.GetComponents()) > 0 {
 			known.Components = entry.GetComponents()
 		}

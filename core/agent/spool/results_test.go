@@ -136,3 +136,26 @@ func FuzzKeptResults(f *testing.F) {
 		}
 	})
 }
+
+func TestRebootReplacesAKeptResultThatItMayHaveCaused(t *testing.T) {
+	for exitCode, want := range map[int32]core.JobState{137: core.JobNodeFail, 1: core.JobFailed} {
+		s := At(t.TempDir())
+		_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobFailed, ExitCode: exitCode})
+		_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobNodeFail})
+		results, _ := s.KeptResults()
+		if got, _ := wire.ToReport(results[0].GetReport()); got.State != want {
+			t.Errorf("exit code %d: %s is kept", exitCode, got.State)
+		}
+	}
+}
+
+func TestCancellationOutranksOtherOrdersToStop(t *testing.T) {
+	s := At(t.TempDir())
+	for _, by := range []string{"", "ann", "", "bob"} {
+		_ = s.KeepCancellation(&wire.Terminate{Job: 1, Attempt: 1, CancelledBy: by})
+	}
+	_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobCancelled})
+	if results, _ := s.KeptResults(); results[0].GetCancellation().GetCancelledBy() != "ann" {
+		t.Errorf("got %v", results)
+	}
+}

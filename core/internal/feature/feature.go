@@ -121,5 +121,5 @@ const (
 	Survivors            = 9 // a drain for processes that survived SIGKILL ends with them
 	WaivedStarts         = 9 // a start that a node has failed is not billed
 	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn
-	ReportedLosses       = 9 // a requeued attempt is NODE_FAIL also if a node other than its first reports its own loss
+	ReportedLosses       = 9 // the loss or shutdown of a node other than a job's first is NODE_FAIL, and names that node
 )

@@ -43,6 +43,7 @@ type Ending struct {
 
 	replaced bool // see Replaced
 
+	Waived  bool // a lost cluster has waived the attempt's bill
 	Requeue bool // the job is pending again; EndAttempt decides that, unless the source is byDecision
 }
 

@@ -22,11 +22,14 @@ func (j *Jobs) noteReportedFailure(job *core.Job, report core.JobReport) *core.J
 		job.SetFailure(withTasks(job.Failed(), report.Failure))
 	}
 	if report.State == core.JobNodeFail {
-		cause := core.CauseDown
+		node, cause := cmp.Or(report.FaultyNode, job.BatchHost()), core.CauseDown
 		if report.Unstarted {
 			cause = core.CauseLaunch
 		}
-		j.noteFaultyNode(job.ID, cmp.Or(report.FaultyNode, job.BatchHost()), cause)
+		if named := report.Failure; named != nil && named.Cause != "" && j.Has(feature.ReportedLosses) {
+			node, cause = db.Shorten(named.Node, core.MaxNameBytes), db.Shorten(named.Cause, core.MaxNameBytes)
+		}
+		j.noteFaultyNode(job.ID, node, cause)
 	}
 	return j.Job(job.ID)
 }
@@ -84,14 +87,15 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 	failure := job.Failed()
 	followsFault := job.Spec.On().HetOffset > 0 && failure.Node != ""
 	survivedTask := failure.First.Node != "" && j.Has(feature.Verdicts)
-	isWaived := end.Unstarted && end.FaultyNode != "" && j.Has(feature.WaivedStarts)
+	isWaivedStart := end.Unstarted && end.FaultyNode != "" && j.Has(feature.WaivedStarts)
+	isWaived := isWaivedStart || (end.Waived && j.Has(feature.RebuildRecords))
 	switch {
 	case end.State == core.JobCompleted && !survivedTask:
 		failure = core.Failure{}
 	case end.State == core.JobCompleted, end.State != core.JobNodeFail && !followsFault:
 		failure = withTasks(core.Failure{Verdict: failure.Verdict}, &failure)
 	default:
-		isWaived = isWaived || !*j.Rules.JobRules(job.Spec.Partition).BillNodeFailures
+		isWaived = isWaived || failure.IsWaivedBy(j.Rules.JobRules(job.Spec.Partition))
 	}
 	if isWaived && !job.StartedAt.IsZero() {
 		failure.Waived = true
@@ -104,8 +108,9 @@ func (j *Jobs) settleFailure(job *core.Job, end Ending) {
 		j.countFault(job, failure)
 	}
 	job.SetFailure(failure)
+	isOfNode := failure.Node != "" || failure.Cause == core.CauseUnconfirmedShutdown
 	for _, other := range j.Components(job) { // they end with it
-		if failure.Node != "" && other.ID != job.ID && other.State.Allocated() {
+		if isOfNode && other.ID != job.ID && other.State.Allocated() {
 			j.noteFaultyNode(other.ID, failure.Node, failure.Cause)
 		}
 	}

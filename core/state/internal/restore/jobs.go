@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/usage"
@@ -154,7 +155,7 @@ func (e *entry) catchUpStarted(job, same, last *core.Job, known bool) {
 		e.endAs(job, last)
 	default: // it was requeued, and is pending or in a later attempt, which the restore ends
 		job.Held = last.Held
-		e.requeueAsOf(job, cmp.Or(cmp.Or(same, job).EndedAt, e.SavedAt), core.JobRequeued)
+		e.requeue(job, restoredRequeue(cmp.Or(cmp.Or(same, job).EndedAt, e.SavedAt), core.JobRequeued))
 		if same != nil && same.State.Terminal() {
 			e.putRenewed(same)
 		}
@@ -175,7 +176,7 @@ func (e *entry) putRenewed(ended *core.Job) {
 func (e *entry) endAs(job, ended *core.Job) {
 	end := lifecycle.Replaced(ended.State)
 	if job.State.Allocated() {
-		end.EndedAt = ended.EndedAt
+		end.EndedAt, end.Waived = ended.EndedAt, ended.Failed().Waived
 	}
 	e.Jobs.EndAttempt(job, end)
 	e.takeRecord(job, ended)
@@ -185,11 +186,16 @@ func (e *entry) endAs(job, ended *core.Job) {
 func (e *entry) continueAs(job, present *core.Job) {
 	spec := *job.Spec // the present one may name what the restored specification lacks
 	spec.TimeLimit = present.Spec.TimeLimit
+	billed, untilSave := job.Ran(e.At), job.Paused().UntilSave
 	e.Jobs.ReleaseNodes(job)
 	e.Usage.Charge(job, usage.ChargeEnds)
 	e.takeRecord(job, present)
 	pause := job.Paused()
 	job.Spec, pause.Next.Spec = &spec, nil
+	if e.Has(feature.RebuildRecords) {
+		pause.UntilSave = untilSave
+		e.Usage.CorrectRunTime(job, job.Ran(e.At)-billed) // the saved bill lacks the later suspensions
+	}
 	job.SetPause(pause)
 	for _, placement := range job.Placements {
 		if !placement.Released {

@@ -106,7 +106,7 @@ func (e *entry) recover(record core.Job) bool {
 	if record.EndedByRebuild() && !settlePresumed(own, &record) {
 		return false
 	}
-	if own != nil && own.EndedByRebuild() && !record.PresumedEnd() && !record.QueuedAgain() {
+	if own != nil && own.EndedByRebuild() && !record.EndedByRebuild() && !record.QueuedAgain() {
 		e.correctPresumed(own, &record)
 		return true
 	}
@@ -123,14 +123,16 @@ func (e *entry) recover(record core.Job) bool {
 	}
 	switch {
 	case runs && record.QueuedAgain():
-		e.requeueAsOf(job, record.EndedAt, core.JobRequeued)
+		end := restoredRequeue(record.EndedAt, core.JobRequeued)
+		end.Waived = record.Failed().Waived
+		e.requeue(job, end)
 		e.putRenewed(&record)
 		return true
 	case runs:
 		e.endAs(job, &record)
 		return true
 	case job.State.Allocated(): // that attempt's end is lost, or still to come
-		e.requeueAsOf(job, e.Rebuild.SavedAt, core.JobNodeFail)
+		e.requeue(job, restoredRequeue(e.Rebuild.SavedAt, core.JobNodeFail))
 		e.Flush()
 		job = e.EditJob(job.ID)
 	}
@@ -221,10 +223,15 @@ func (e *entry) bill(record *core.Job) {
 	e.Usage.EditBill(payer).Cost += cost
 }
 
-// requeueAsOf ends the attempt of a staged record at a past time.
-func (e *entry) requeueAsOf(job *core.Job, at time.Time, state core.JobState) {
+// restoredRequeue returns the end of an attempt that was requeued at a past time.
+func restoredRequeue(at time.Time, state core.JobState) lifecycle.Ending {
 	end := lifecycle.Decided(state, core.ReasonNone, core.NewMessage("ended_by_restore"))
 	end.EndedAt, end.Requeue = at, true
+	return end
+}
+
+// requeue gives the attempt of a staged record such an end.
+func (e *entry) requeue(job *core.Job, end lifecycle.Ending) {
 	job.RequeuedBy, job.CancelledBy = db.RequeuedByController, ""
 	job.Result, job.ExitCode, job.Signal = 0, 0, 0
 	e.Jobs.EndAttempt(job, end)

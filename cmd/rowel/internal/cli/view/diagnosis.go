@@ -34,7 +34,7 @@ func toTaskFailure(f core.TaskFailure) *TaskFailure {
 type failureOutput struct {
 	FirstFailure *TaskFailure `json:"first_failure"` // the task that failed first; null: none
 	FailedNode   *string      `json:"failed_node"`   // the faulty node of a NODE_FAIL; null: none is known
-	FailureCause *string      `json:"failure_cause"` // its health check, or "down", "drained" or "launch"
+	FailureCause *string      `json:"failure_cause"` // its health check, or "down", "drained", "launch" or "unconfirmed_shutdown"
 	Waived       bool         `json:"waived"`        // the attempt is not billed
 }
 

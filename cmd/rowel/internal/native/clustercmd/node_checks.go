@@ -25,7 +25,7 @@ func toFailedCheck(o core.Objection) failedCheckOutput {
 
 // faultOutput counts the attempts that a node has cost for one cause.
 type faultOutput struct {
-	Cause    string     `json:"cause"`    // a health check, or "down", "drained" or "launch"
+	Cause    string     `json:"cause"`    // a health check, or "down", "drained", "launch" or "unconfirmed_shutdown"
 	Attempts uint32     `json:"attempts"` // since the node first registered
 	LastJob  core.JobID `json:"last_job"` // the job of the latest
 	LastAt   *time.Time `json:"last_at"`  // when that ended

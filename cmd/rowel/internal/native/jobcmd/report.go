@@ -37,7 +37,7 @@ type reportOutput struct {
 
 type failureSumOutput struct {
 	Node       string  `json:"node"`        // faulty node; empty: not recorded
-	Cause      string  `json:"cause"`       // its health check, or "down", "drained" or "launch"
+	Cause      string  `json:"cause"`       // its health check, or "down", "drained", "launch" or "unconfirmed_shutdown"
 	Attempts   uint64  `json:"attempts"`    // number of attempts
 	CPUSeconds float64 `json:"cpu_seconds"` // CPU time that they had held, on all their nodes
 	GPUSeconds float64 `json:"gpu_seconds"` // GPU time, likewise

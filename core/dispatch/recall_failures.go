@@ -1,0 +1,58 @@
+package dispatch
+
+import (
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// isOwnResult is state.IsOwnResult for a kept result. The node has not failed, so a signal is the job's own end: the agent
+// and blameReboot make a node failure of one that a reboot has sent.
+func isOwnResult(report core.JobReport) bool {
+	return report.Ran != 0 && (state.IsOwnResult(report) || report.KilledAsByShutdown())
+}
+
+// interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
+// given it, or would have. order has stopped the script, and may be nil.
+func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
+	hasScript := job != nil && job.BatchHost() == r.node && job.Spec.On().HetOffset == 0
+	if !hasScript || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
+		return withFailedNode(report, "", "")
+	}
+	wasStopped := report.State == core.JobCancelled
+	switch failed := order.GetFailure(); {
+	case failed != nil && (wasStopped || report.State == core.JobFailed):
+		report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+		report.ExitCode, report.Signal = core.ExitFailure, 0
+		return withFailedNode(report, cut(failed.GetNode(), core.MaxNameBytes), cut(failed.GetCause(), core.MaxNameBytes))
+	case wasStopped && order.GetCause() == wire.KillCause_KILL_CAUSE_PREEMPTION:
+		report.State = core.JobPreempted
+	}
+	return believeSrun(r.view, job, report)
+}
+
+func namesFailure(report core.JobReport) bool {
+	return report.Failure != nil && report.Failure.Cause != ""
+}
+
+// addLoss ends a saved attempt that has failed with another node, or was preempted. It counts until the save. Left to the
+// registration, it would be a failure of this node.
+func (r *recollection) addLoss(report core.JobReport) {
+	if !namesFailure(report) {
+		report = withFailedNode(report, "", core.CauseDown)
+	}
+	report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+	report.EndedAt, report.Ran = r.view.Rebuild().SavedAt, 0
+	r.reports = append(r.reports, report)
+}
+
+// noteFailure gives the record of a launch the failure that its result names, if any.
+func (r *recollection) noteFailure(launch *core.Job, report core.JobReport) {
+	if !namesFailure(report) {
+		return
+	}
+	failure := core.Failure{Node: report.Failure.Node, Cause: report.Failure.Cause}
+	failure.Waived = failure.IsWaivedBy(r.view.Rules().JobRules(launch.Spec.Partition))
+	launch.SetFailure(failure)
+}

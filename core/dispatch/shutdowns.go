@@ -1,0 +1,71 @@
+package dispatch
+
+import (
+	"slices"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/state"
+)
+
+// blameShutdown makes a node failure of a job that has ended by itself while one of its nodes shuts down. Its script may have
+// seen only that the tasks there were terminated, or that they saved a checkpoint and exited with 0.
+func (s *session) blameShutdown(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
+	endedByItself := report.State == core.JobFailed || report.State == core.JobCompleted
+	if !endedByItself || job.BatchHost() != s.node || job.Spec.On().NoKill {
+		return withFailedNode(report, "", "")
+	}
+	nodes := nodesOfAllComponents(view, job)
+	if report.State == core.JobCompleted {
+		nodes = nodes[1:] // its own shim knows whether the script had ended before the signal
+	}
+	if node := s.term.avoided.ShuttingDown(nodes); node != "" {
+		report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+		report.Message = node + " was shut down while the job ran"
+		return withFailedNode(report, node, core.CauseDown)
+	}
+	return believeSrun(view, job, report)
+}
+
+// believeSrun makes a node failure of a job whose srun has heard of a shutdown. That is the user's process, so its word
+// must not waive a bill.
+func believeSrun(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
+	wouldWaive := !view.Has(feature.ReportedLosses) && !*view.Rules().JobRules(job.Spec.Partition).BillNodeFailures
+	if !hasHeardOfShutdown(report) || wouldWaive {
+		return withFailedNode(report, "", "")
+	}
+	node := ""
+	if report.Failure != nil && slices.Contains(nodesOfAllComponents(view, job), report.Failure.Node) {
+		node = report.Failure.Node
+	}
+	report.State = core.JobNodeFail
+	return withFailedNode(report, node, core.CauseUnconfirmedShutdown)
+}
+
+func hasHeardOfShutdown(report core.JobReport) bool {
+	return report.State == core.JobFailed && report.Reason == core.ReasonNodeDown
+}
+
+func nodesOfAllComponents(view *state.View, job *core.Job) []string {
+	nodes := job.NodeNames()
+	for id := range job.Components() {
+		if component := view.Job(id); component != nil && id != job.ID {
+			nodes = append(nodes, component.NodeNames()...)
+		}
+	}
+	return nodes
+}
+
+// withFailedNode replaces the node that a report names. Without a cause, a node failure is that of the reporting node.
+func withFailedNode(report core.JobReport, node, cause string) core.JobReport {
+	if report.Failure == nil && cause == "" {
+		return report
+	}
+	var failure core.Failure
+	if report.Failure != nil {
+		failure = *report.Failure
+	}
+	failure.Node, failure.Cause = node, cause
+	report.Failure = &failure
+	return report
+}
