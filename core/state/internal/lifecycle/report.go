@@ -77,7 +77,7 @@ func (j *Jobs) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 	if job.State == core.JobCompleting {
 		return true
 	}
-	isFinal := job.Spec.NoRequeue || !report.Unstarted && !job.Spec.Requeue
+	isFinal := job.Spec.NoRequeue || (!report.Unstarted && !job.Spec.Requeue)
 	hasLostNode := report.Reason == core.ReasonNodeDown && !report.Unstarted && AwaitsScript(job, j.Level)
 	if hasLostNode && (isFinal || j.Has(feature.ReportedLosses)) {
 		j.stopScript(job, core.Text(report.Message))
