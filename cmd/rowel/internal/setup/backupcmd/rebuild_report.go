@@ -19,6 +19,8 @@ const (
 	nodePoll    = 200 * time.Millisecond
 
 	reportTime = time.Second // in which a node that has returned reports the saved attempts that it has lost
+
+	idsPerQuery = 100
 )
 
 // endedAttempt is one that a rebuild has ended.
@@ -88,6 +90,10 @@ func (r *restorer) findEnded(ctx context.Context, cluster rebuiltCluster) error 
 	if err != nil {
 		return err
 	}
+	jobs, err = withoutFinishedJobs(ctx, cluster, jobs)
+	if err != nil {
+		return err
+	}
 	held, err := heldByOperator(ctx, cluster, jobs)
 	listed := map[endedAttempt]bool{}
 	for _, job := range jobs {
@@ -118,6 +124,27 @@ func failedSince(ctx context.Context, cluster rebuiltCluster, savedAt time.Time)
 		}
 	}
 	return failed, err
+}
+
+// withoutFinishedJobs leaves out the attempts of the jobs that have run again, and have ended otherwise.
+func withoutFinishedJobs(ctx context.Context, cluster rebuiltCluster, attempts []*core.Job) ([]*core.Job, error) {
+	finishedAt := map[core.JobID]time.Time{}
+	for some := range slices.Chunk(attempts, idsPerQuery) {
+		filter := client.HistoryFilter{Attempts: true}
+		for _, attempt := range some {
+			filter.IDs = append(filter.IDs, attempt.ID)
+		}
+		records, _, err := cluster.History(ctx, filter)
+		if err != nil {
+			return nil, err
+		}
+		for _, job := range records {
+			if job.State.Terminal() && job.State != core.JobNodeFail && !job.QueuedAgain() {
+				finishedAt[job.ID] = job.EndedAt
+			}
+		}
+	}
+	return slices.DeleteFunc(attempts, func(attempt *core.Job) bool { return finishedAt[attempt.ID].After(attempt.EndedAt) }), nil
 }
 
 // heldByOperator returns the pending jobs that the owners of some attempts cannot release.

@@ -72,6 +72,13 @@ func (c returningNodes) JobSummaries(_ context.Context, f client.JobFilter) ([]*
 }
 
 func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs []*core.Job, _ bool, _ error) {
+	if len(f.IDs) > 0 {
+		return []*core.Job{
+			{ID: 1, State: core.JobRunning},
+			{ID: 2, State: core.JobPreempted, RequeuedBy: "controller", EndedAt: time.Now().Add(time.Hour)},
+			{ID: 4, State: core.JobCompleted, EndedAt: time.Now()},
+		}, false, nil
+	}
 	add := func(user string, edit func(*core.Job)) {
 		job := &core.Job{ID: core.JobID(len(jobs) + 1), State: core.JobNodeFail, Spec: &core.JobSpec{User: user, Name: "j"}, EndedAt: time.Now()}
 		edit(job)
@@ -80,7 +87,8 @@ func (c returningNodes) History(_ context.Context, f client.HistoryFilter) (jobs
 	add("zoe", func(job *core.Job) { job.EndedAt = c.savedAt })
 	add("ann", func(job *core.Job) { job.Coded, job.RequeuedBy = core.NewMessage("ended_by_rebuild"), "controller" })
 	add("bob", func(*core.Job) {}) // before the loss
-	jobs = append(jobs, jobs[1])   // a second attempt
+	add("dan", func(job *core.Job) { job.EndedAt = c.savedAt })
+	jobs = append(jobs, jobs[1]) // a second attempt
 	if !f.Attempts || !f.Since.Equal(c.savedAt) || !slices.Equal(f.States, []core.JobState{core.JobNodeFail}) {
 		return nil, false, fmt.Errorf("the filter is %+v", f)
 	}
