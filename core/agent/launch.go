@@ -26,6 +26,7 @@ type job struct {
 	attempt spool.Attempt
 	done    chan struct{} // closed when it has finished and its report is in the outbox
 	hooked  bool          // its prolog and epilog run even if it is told to end before it has a shim
+	hosted  *core.Job     // whose tasks it runs for a script on another node; nil: none, or an earlier agent has started it
 
 	acknowledged atomic.Bool // the leader has its report, which may be before its goroutine returns
 

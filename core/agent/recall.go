@@ -27,6 +27,12 @@ func (a *Agent) recalled() *wire.AgentMessage {
 	if err != nil {
 		a.logger.Warn("results for the rebuilt cluster are incomplete", "error", err)
 	}
+	// In the spool, the launches of wide jobs would displace the node's own results. It has those that must not start twice.
+	for _, j := range a.registry.jobs() {
+		if j.hosted != nil && !j.hosted.Spec.NoRequeue {
+			all.Unfinished = append(all.Unfinished, wire.FromJob(j.hosted))
+		}
+	}
 	return &wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: all}}
 }
 

@@ -56,6 +56,7 @@ func (a *Agent) startHostAtAllocation(record *wire.Job) {
 func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
 	j := newJob(spool.Attempt{Job: info.ID, Number: info.Attempt})
 	j.hooked = a.cfg.Hooks.atAllocation()
+	j.hosted = info
 	if !a.registry.admitHost(j) {
 		return nil
 	}

@@ -140,6 +140,10 @@ func TestSecondNodeRecordsTheAttemptWhoseTasksTheRebuildKills(t *testing.T) {
 		if job := r.job(2); job.State != core.JobCompleted {
 			t.Errorf("after its first node's result, the job is %s", job.State)
 		}
+		r.recall("n2", &wire.Recalled{Unfinished: []*wire.Job{later}}, 70)
+		if got := r.ended(); got != "2 COMPLETED 1m0s 0:0 n1; 70 NODE_FAIL 0s 1:0 n1" {
+			t.Errorf("in the end: got %s", got)
+		}
 	})
 }
 

@@ -186,6 +186,38 @@ func TestRebuildEndsAJobWhoseSecondNodeHasLostItsTasks(t *testing.T) {
 	}
 }
 
+func TestSecondNodeRecordsALaterAttemptUntilTheFirstHasItsResult(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	first := c.addAgent("n1", 2)
+	c.addAgent("n2", 2)
+	const script = " srun sh -c 'echo ran >>tasks; until test -e lost; do sleep 0.05; done'; echo over >>over"
+	saved := c.sbatch(rowel+script, "-N2", "--mem=10", "--requeue", "--hold")
+	backup := filepath.Join(c.dir, "nightly.backup")
+	c.rowel("backup", "save", backup)
+	c.rowel("scontrol", "release", saved.String())
+	later := c.sbatch(rowel+script, "-N2", "--mem=10")
+	c.awaitFile("tasks", "ran", 4)
+
+	controller := c.replicas[0]
+	controller.kill()
+	writeFile(t, c.dir, "lost", "", 0o644)
+	c.awaitFile("over", "over", 2)
+	first.kill()
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	c.awaitOutput(later.String()+"|NODE_FAIL", "sacct", "-XDnP", "--format=JobID,State")
+
+	first.start()
+	eventually(t, hangTimeout, "each job has only its result", func() bool {
+		return strings.Join(strings.Fields(c.rowel("sacct", "-XDnP", "--format=State")), " ") == "COMPLETED COMPLETED"
+	})
+}
+
 func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()

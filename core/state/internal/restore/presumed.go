@@ -61,3 +61,21 @@ func (e *entry) correctPresumed(own, record *core.Job) {
 	e.Jobs.ReplaceEnd(own, *record)
 	e.Dependencies.ReopenAll([]*core.Job{e.Job(own.ID)})
 }
+
+// fromOtherNode returns the record that another node of an attempt has already given it, or nil.
+func (e *entry) fromOtherNode(record *core.Job) *core.Job {
+	if len(record.Placements) < 2 {
+		return nil
+	}
+	if known := e.Tables.FindAttempt(record.ID, record.Attempt); known != nil && known.SubmittedAt.Equal(record.SubmittedAt) {
+		return known
+	}
+	return nil
+}
+
+// dropPresumed removes such a record if it has no result, to make room for one that has.
+func (e *entry) dropPresumed(record *core.Job) {
+	if presumed := e.fromOtherNode(record); presumed != nil && presumed.EndedByRebuild() {
+		e.Rehash(e.Tables.Attempts.Remove(db.AttemptKey(presumed)), nil)
+	}
+}

@@ -103,13 +103,14 @@ func (e *entry) recover(record core.Job) bool {
 	if known || (!runs && !later) {
 		return false
 	}
-	if record.EndedByRebuild() && !settlePresumed(own, &record) {
+	if record.EndedByRebuild() && (e.fromOtherNode(&record) != nil || !settlePresumed(own, &record)) {
 		return false
 	}
 	if own != nil && own.EndedByRebuild() && !record.EndedByRebuild() && !record.QueuedAgain() {
 		e.correctPresumed(own, &record)
 		return true
 	}
+	e.dropPresumed(&record)
 	if own == nil || own.State.Terminal() || own.Attempt > record.Attempt {
 		e.recordRun(&record)
 		return true
