@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/rowelhq/rowel/core/internal/quoting"
 )
 
 // IndexSet is a set of array indices, stored as sorted, non-adjacent ranges, so "0-99999" takes one range.
@@ -189,20 +191,20 @@ func parseIndexRange(item string) (IndexRange, error) {
 	firstText, lastText, ranged := strings.Cut(span, "-")
 	first, err := strconv.ParseUint(firstText, 10, 31)
 	if err != nil {
-		return IndexRange{}, fmt.Errorf("invalid index %.40q", item)
+		return IndexRange{}, fmt.Errorf("invalid index %.40q", quoting.Stable(item))
 	}
 	r := IndexRange{First: uint32(first), Last: uint32(first), Step: 1}
 	if ranged {
 		last, err := strconv.ParseUint(lastText, 10, 31)
 		if err != nil || uint32(last) < r.First {
-			return IndexRange{}, fmt.Errorf("invalid range %.40q", item)
+			return IndexRange{}, fmt.Errorf("invalid range %.40q", quoting.Stable(item))
 		}
 		r.Last = uint32(last)
 	}
 	if stepped {
 		step, err := strconv.ParseUint(stepText, 10, 31)
 		if err != nil || step == 0 || !ranged {
-			return IndexRange{}, fmt.Errorf("invalid step in %.40q", item)
+			return IndexRange{}, fmt.Errorf("invalid step in %.40q", quoting.Stable(item))
 		}
 		r.Step = uint32(step)
 		r.Last = r.First + (r.Last-r.First)/r.Step*r.Step

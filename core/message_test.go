@@ -127,3 +127,14 @@ func FuzzMessage(f *testing.F) {
 		}
 	})
 }
+
+// A controller that was built with an older version of Unicode stores the same sentence.
+func TestSentenceQuotesAsTheReleasesDid(t *testing.T) {
+	got := NewMessage("upload_not_found", "a\U0001FAE9").SentenceAt(CodesLevel - 1)
+	if !strings.Contains(got, `"a\U0001fae9"`) {
+		t.Errorf("got %s", got)
+	}
+	if err := ValidateNodeName("n\U0001FAE9"); err == nil || strings.ContainsRune(err.Error(), '\U0001FAE9') {
+		t.Errorf("got %v", err)
+	}
+}

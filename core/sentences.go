@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/quoting"
 )
 
 // CodesLevel is the feature level from which the state stores codes instead of sentences.
@@ -69,7 +70,11 @@ func (m Message) SentenceAt(level uint32) string {
 	if format == "" { // a later release's code
 		return strings.Join(append([]string{string(m.Code())}, arguments...), " ")
 	}
-	return fmt.Sprintf(format, operandsOf(arguments)...)
+	operands := make([]any, len(arguments))
+	for i, argument := range arguments {
+		operands[i] = quoting.Stable(argument)
+	}
+	return fmt.Sprintf(format, operands...)
 }
 
 func operandsOf(arguments []string) []any {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/quoting"
 )
 
 // The limits of one job. They keep records small and rule out overflow; site limits belong in the
@@ -186,7 +187,7 @@ func ValidateNodeName(name string) error {
 	}
 	for _, r := range name {
 		if !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.", r) {
-			return Refuse(Invalid, "node_name_character", name, fmt.Sprintf("%q", r))
+			return Refuse(Invalid, "node_name_character", name, fmt.Sprintf("%q", quoting.Stable(r)))
 		}
 	}
 	return nil

@@ -4,7 +4,7 @@
 GOFUMPT     = mvdan.cc/gofumpt@v0.12.0
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 CONTROLLER  = sigs.k8s.io/controller-tools/cmd/controller-gen@v0.23.0
-RUN_BUF    ?= go run github.com/bufbuild/buf/cmd/buf@v1.75.0
+RUN_BUF    ?= go run github.com/bufbuild/buf/cmd/buf@v1.76.0
 
 MODULE = github.com/rowelhq/rowel
 

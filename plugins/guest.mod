@@ -3,6 +3,6 @@
 // lacks it, and verifies it against guest.sum.
 module github.com/rowelhq/rowel
 
-go 1.26.0
+go 1.27.0
 
 require github.com/yuin/gopher-lua v1.1.2

@@ -105,7 +105,7 @@ spec.hcl:4:14: partition.main.qos: qos "none" does not exist
 spec.hcl:8:3: user.ann.account.x: account "x" does not exist
 spec.hcl:11:16: user.ann.account.x.limits.group.cpus: must be a whole number, without quotes, not -1
 spec.hcl:18:1: qos.a: duplicate block: merge its keys into the block in line 17`},
-		"spec.json":  {"{\n  \"licenses\": 3\n}", `spec.json:2:16: json: cannot unmarshal number into Go struct field ClusterSpec.licenses of type core.Gres`},
+		"spec.json":  {"{\n  \"licenses\": 3\n}", `spec.json:2:16: json: cannot unmarshal number into Go struct field ClusterSpec.licenses of type core.Gres: JSON value must be string type`},
 		"other.json": {`{"partitons": []}`, `other.json: json: unknown field "partitons"`},
 		"check.json": {`{"licenses": "matlab:2", "priority": {"max_age": "1ms"}}`, `check.json: priority.max_age: invalid duration 1ms: use whole seconds from one second to ten years`},
 	} {

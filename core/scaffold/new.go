@@ -22,7 +22,7 @@ import (
 const (
 	sdkModule  = "github.com/rowelhq/rowel"
 	sdkVersion = "v0.0.0"
-	goVersion  = "1.26.0" // that the SDK asks for
+	goVersion  = "1.27.0" // that the SDK asks for
 )
 
 // Rule is the Module.Kind of a gate that is written as a rule.

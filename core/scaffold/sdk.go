@@ -3,6 +3,7 @@ package scaffold
 import (
 	"errors"
 	"fmt"
+	"go/version"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -44,6 +45,10 @@ func UpdateSDK(dir string) (next string, err error) {
 	if err != nil {
 		return "", err
 	}
+	goMod, err = raiseGoVersion(path, goMod)
+	if err != nil {
+		return "", err
+	}
 	files, err := goSDK()
 	if err != nil {
 		return "", err
@@ -82,6 +87,26 @@ func pointAtCopy(path string) ([]byte, error) {
 		}
 	}
 	return nil, core.Errorf(core.Invalid, "%s uses no copy of the SDK: run \"go get %s@VERSION\" instead", path, sdkModule)
+}
+
+// raiseGoVersion returns a go.mod that asks for at least the SDK's version of Go, or else it would not build.
+func raiseGoVersion(path string, text []byte) ([]byte, error) {
+	mod, err := modfile.Parse(path, text, nil)
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "invalid module file: %w", err)
+	}
+	const needed = "go" + goVersion
+	if mod.Go != nil && version.Compare("go"+mod.Go.Version, needed) >= 0 {
+		return text, nil
+	}
+	if mod.Toolchain != nil && version.Compare(mod.Toolchain.Name, needed) <= 0 {
+		mod.DropToolchainStmt()
+	}
+	if err := mod.AddGoStmt(goVersion); err != nil {
+		return nil, err
+	}
+	mod.Cleanup()
+	return mod.Format()
 }
 
 // replaceDir writes all files before it removes the old directory.

@@ -55,6 +55,21 @@ func TestUpdateConvertsAVendoredSDK(t *testing.T) {
 	}
 }
 
+func TestUpdateRaisesOnlyAnOlderVersionOfGo(t *testing.T) {
+	const needed = "go " + goVersion + "\n"
+	for before, want := range map[string]string{
+		"go 1.26.0\n":                        needed,
+		"go 1.26.0\n\ntoolchain go1.26.10\n": needed,
+		"go 1.26.0\n\ntoolchain go1.99.1\n":  needed + "\ntoolchain go1.99.1\n",
+		"go 1.99.0\n":                        "go 1.99.0\n",
+	} {
+		got, err := raiseGoVersion("go.mod", []byte("module m\n\n"+before))
+		if string(got) != "module m\n\n"+want || err != nil {
+			t.Errorf("%q: got %q, %v", before, got, err)
+		}
+	}
+}
+
 func TestUpdateLeavesOtherModulesAlone(t *testing.T) {
 	for goMod, want := range map[string]string{
 		"module m\nrequire " + sdkModule + " v0.1.0\n":        "go get",

@@ -23,7 +23,8 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 		"google.golang.org/protobuf/encoding/protodelim": true,
 		"github.com/cespare/xxhash/v2":                   true,
 		"encoding/base64":                                true,
-		"strconv":                                        true,
+		"github.com/rowelhq/rowel/core/internal/quoting": true,
+		"strconv": true,
 	}
 	clock := map[string]bool{"Now": true, "Since": true, "Until": true, "After": true, "Tick": true, "NewTimer": true, "NewTicker": true, "Sleep": true, "AfterFunc": true}
 	own, _ := filepath.Glob("*.go")

@@ -57,7 +57,7 @@ func loadPackages(t *testing.T, tree string, patterns []string, platform ...stri
 	workspace := "off"
 	if slices.Contains(patterns, "./kubernetes/...") { // see kubernetes/test/go.work
 		workspace = writeFile(t, t.TempDir(), "go.work",
-			fmt.Sprintf("go 1.26.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, "kubernetes")))
+			fmt.Sprintf("go 1.27.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, "kubernetes")))
 	}
 	config := packages.Config{
 		Mode: packages.NeedName | packages.NeedImports | packages.NeedTypes,

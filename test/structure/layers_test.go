@@ -123,9 +123,9 @@ type component struct {
 }
 
 // componentOf returns the component of a package, or the zero value. Package core does not include those below it,
-// except its table of features.
+// except the two that it imports.
 func componentOf(pkg string) component {
-	if pkg == "core/internal/feature" {
+	if pkg == "core/internal/feature" || pkg == "core/internal/quoting" {
 		pkg = "core"
 	}
 	for name := pkg; name != "." && (name != "core" || name == pkg); name = path.Dir(name) {

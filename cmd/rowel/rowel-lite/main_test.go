@@ -30,7 +30,7 @@ func TestImportsNoHeavyPackage(t *testing.T) {
 
 func TestLinksOnlyMeasuredModules(t *testing.T) {
 	measured := strings.Fields(`connectrpc.com/connect google.golang.org/protobuf
-		golang.org/x/sync golang.org/x/sys golang.org/x/term
+		golang.org/x/sync golang.org/x/sys golang.org/x/term golang.org/x/text
 		rowelhq/rowel agext/levenshtein cenkalti/backoff/v5 fatih/color google/renameio/v2 hashicorp/go-hclog
 		klauspost/compress mattn/go-colorable mattn/go-isatty moby/sys/userns ncruces/go-strftime urfave/cli/v2
 		hashicorp/yamux xrash/smetrics`)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/quoting"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -95,17 +96,17 @@ func (v *State) Digest() core.Digest {
 		b = fmt.Appendf(b, "%q %d", r.Earlier, UnixNano(r.At))
 	}
 	if s := v.Backup; s.Lacks != "" {
-		b = fmt.Appendf(b, "%d %q %q", UnixNano(s.LackedAt), s.LackedOn, s.Lacks)
+		b = fmt.Appendf(b, "%d %q %q", UnixNano(s.LackedAt), quoting.Stable(s.LackedOn), quoting.Stable(s.Lacks))
 	}
 	if s := v.Backup; s != (core.BackupStatus{}) {
 		b = fmt.Appendf(b, "%d %d %d %d %q %q %d %d", s.Interval, UnixNano(s.SavedAt), s.Records,
-			UnixNano(s.FailedAt), s.FailedOn, s.Failure, UnixNano(s.ShrunkAt), s.ShrunkFrom)
+			UnixNano(s.FailedAt), quoting.Stable(s.FailedOn), quoting.Stable(s.Failure), UnixNano(s.ShrunkAt), s.ShrunkFrom)
 	}
 	if lease := v.ImportLease; lease != (core.ImportLease{}) {
 		b = fmt.Appendf(b, "%d %t", UnixNano(lease.Until), lease.Cancels)
 	}
 	if s := v.Settings; s != nil {
-		b = fmt.Appendf(b, "%q %d %q %d %x", s.ID, s.Version, s.By, UnixNano(s.At), xxhash.Sum64String(s.Text))
+		b = fmt.Appendf(b, "%q %d %q %d %x", s.ID, s.Version, quoting.Stable(s.By), UnixNano(s.At), xxhash.Sum64String(s.Text))
 		for _, text := range s.Earlier {
 			b = binary.LittleEndian.AppendUint64(b, xxhash.Sum64String(text))
 		}
