@@ -98,10 +98,10 @@ func (s source) at(key string) hcl.Range {
 		if at, ok := s.keys[key]; ok {
 			return at
 		}
-		dot := strings.LastIndexByte(key, '.')
-		if dot < 0 {
+		block, _, isNested := strings.CutLast(key, ".")
+		if !isNested {
 			return hcl.Range{Filename: s.file}
 		}
-		key = key[:dot]
+		key = block
 	}
 }

@@ -40,9 +40,7 @@ const pastSuffix = "-past"
 
 // plainReservation undoes PastReservation.
 func plainReservation(name string) string {
-	if at := strings.LastIndex(name, pastSuffix); at >= 0 {
-		return name[:at]
-	}
+	name, _, _ = strings.CutLast(name, pastSuffix)
 	return name
 }
 

@@ -26,10 +26,10 @@ func ResolveImage(name, dir string) (string, error) {
 	if !hasScheme {
 		rest = name
 	}
-	if at := strings.LastIndexByte(rest, '@'); at >= 0 && isDigest(rest[at+1:]) {
-		rest = rest[:at]
+	if image, digest, found := strings.CutLast(rest, "@"); found && isDigest(digest) {
+		rest = image
 	}
-	if at := strings.LastIndexByte(rest, '@'); at >= 0 && strings.Contains(rest[:at], ":") {
+	if user, _, found := strings.CutLast(rest, "@"); found && strings.Contains(user, ":") {
 		return "", ErrPassword
 	}
 	return name, nil

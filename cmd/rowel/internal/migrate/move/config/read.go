@@ -236,8 +236,8 @@ func splitTexts(names, rows string) map[string]string {
 	list, texts := strings.Split(strings.TrimSuffix(names, "\n"), "\n"), map[string]string{}
 	rows = "\n" + strings.TrimSuffix(rows, "\n")
 	for _, name := range slices.Backward(list) {
-		if at := strings.LastIndex(rows, "\n"+name+"|"); at >= 0 {
-			texts[name], rows = rows[at+len(name)+2:], rows[:at]
+		if earlier, text, found := strings.CutLast(rows, "\n"+name+"|"); found {
+			texts[name], rows = text, earlier
 		}
 	}
 	return texts
