@@ -1,6 +1,6 @@
 # The targets that package a release. The Makefile includes this file.
 
-NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+NFPM        = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.11.0
 
 .PHONY: operator image native-share deb rpm packages release test-install test-release test-systemd test-journeys vuln
