@@ -42,6 +42,7 @@ const (
 
 // NewKey returns both halves of a new recovery key.
 func NewKey() (secret, public string, _ error) {
+	//lint:ignore SA1019 release 0.6.0 opens backups only with this kind of key
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		return "", "", err
@@ -64,6 +65,7 @@ func Seal(files []File, publicKeyFile string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	//lint:ignore SA1019 the recovery keys of existing clusters are X25519 keys
 	recipients, err := age.ParseRecipients(bytes.NewReader(text))
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, `%s has no public key: %w; delete it, and repeat "rowel init"`, publicKeyFile, err)
