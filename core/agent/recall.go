@@ -50,6 +50,12 @@ func (a *Agent) keepLaunch(launch *wire.Launch) error {
 	return a.spool.KeepComponents(launch.GetJob(), others)
 }
 
+// keepLaunchElsewhere notes an attempt that must not start twice, for a rebuild in which its first node is lost.
+func (a *Agent) keepLaunchElsewhere(launched *wire.Job) {
+	attempt := spool.Attempt{Job: core.JobID(launched.GetId()), Number: launched.GetAttempt()}
+	a.logSpoolFailure(attempt, a.obstacles.useSpool(func() error { return a.spool.KeepLaunch(launched) }))
+}
+
 // keepChanges notes a job's newest time limit and suspension for a cluster that is rebuilt from a backup with older ones.
 func (a *Agent) keepChanges(j *job) {
 	err := a.obstacles.useSpool(func() error {

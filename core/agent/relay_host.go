@@ -69,8 +69,8 @@ func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	defer a.registry.remove(j)
 	// Only the shim will write to the spool, and it cannot report that this hangs. Another error recurs there.
 	_ = a.obstacles.useSpool(func() error { return os.Chtimes(a.spool.Dir(), time.Time{}, time.Now()) })
-	if info.Spec.NoRequeue { // a rebuilt cluster must not start it again, even if its first node is lost
-		a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepLaunch(wire.FromJob(info)) }))
+	if info.Spec.NoRequeue {
+		a.keepLaunchElsewhere(wire.FromJob(info))
 	}
 	spec := *info.Spec // its files and signals are for the script
 	spec.Output, spec.Error, spec.TimeLimit, spec.Terms = "", "", core.Unlimited, nil

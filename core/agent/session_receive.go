@@ -84,6 +84,8 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 		go c.answerTrial(ctx, kind.Trial)
 	case *wire.ControllerMessage_ComponentEnd:
 		go a.keepComponentEnd(kind.ComponentEnd)
+	case *wire.ControllerMessage_Launched:
+		go a.keepLaunchElsewhere(kind.Launched)
 	case *wire.ControllerMessage_LookUp:
 		go a.obstacles.answer(kind.LookUp)
 	case *wire.ControllerMessage_Ack:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
@@ -253,6 +254,17 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	r.term.steps.jobs.launched(job)
 	for _, on := range job.Placements[1:] {
 		r.startHost(r.joined[on.Node], job)
+	}
+	r.tellSecondNode(view, job)
+}
+
+// tellSecondNode lets another node show a rebuilt cluster that a job has started, if that must not happen twice.
+func (r *router) tellSecondNode(view *state.View, job *core.Job) {
+	if !job.Spec.NoRequeue || len(job.Placements) < 2 || !view.Has(feature.RebuildRecords) {
+		return
+	}
+	if s := r.joined[job.Placements[1].Node]; s != nil {
+		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launched{Launched: launchedJob(job)}})
 	}
 }
 

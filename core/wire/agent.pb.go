@@ -1230,6 +1230,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_SharedSettings
 	//	*ControllerMessage_Trial
 	//	*ControllerMessage_ComponentEnd
+	//	*ControllerMessage_Launched
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1479,6 +1480,15 @@ func (x *ControllerMessage) GetComponentEnd() *ComponentEnd {
 	return nil
 }
 
+func (x *ControllerMessage) GetLaunched() *Job {
+	if x != nil {
+		if x, ok := x.Kind.(*ControllerMessage_Launched); ok {
+			return x.Launched
+		}
+	}
+	return nil
+}
+
 type isControllerMessage_Kind interface {
 	isControllerMessage_Kind()
 }
@@ -1575,6 +1585,10 @@ type ControllerMessage_ComponentEnd struct {
 	ComponentEnd *ComponentEnd `protobuf:"bytes,145,opt,name=component_end,json=componentEnd,proto3,oneof"` // to the first node of a heterogeneous job's leader, which keeps it for a rebuild
 }
 
+type ControllerMessage_Launched struct {
+	Launched *Job `protobuf:"bytes,146,opt,name=launched,proto3,oneof"` // to the second node of a job that must not start twice, likewise
+}
+
 func (*ControllerMessage_Welcome) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_Launch) isControllerMessage_Kind() {}
@@ -1620,6 +1634,8 @@ func (*ControllerMessage_SharedSettings) isControllerMessage_Kind() {}
 func (*ControllerMessage_Trial) isControllerMessage_Kind() {}
 
 func (*ControllerMessage_ComponentEnd) isControllerMessage_Kind() {}
+
+func (*ControllerMessage_Launched) isControllerMessage_Kind() {}
 
 // A component has ended alone, while its leader runs on.
 type ComponentEnd struct {
@@ -3285,7 +3301,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xb2\t\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xe0\t\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -3316,7 +3332,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\alook_up\x18\x8e\x01 \x01(\v2\x11.rowel.v1.JobUserH\x00R\x06lookUp\x12D\n" +
 	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettings\x12(\n" +
 	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trial\x12>\n" +
-	"\rcomponent_end\x18\x91\x01 \x01(\v2\x16.rowel.v1.ComponentEndH\x00R\fcomponentEndB\x06\n" +
+	"\rcomponent_end\x18\x91\x01 \x01(\v2\x16.rowel.v1.ComponentEndH\x00R\fcomponentEnd\x12,\n" +
+	"\blaunched\x18\x92\x01 \x01(\v2\r.rowel.v1.JobH\x00R\blaunchedB\x06\n" +
 	"\x04kind\"c\n" +
 	"\fComponentEnd\x12,\n" +
 	"\x06leader\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x06leader\x12%\n" +
@@ -3614,50 +3631,51 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	55, // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
 	16, // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
 	15, // 56: rowel.v1.ControllerMessage.component_end:type_name -> rowel.v1.ComponentEnd
-	6,  // 57: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
-	53, // 58: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
-	5,  // 59: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	19, // 60: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	55, // 61: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
-	20, // 62: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	20, // 63: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	56, // 64: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	40, // 65: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	40, // 66: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	53, // 67: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	57, // 68: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	24, // 69: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	23, // 70: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	53, // 71: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	58, // 72: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,  // 73: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 74: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	59, // 75: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
-	6,  // 76: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 77: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 78: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	60, // 79: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	53, // 80: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 81: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	36, // 82: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	53, // 83: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
-	26, // 84: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	28, // 85: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	53, // 86: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
-	53, // 87: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48, // 88: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26, // 89: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25, // 90: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28, // 91: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53, // 92: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15, // 93: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,  // 94: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 95: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	95, // [95:96] is the sub-list for method output_type
-	94, // [94:95] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	53, // 57: rowel.v1.ControllerMessage.launched:type_name -> rowel.v1.Job
+	6,  // 58: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
+	53, // 59: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
+	5,  // 60: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	19, // 61: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	55, // 62: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	20, // 63: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	20, // 64: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	56, // 65: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	40, // 66: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	40, // 67: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	53, // 68: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	57, // 69: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	24, // 70: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	23, // 71: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	53, // 72: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	58, // 73: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,  // 74: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13, // 75: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	59, // 76: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
+	6,  // 77: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,  // 78: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,  // 79: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	60, // 80: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	53, // 81: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,  // 82: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	36, // 83: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	53, // 84: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	26, // 85: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	28, // 86: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	53, // 87: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
+	53, // 88: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48, // 89: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26, // 90: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25, // 91: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28, // 92: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53, // 93: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15, // 94: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,  // 95: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 96: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	96, // [96:97] is the sub-list for method output_type
+	95, // [95:96] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3708,6 +3726,7 @@ func file_core_wire_agent_proto_init() {
 		(*ControllerMessage_SharedSettings)(nil),
 		(*ControllerMessage_Trial)(nil),
 		(*ControllerMessage_ComponentEnd)(nil),
+		(*ControllerMessage_Launched)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

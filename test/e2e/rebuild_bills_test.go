@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -216,6 +218,35 @@ func TestSecondNodeRecordsALaterAttemptUntilTheFirstHasItsResult(t *testing.T) {
 	eventually(t, hangTimeout, "each job has only its result", func() bool {
 		return strings.Join(strings.Fields(c.rowel("sacct", "-XDnP", "--format=State")), " ") == "COMPLETED COMPLETED"
 	})
+}
+
+func TestJobWithoutAStepDoesNotStartTwiceAfterItsFirstNodeIsLost(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	first := c.addAgent("n1", 2)
+	c.addAgent("n2", 2)
+	id := c.sbatch("echo ran >>starts; exec sleep 600", "-N2", "--no-requeue", "--hold")
+	backup := filepath.Join(c.dir, "nightly.backup")
+	c.rowel("backup", "save", backup)
+	c.rowel("scontrol", "release", id.String())
+	c.awaitFile("starts", "ran", 1)
+	eventually(t, hangTimeout, "the second node knows of the job", func() bool {
+		kept, _ := os.ReadFile(filepath.Join(c.dir, "n2", "spool", "results"))
+		return len(kept) > 0
+	})
+
+	controller := c.replicas[0]
+	controller.kill()
+	killNode(t, first, filepath.Join(c.dir, "n1"))
+	removeAll(t, controller.data)
+	lendMachineCode(t, controller.data)
+	controller.start()
+	eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
+		t.Errorf("the job is %s", job.State)
+	}
 }
 
 func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
