@@ -44,15 +44,19 @@ test-slow: plugins $(SLOW_TESTS)
 # operations must remain calls: otherwise the detector reports false races anywhere in the program.
 # The detector slows every call, so all of our packages keep their inlining.
 UNWATCHED = github.com/tetratelabs/wazero/... github.com/hashicorp/raft $(MODULE)/core/plugin/meter
-RACETEST  = $(GOTEST) $(OVERLAP) -race -gcflags=work=-dwarf=false $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
+RACETEST  = $(GOTEST) $(OVERLAP) -exec 'env -u GOEXPERIMENT' -race -gcflags=work=-dwarf=false $(UNWATCHED:%='-gcflags=%=-race=false -d=ssa/intrinsics/off')
 RACE     ?= core
+
+# Without the detector, those packages would allocate through functions that it does not see, and it would report the reuse of
+# memory as a race. The builds that tests start keep the default.
+RACE_GO = GOEXPERIMENT=nosizespecializedmalloc go
 
 # By default, every process built with -race sleeps for a second when it exits.
 test-race: export GORACE = atexit_sleep_ms=0
 test-race: plugins ## run the race detector on RACE="core/api core/agent", by default on all of core
 	@packages='$(addprefix ./,$(filter-out $(RACED_IF_QUICK),$(call raced,$(RACE))))'; \
-	test '$(RACE)' = $(RACED_IF_QUICK) || go $(RACETEST) $${packages:?RACE names no package that the race detector runs}
-	@$(if $(filter core $(RACED_IF_QUICK),$(RACE)),go $(RACETEST) -short ./$(RACED_IF_QUICK))
+	test '$(RACE)' = $(RACED_IF_QUICK) || $(RACE_GO) $(RACETEST) $${packages:?RACE names no package that the race detector runs}
+	@$(if $(filter core $(RACED_IF_QUICK),$(RACE)),$(RACE_GO) $(RACETEST) -short ./$(RACED_IF_QUICK))
 
 test-kubernetes: plugins
 	@go -C kubernetes/test $(GOTEST) ../...
