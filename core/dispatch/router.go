@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
