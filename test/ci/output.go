@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,11 +14,12 @@ const module = "github.com/rowelhq/rowel"
 
 // event is a line of go test -json.
 type event struct {
-	Action  string
-	Package string
-	Test    string
-	Output  string
-	Elapsed float64 // in seconds
+	Action     string
+	Package    string
+	Test       string
+	Output     string
+	OutputType string  // "error" for the first line of a message that fails a test
+	Elapsed    float64 // in seconds
 }
 
 type testID struct{ pkg, name string }
@@ -31,16 +31,13 @@ type testTime struct {
 	took time.Duration
 }
 
-// testFailure is a failed test with the first lines of its first messages.
+// testFailure is a failed test with the first lines of its first errors.
 type testFailure struct {
 	testID
 	messages []string
 }
 
 const maxMessages = 3
-
-// messageLine matches the first line of a message of package testing.
-var messageLine = regexp.MustCompile(`(?m)^ +(\w+\.go:\d+: .*)$`)
 
 // testOutput turns the events of go test -json back into text, without the output of the tests that pass or are
 // skipped. Other lines pass through.
@@ -49,12 +46,13 @@ type testOutput struct {
 	err      error // the first of log
 	partial  []byte
 	held     map[testID][]byte   // the output of the tests that have not ended
+	errors   map[testID][]string // the first of those tests
 	longest  map[testID]testTime // by top-level test
 	failures []testFailure
 }
 
 func newTestOutput(log io.Writer) *testOutput {
-	return &testOutput{log: log, held: map[testID][]byte{}, longest: map[testID]testTime{}}
+	return &testOutput{log: log, held: map[testID][]byte{}, errors: map[testID][]string{}, longest: map[testID]testTime{}}
 }
 
 func (o *testOutput) Write(p []byte) (int, error) {
@@ -97,23 +95,23 @@ func (o *testOutput) read(line []byte) {
 		if !strings.HasPrefix(e.Output, "=== ") {
 			o.held[id] = append(o.held[id], e.Output...)
 		}
+		if e.OutputType == "error" && len(o.errors[id]) < maxMessages {
+			o.errors[id] = append(o.errors[id], strings.TrimSpace(e.Output))
+		}
 	case "fail":
 		o.write(o.held[id])
 		o.noteFailure(id)
 		fallthrough
 	case "pass", "skip":
 		delete(o.held, id)
+		delete(o.errors, id)
 		o.measure(testTime{testID: id, took: time.Duration(e.Elapsed * float64(time.Second))})
 	}
 }
 
 func (o *testOutput) noteFailure(id testID) {
-	failed := testFailure{testID: id}
-	for _, match := range messageLine.FindAllSubmatch(o.held[id], maxMessages) {
-		failed.messages = append(failed.messages, string(match[1]))
-	}
-	if len(failed.messages) > 0 { // otherwise a subtest has failed
-		o.failures = append(o.failures, failed)
+	if messages := o.errors[id]; len(messages) > 0 { // otherwise a subtest has failed
+		o.failures = append(o.failures, testFailure{testID: id, messages: messages})
 	}
 }
 

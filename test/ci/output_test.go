@@ -11,7 +11,9 @@ const events = `go test ./...
 {"ImportPath":"b","Action":"build-output","Output":"b.go:1: syntax error\n"}
 {"Action":"output","Package":"a","Test":"TestGood","Output":"noise\n"}
 {"Action":"output","Package":"a","Test":"TestBad/x","Output":"=== RUN   TestBad/x\n"}
-{"Action":"output","Package":"a","Test":"TestBad/x","Output":"    a_test.go:7: wrong\n"}
+{"Action":"output","Package":"a","Test":"TestBad/x","Output":"    a_test.go:6: progress\n"}
+{"Action":"output","Package":"a","Test":"TestBad/x","Output":"    a_test.go:7: wrong\n","OutputType":"error"}
+{"Action":"output","Package":"a","Test":"TestBad/x","Output":"        details\n","OutputType":"error-continue"}
 {"Action":"output","Package":"a","Test":"TestHangs","Output":"panic: test timed out\n"}
 {"Action":"output","Package":"github.com/rowelhq/rowel/c","Test":"TestKilled","Output":"last words\n"}
 {"Action":"pass","Package":"a","Test":"TestGood","Elapsed":2}
@@ -26,7 +28,9 @@ no newline`
 func TestOutputKeepsWhatExplainsAFailure(t *testing.T) {
 	const want = `go test ./...
 b.go:1: syntax error
+    a_test.go:6: progress
     a_test.go:7: wrong
+        details
 --- UNFINISHED: TestHangs
 panic: test timed out
 FAIL	a	9s
