@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api"
 )
 
 // historyBound is how long a controller's history may lack finished jobs once the cluster is complete.
@@ -70,11 +71,30 @@ func (c *chaos) secondsByAssociation(args ...string) map[string]int {
 	return sums
 }
 
-// checkUsage requires that each association's usage equals the CPU time of its attempts in the history.
+// billedSeconds is sacct's CPU time by association. sacct also shows that of waived attempts, such as a start that the name
+// service has failed, which lasts a second if it spans the beginning of one.
+func (c *chaos) billedSeconds() map[string]int {
+	sums := c.secondsByAssociation("sacct", "-aDXnP", "-S", "2000-01-01", "-E", "2100-01-01", "-o", "Account,User,CPUTimeRAW")
+	attempts, _, err := c.client.History(c.t.Context(), api.HistoryFilter{Limit: 100_000, Attempts: true})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for _, job := range attempts {
+		seconds := int(job.Named()["cpu"]) * int(job.Elapsed(job.EndedAt).Seconds())
+		if job.Failed().Waived && seconds > 0 {
+			c.logf("%d CPU-seconds of job %d are waived: %s", seconds, job.ID, job.Message)
+			sums[job.Spec.User+" in "+job.Spec.Account] -= seconds
+		}
+	}
+	maps.DeleteFunc(sums, func(_ string, seconds int) bool { return seconds == 0 })
+	return sums
+}
+
+// checkUsage requires that each association's usage equals the CPU time of its billed attempts in the history.
 func (c *chaos) checkUsage() {
 	for deadline := time.Now().Add(historyBound); ; waitFor(c.t.Context(), 2*time.Second) {
 		usage := c.secondsByAssociation("sshare", "-anP", "-o", "Account,User,RawUsage")
-		history := c.secondsByAssociation("sacct", "-aDXnP", "-S", "2000-01-01", "-E", "2100-01-01", "-o", "Account,User,CPUTimeRAW")
+		history := c.billedSeconds()
 		if maps.Equal(usage, history) && len(usage) > 0 {
 			c.logf("usage equals the history's: %v", usage)
 			return
