@@ -161,7 +161,7 @@ func (c *Controller) openComponents(context.Context) error {
 	}, view, c.proposer(), time.Now, c.log.Named("health"))
 	c.dispatch = dispatch.New(dispatch.Config{
 		Leader: c.config.Name, Heartbeat: heartbeatEvery, Cluster: lineage{c}, Terms: c.member, History: c.history,
-		Members: members{c}, Records: c.history, Names: c.names, Rollout: &c.rollout,
+		Members: members{c}, Records: c.history, Names: c.names, Rollout: &c.rollout, DownAfter: c.config.Health.DownAfter,
 	}, view, c.proposer(), c.health, c.log.Named("dispatch"))
 	c.scheduler = scheduler.New(scheduler.Config{
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,

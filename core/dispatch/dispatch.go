@@ -60,6 +60,7 @@ type Heart interface {
 type Config struct {
 	Leader    string        // the name of this controller, told to agents
 	Heartbeat time.Duration // whole seconds; 0: DefaultHeartbeat
+	DownAfter time.Duration // the silence after which a node is marked down; 0: a minute
 	Cluster   Cluster       // nil: agents of any cluster are accepted
 	Terms     Terms         // nil: the jobs of a rebooted node end when it registers
 	History   History       // nil: the state cannot drop steps to make room for newer ones
@@ -99,6 +100,9 @@ type Dispatch struct {
 func New(config Config, view func() *state.View, proposer Proposer, heart Heart, logger hclog.Logger) *Dispatch {
 	if config.Heartbeat == 0 {
 		config.Heartbeat = DefaultHeartbeat
+	}
+	if config.DownAfter == 0 {
+		config.DownAfter = time.Minute
 	}
 	if config.Names == nil {
 		config.Names = nameservice.New(nameservice.Wait)

@@ -33,6 +33,7 @@ type leaderTerm struct {
 	refusals        loglimit.Refusals
 	refusedNodes    refusedNodes
 	successorsNodes refusedNodes // likewise, but they belong to a cluster which has replaced this one
+	returned        returnedNodes
 	began           time.Time
 	outage          time.Time // when the previous leader was last active; zero: unknown
 

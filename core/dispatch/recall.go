@@ -27,30 +27,41 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	if err != nil {
 		return err
 	}
-	r := &recollection{session: s, view: t.view()}
+	r := s.recollect(hello)
+	r.noteReturn(answer.GetRecalled().GetResults())
 	for _, result := range answer.GetRecalled().GetResults() {
 		r.addResult(result)
 	}
 	if r.view.Has(feature.RebuildRecords) {
-		r.addUnfinished(answer.GetRecalled(), hello.GetRunning())
+		r.addUnfinished(answer.GetRecalled(), r.withoutUndecided(hello.GetRunning()))
 		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
 			return err
 		}
 	}
-	return r.store(ctx)
+	if err := r.store(ctx); err != nil {
+		return err
+	}
+	return r.storeUndecided(ctx)
 }
 
 // recollection sorts what one node recalls.
 type recollection struct {
 	*session
-	view *state.View
+	view  *state.View
+	hello *wire.AgentHello
 
 	reports []core.JobReport // of the attempts that the state knows on this node
 	records []*core.Job      // of those that began after the save
 
 	suspensions   []core.RecalledSuspension
 	cancellations []core.Command
+
+	undecided []*wire.KeptResult // failures that the loss of another node may have caused
+}
+
+func (s *session) recollect(hello *wire.AgentHello) *recollection {
+	return &recollection{session: s, view: s.term.view(), hello: hello}
 }
 
 // addResult takes in an attempt that has ended on the node. An end that a controller has ordered counts only if the job was
@@ -63,6 +74,11 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
+	report, isKnown := r.blameLostNode(cmp.Or(launch, saved), report, result)
+	if !isKnown {
+		r.undecided = append(r.undecided, result)
+		return
+	}
 
 	isOwn := isOwnResult(report)
 	isForOthers := namesFailure(report) || report.State == core.JobPreempted
@@ -173,14 +189,19 @@ func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.Ru
 
 // addWithoutResult leaves an attempt to the node of its script, unless the job must not start twice: that node may be lost.
 func (r *recollection) addWithoutResult(launch *core.Job, components []*wire.Job) {
-	switch hasScript := launch.BatchHost() == r.node && launch.Spec.On().HetOffset == 0; {
-	case hasScript:
+	switch {
+	case r.hasScript(launch):
 		r.add(state.EndedByRebuild(launch))
 		r.addKilledComponents(componentsIn(components, launch))
 	case r.startsOnce(launch) && r.isWaiting(launch):
 		r.add(state.EndedByRebuild(launch))
 		r.addStartedComponents(launch)
 	}
+}
+
+// hasScript reports whether the script of a job, which may be nil, has run on this node.
+func (r *recollection) hasScript(job *core.Job) bool {
+	return job != nil && job.BatchHost() == r.node && job.Spec.On().HetOffset == 0
 }
 
 func isListed(running []*wire.RunningJob, job uint64, attempt uint32) bool {

@@ -184,7 +184,7 @@ func TestComponentHasItsOwnEndOrThatOfItsLeader(t *testing.T) {
 				}
 				answer.Results[0].Components = []*wire.Job{wire.FromJob(worker)}
 				answer.Results[0].Suspension = &wire.SuspendJob{EarlierNanoseconds: int64(8 * time.Minute)}
-				r.recall("n1", answer, 1, savedLeader)
+				r.recall("n1", answer, 1) // the lost cluster has acknowledged it
 
 				ended := r.record(worker.ID)
 				if got := describeEnd(ended, began); got != want {

@@ -16,8 +16,7 @@ func isOwnResult(report core.JobReport) bool {
 // interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
 // given it, or would have. order has stopped the script, and may be nil.
 func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
-	hasScript := job != nil && job.BatchHost() == r.node && job.Spec.On().HetOffset == 0
-	if !hasScript || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
+	if !r.hasScript(job) || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
 		return withFailedNode(report, "", "")
 	}
 	wasStopped := report.State == core.JobCancelled

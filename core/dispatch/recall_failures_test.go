@@ -104,6 +104,7 @@ func TestRecalledAttemptEndsAsItDidInTheLostCluster(t *testing.T) {
 			if test.job == saved {
 				answer.Results[0].Job = nil
 			}
+			r.recall("n2", &wire.Recalled{})
 			r.recall("n1", answer, 1, saved)
 			if got := r.failures(); got != test.want {
 				t.Errorf("%s: got %s", name, got)

@@ -70,6 +70,7 @@ func rebuildAfter(r *room, change func(), edits ...func(*core.RestoreState)) reb
 
 	next := newRoom(r.t)
 	next.stop()
+	next.skipped = r.skipped
 	next.apply(core.BeginUpload{Upload: "u", SHA256: "ab", Packed: uint64(len(saved)), Snapshot: true})
 	next.apply(core.UploadPiece{Upload: "u", Data: saved})
 	restore := core.RestoreState{Upload: "u", Foreign: true, ClusterID: "lost"}

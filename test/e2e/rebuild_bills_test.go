@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -282,5 +283,52 @@ func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
 		if got := c.rowel("sacct", "-XDnP", "-j", id, "--format=State"); got != state+"\n"+state+"\n" {
 			t.Errorf("the components of job %s are %q, want %s", id, got, state)
 		}
+	}
+}
+
+func TestRebuildRerunsJobsThatHaveFailedWithALostNode(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	for name, returns := range map[string]bool{"it stays off": false, "it returns without its tasks": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, 1, "health { down_after = \"18s\" }\n")
+			c.addAgent("n1", 8)
+			second, backup := c.addAgent("n2", 8), filepath.Join(c.dir, "nightly.backup")
+			c.addAgent("n3", 8)
+			submit := func(nodes string, options ...string) core.JobID {
+				script := rowel + " srun sh -c 'echo ran >>tasks; exec sleep 600' &\n" +
+					"until test -e lost; do sleep 0.05; done; kill -9 $!; echo over >>over; exit 3"
+				return c.sbatch(script, append(options, "-N2", "--mem=10", "--requeue", "-w"+nodes)...)
+			}
+			saved, later, own := submit("n1,n2"), submit("n1,n2", "--hold"), submit("n1,n3", "--hold")
+			c.awaitFile("tasks", "ran", 2)
+			c.rowel("backup", "save", backup)
+			c.rowel("scontrol", "release", later.String()+","+own.String())
+			c.awaitFile("tasks", "ran", 6)
+
+			controller := c.replicas[0]
+			controller.kill()
+			killNode(t, second, filepath.Join(c.dir, "n2"))
+			writeFile(t, c.dir, "lost", "", 0o644)
+			c.awaitFile("over", "over", 3)
+			removeAll(t, controller.data)
+			removeAll(t, filepath.Join(c.dir, "lost"))
+			lendMachineCode(t, controller.data)
+			controller.start()
+			if returns {
+				second.start()
+			}
+			eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+			c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+
+			for id, want := range map[core.JobID]string{saved: "NODE_FAIL|n2", later: "NODE_FAIL|", own: "FAILED|"} {
+				c.awaitOutput(want, "sacct", "-XDnP", "-j", id.String(), "--format=State,FailedNode")
+			}
+			queued := strings.Fields(c.rowel("squeue", "-h", "--sort=i", "--format=%i"))
+			if want := []string{saved.String(), later.String()}; !slices.Equal(queued, want) {
+				t.Errorf("the queue has %v, want %v", queued, want)
+			}
+		})
 	}
 }

@@ -1,0 +1,167 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// In service, a node's loss is noticed, and any failure of a job that has lost a node is NODE_FAIL. No controller has noticed
+// a loss in the outage before a rebuild. So such a failure is recorded only once the job's other nodes have returned, or
+// their time is over. Until then its first node is not registered, and keeps the result.
+
+const (
+	maxReturnTime = 20 * time.Second // an agent tries the controllers in turn, and one that is off takes it 10 s
+	returnPoll    = 200 * time.Millisecond
+)
+
+// returnedNode is what a node of the lost cluster has said of its own faults.
+type returnedNode struct {
+	hasRebooted bool             // since the save
+	lost        map[attempt]bool // whose processes it has lost in the outage
+}
+
+// returnedNodes holds the nodes that have answered a recall in this term. They may not be registered yet.
+type returnedNodes struct {
+	mu     sync.Mutex
+	byName map[string]returnedNode // guarded by mu
+	since  time.Time               // guarded by mu; when the first has answered
+}
+
+func (n *returnedNodes) get(name string) (returnedNode, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	node, found := n.byName[name]
+	return node, found
+}
+
+func (n *returnedNodes) set(name string, node returnedNode) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.since.IsZero() {
+		n.since = time.Now()
+	}
+	lazymap.Set(&n.byName, name, node)
+}
+
+// mayGrow reports whether nodes that have survived may still be looking for the leader. That ends long before one that
+// waits for them would be marked down.
+func (n *returnedNodes) mayGrow(downAfter time.Duration) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return time.Since(n.since) < min(maxReturnTime, downAfter/3)
+}
+
+func (r *recollection) noteReturn(results []*wire.KeptResult) {
+	var returned returnedNode
+	if saved := r.view.Node(r.node); r.view.Rebuild().Unheard(saved) {
+		returned.hasRebooted = saved.BootID != r.hello.GetNode().GetBootId()
+	}
+	for _, result := range results {
+		report, err := wire.ToReport(result.GetReport())
+		if err == nil && report.State == core.JobNodeFail && r.isUnacknowledged(report) {
+			lazymap.Set(&returned.lost, attempt{job: report.Job, number: report.Attempt}, true)
+		}
+	}
+	r.term.returned.set(r.node, returned)
+}
+
+// isUnacknowledged reports whether no controller has taken a result, so that the attempt has ended in the outage.
+func (r *recollection) isUnacknowledged(report core.JobReport) bool {
+	return isListed(r.hello.GetRunning(), uint64(report.Job), report.Attempt)
+}
+
+// blameLostNode makes a node failure of a script's failure in the outage if another node of its job is lost. It reports false
+// while that is not known. The job may be nil.
+func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, result *wire.KeptResult) (_ core.JobReport, isKnown bool) {
+	hasFailed := isOwnResult(report) && report.State != core.JobCompleted
+	isUnconfirmed := report.Failure != nil && report.Failure.Cause == core.CauseUnconfirmedShutdown
+	isOfOutage := result.GetCancellation() == nil && r.isUnacknowledged(report)
+	if !r.hasScript(job) || !(hasFailed || isUnconfirmed) || !isOfOutage || !r.view.Has(feature.RebuildRecords) {
+		return report, true
+	}
+	lost, absent := r.findLostNode(r.componentsThatNeedNodes(job, result))
+	switch {
+	case lost != "":
+	case absent == "":
+		return report, true
+	case r.term.returned.mayGrow(r.term.config.DownAfter):
+		return report, false
+	default:
+		lost = absent
+	}
+	report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+	report.Message = lost + " was lost while no controller ran"
+	return withFailedNode(report, lost, core.CauseDown), true
+}
+
+// componentsThatNeedNodes returns those of a job whose loss of a node stops its script.
+func (r *recollection) componentsThatNeedNodes(job *core.Job, result *wire.KeptResult) []*core.Job {
+	others := componentsIn(result.GetComponents(), job)
+	if len(others) == 0 && job == r.view.Job(job.ID) { // an older agent keeps none
+		others = r.otherComponents(job)
+	}
+	return slices.DeleteFunc(append([]*core.Job{job}, others...), func(component *core.Job) bool {
+		return component.State.Terminal() || component.Spec.On().NoKill
+	})
+}
+
+// findLostNode returns a node that has lost its part of a job, or else one that has not returned.
+func (r *recollection) findLostNode(components []*core.Job) (lost, absent string) {
+	rebuild := r.view.Rebuild()
+	for _, component := range components {
+		isSaved := !component.StartedAt.After(rebuild.SavedAt)
+		for _, name := range component.NodeNames() {
+			returned, hasReturned := r.term.returned.get(name)
+			node := r.view.Node(name)
+			isRegistered := node != nil && node.RegisteredAt.After(rebuild.SavedAt) // perhaps with another leader
+			switch {
+			case name == r.node:
+			case returned.lost[attempt{job: component.ID, number: component.Attempt}], returned.hasRebooted && isSaved:
+				return name, ""
+			case !hasReturned && !isRegistered && absent == "":
+				absent = name
+			}
+		}
+	}
+	return "", absent
+}
+
+// withoutUndecided leaves out the attempts whose results wait for other nodes.
+func (r *recollection) withoutUndecided(running []*wire.RunningJob) []*wire.RunningJob {
+	return slices.DeleteFunc(slices.Clone(running), func(run *wire.RunningJob) bool {
+		return slices.ContainsFunc(r.undecided, func(result *wire.KeptResult) bool {
+			return result.GetReport().GetJob() == run.GetJob() && result.GetReport().GetAttempt() == run.GetAttempt()
+		})
+	})
+}
+
+// storeUndecided returns once the results that wait for other nodes are durable.
+func (r *recollection) storeUndecided(ctx context.Context) error {
+	for waiting := r.undecided; len(waiting) > 0; {
+		select {
+		case <-r.term.done:
+			return errNotLeading()
+		case <-r.done:
+			return r.cause
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(returnPoll):
+		}
+		next := r.recollect(r.hello)
+		for _, result := range waiting {
+			next.addResult(result)
+		}
+		if err := next.store(ctx); err != nil {
+			return err
+		}
+		waiting = next.undecided
+	}
+	return nil
+}
