@@ -98,6 +98,10 @@ type JobReport struct {
 	// the backup lacks the later suspensions. Feature level 9.
 	Suspended time.Duration
 
+	// Final means that the result is from before a rebuild, and that no node's fault since the save changes it. Only the
+	// leader sets it. Feature level 9.
+	Final bool
+
 	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.
 	Completing bool
 

@@ -19,6 +19,7 @@ import (
 // node belongs to the lost cluster until it is welcomed.
 func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) error {
 	t := s.term
+	t.noteNewSpool(hello)
 	if !t.isOfLostCluster(hello.GetCluster()) || t.view().Rebuild().Rerun || !hello.GetRecalls() || t.config.Records == nil {
 		return nil
 	}
@@ -85,6 +86,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	wasOrdered := report.State == core.JobCancelled || report.State == core.JobPreempted
 	cancelledBy := cut(result.GetCancellation().GetCancelledBy(), core.MaxNameBytes)
 	wasCancelled := wasOrdered && cancelledBy != ""
+	report.Final = launch == nil && r.isFinal(report, result.GetCancellation())
 	switch {
 	case launch == nil && saved != nil && (isOwn || wasCancelled):
 		r.addLastSuspension(saved, result.GetSuspension(), report.EndedAt)
@@ -107,7 +109,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	case isForOthers && r.startsOnce(launch):
 		r.addFinished(launch, report, result)
 	case !wasOrdered || launch.BatchHost() != r.node:
-		r.addWithoutResult(launch, result.GetComponents())
+		r.addWithoutResult(launch, result.GetComponents(), report)
 	case launch.Spec.On().HetOffset > 0: // its leader's node knows why it has ended
 	case wasCancelled || r.startsOnce(launch):
 		launch.CancelledBy = cancelledBy
@@ -175,7 +177,7 @@ func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.Ru
 		case launch.HetLeader() == 0 && isListed(running, kept.GetId(), kept.GetAttempt()): // its first node may be lost
 			r.add(state.EndedByRebuild(launch))
 		default:
-			r.addWithoutResult(launch, recalled.GetComponents())
+			r.addWithoutResult(launch, recalled.GetComponents(), core.JobReport{})
 		}
 	}
 	for _, run := range running {
@@ -188,11 +190,14 @@ func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.Ru
 }
 
 // addWithoutResult leaves an attempt to the node of its script, unless the job must not start twice: that node may be lost.
-func (r *recollection) addWithoutResult(launch *core.Job, components []*wire.Job) {
+// The report may name the node that has failed.
+func (r *recollection) addWithoutResult(launch *core.Job, components []*wire.Job, report core.JobReport) {
 	switch {
 	case r.hasScript(launch):
-		r.add(state.EndedByRebuild(launch))
-		r.addKilledComponents(componentsIn(components, launch))
+		ended := state.EndedByRebuild(launch)
+		r.noteFailure(ended, report)
+		r.add(ended)
+		r.addKilledComponents(componentsIn(components, launch), report)
 	case r.startsOnce(launch) && r.isWaiting(launch):
 		r.add(state.EndedByRebuild(launch))
 		r.addStartedComponents(launch)

@@ -27,10 +27,11 @@ func (r *recollection) addComponentReports(leader *core.Job, report core.JobRepo
 }
 
 // addKilledComponents records the other components of an attempt that the rebuild ends.
-func (r *recollection) addKilledComponents(components []*core.Job) {
+func (r *recollection) addKilledComponents(components []*core.Job, report core.JobReport) {
 	for _, component := range components {
 		if !component.State.Terminal() { // else it has ended alone
 			component = state.EndedByRebuild(component)
+			r.noteFailure(component, report)
 		}
 		r.add(component)
 	}
@@ -76,10 +77,11 @@ func endOf(component *core.Job, leader core.JobReport) core.JobReport {
 		return core.JobReport{
 			Job: component.ID, Attempt: component.Attempt, State: component.State, Reason: component.Reason, Message: component.Message,
 			ExitCode: component.ExitCode, Signal: component.Signal, Ran: component.EndedAt.Sub(component.StartedAt), EndedAt: component.EndedAt,
+			Final: leader.Final,
 		}
 	}
 	return core.JobReport{
 		Job: component.ID, Attempt: component.Attempt, State: leader.State, Reason: leader.Reason, Message: leader.Message,
-		ExitCode: leader.ExitCode, Signal: leader.Signal, Ran: leader.Ran, EndedAt: leader.EndedAt,
+		ExitCode: leader.ExitCode, Signal: leader.Signal, Ran: leader.Ran, EndedAt: leader.EndedAt, Final: leader.Final,
 	}
 }

@@ -42,6 +42,7 @@ func (r *recollection) addLoss(report core.JobReport) {
 		report = withFailedNode(report, "", core.CauseDown)
 	}
 	report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
+	report.Final = false
 	report.EndedAt, report.Ran = r.view.Rebuild().SavedAt, 0
 	r.reports = append(r.reports, report)
 }

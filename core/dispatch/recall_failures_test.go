@@ -80,7 +80,7 @@ func TestRecalledAttemptEndsAsItDidInTheLostCluster(t *testing.T) {
 		"later, and killed by its user": {job: again, report: killed, want: "2 FAILED node= cause= waived=false"},
 
 		"saved, and shut down": {job: saved, report: shutDownByItsSrun("n2"), want: "4 NODE_FAIL node=n2 cause=unconfirmed_shutdown waived=false"},
-		"later, and shut down": {job: again, report: shutDownByItsSrun("n2"), want: "2 NODE_FAIL node= cause= waived=false"},
+		"later, and shut down": {job: again, report: shutDownByItsSrun("n2"), want: "2 NODE_FAIL node=n2 cause=unconfirmed_shutdown waived=false"},
 		"once, and shut down":  {job: once, report: shutDownByItsSrun("n2"), want: "3 NODE_FAIL node=n2 cause=unconfirmed_shutdown waived=false"},
 
 		"saved, and stopped for a node": {job: saved, report: stopped, order: forNode, want: "4 NODE_FAIL node=n2 cause=down waived=true"},

@@ -23,6 +23,7 @@ const (
 
 // returnedNode is what a node of the lost cluster has said of its own faults.
 type returnedNode struct {
+	hasNewSpool bool             // so it has lost all jobs
 	hasRebooted bool             // since the save
 	lost        map[attempt]bool // whose processes it has lost in the outage
 }
@@ -58,6 +59,13 @@ func (n *returnedNodes) mayGrow(downAfter time.Duration) bool {
 	return time.Since(n.since) < min(maxReturnTime, downAfter/3)
 }
 
+// noteNewSpool counts a node as returned that has nothing to recall.
+func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
+	if t.view().Rebuild().ClusterID != "" && hello.GetRecalls() && hello.GetCluster() == nil {
+		t.returned.set(hello.GetNode().GetName(), returnedNode{hasNewSpool: true})
+	}
+}
+
 func (r *recollection) noteReturn(results []*wire.KeptResult) {
 	var returned returnedNode
 	if saved := r.view.Node(r.node); r.view.Rebuild().Unheard(saved) {
@@ -75,6 +83,22 @@ func (r *recollection) noteReturn(results []*wire.KeptResult) {
 // isUnacknowledged reports whether no controller has taken a result, so that the attempt has ended in the outage.
 func (r *recollection) isUnacknowledged(report core.JobReport) bool {
 	return isListed(r.hello.GetRunning(), uint64(report.Job), report.Attempt)
+}
+
+// isFinal reports whether the result of a saved attempt stands, whichever nodes are lost. A failure does if it has preceded
+// the outage. order has stopped the script, and may be nil.
+func (r *recollection) isFinal(report core.JobReport, order *wire.Terminate) bool {
+	mayFollowLoss := report.State != core.JobCompleted && order.GetCancelledBy() == "" && r.isUnacknowledged(report)
+	if mayFollowLoss || report.State == core.JobNodeFail || !r.view.Has(feature.RebuildRecords) {
+		return false
+	}
+	if r.running(report.Job, report.Attempt) != nil {
+		return true
+	}
+	report.Final = true
+	lost := r.view.PresumedLost(report)
+	isOfRebuild := lost != nil && lost.EndedAt.Equal(r.view.Rebuild().SavedAt) // else the lost cluster has seen the failure
+	return isOfRebuild && order == nil && !hasHeardOfShutdown(report)
 }
 
 // blameLostNode makes a node failure of a script's failure in the outage if another node of its job is lost. It reports false
@@ -123,7 +147,7 @@ func (r *recollection) findLostNode(components []*core.Job) (lost, absent string
 			isRegistered := node != nil && node.RegisteredAt.After(rebuild.SavedAt) // perhaps with another leader
 			switch {
 			case name == r.node:
-			case returned.lost[attempt{job: component.ID, number: component.Attempt}], returned.hasRebooted && isSaved:
+			case returned.hasNewSpool, returned.hasRebooted && isSaved, returned.lost[attempt{job: component.ID, number: component.Attempt}]:
 				return name, ""
 			case !hasReturned && !isRegistered && absent == "":
 				absent = name

@@ -67,7 +67,7 @@ func TestFailureInTheOutageIsThatOfALostNode(t *testing.T) {
 			job: startedFirst, state: core.JobFailed, returnsAfter: never, want: "4 NODE_FAIL node=n2 cause=down waived=true", wantWait: returnTime,
 		},
 		"later, and the node stays away": {
-			job: startedLater, state: core.JobFailed, returnsAfter: never, want: "2 NODE_FAIL node= cause= waived=false", wantWait: returnTime,
+			job: startedLater, state: core.JobFailed, returnsAfter: never, want: "2 NODE_FAIL node=n2 cause=down waived=true", wantWait: returnTime,
 		},
 		"once, and the node stays away": {
 			job: startedOnce, state: core.JobFailed, returnsAfter: never, want: "3 NODE_FAIL node=n2 cause=down waived=true", wantWait: returnTime,

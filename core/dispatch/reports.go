@@ -299,6 +299,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 // interpret converts a report's times to the leader's clock, and decides whether a failed launch is the node's fault.
 func (s *session) interpret(view *state.View, report core.JobReport) core.JobReport {
 	report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
+	report.Final = false
 	report = s.blameReboot(report)
 	if report.FaultyNode != "" {
 		report.FaultyNode = s.node // an agent speaks for no other node

@@ -66,13 +66,19 @@ func (h *History) Unrecorded(ctx context.Context, index uint64, jobs []*core.Job
 		for _, job := range jobs {
 			key := recordKey(job.ID, AttemptOf(job))
 			old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key))
-			if err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) || (old.EndedByRebuild() && !job.EndedByRebuild()) {
+			if err != nil || !old.SubmittedAt.Equal(job.SubmittedAt) || correctsRebuild(job, old) {
 				missing = append(missing, job)
 			}
 		}
 		return nil
 	})
 	return missing, err
+}
+
+// correctsRebuild reports whether a record has the result of an attempt that a rebuild has ended. One that names a failure
+// stands: the first node has given it, and knew the result.
+func correctsRebuild(job, old *core.Job) bool {
+	return old.EndedByRebuild() && old.Failed().Cause == "" && !job.EndedByRebuild()
 }
 
 // Export sends the history as it was at a log index, in batches for Import. It holds no transaction while it sends.

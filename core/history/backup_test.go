@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -227,5 +228,22 @@ func TestSinceHasTheResultsOfTheJobsThatRanAtTheSave(t *testing.T) {
 	mend(t, h)
 	if err := h.AwaitComplete(t.Context(), c.View().Index()); err != nil {
 		t.Errorf("a history that has every job gives %v", err)
+	}
+}
+
+func TestResultCorrectsARebuildsRecordUnlessThatNamesAFailure(t *testing.T) {
+	for cause, wantCorrected := range map[string]bool{"": true, core.CauseDown: false} {
+		c, h := newCluster(t), openNew(t)
+		id := c.run("ann", core.JobFailed)
+		result := c.View().Job(id)
+		presumed := state.EndedByRebuild(result)
+		presumed.SetFailure(core.Failure{Cause: cause})
+		if _, err := h.RestoreOwn(&wire.ImportBatch{Own: []*wire.ImportedJob{{Job: wire.FromJob(presumed)}}}, false); err != nil {
+			t.Fatal(err)
+		}
+		missing, err := h.Unrecorded(t.Context(), 0, []*core.Job{result})
+		if err != nil || (len(missing) == 1) != wantCorrected {
+			t.Errorf("cause %q: %d records are missing, error %v", cause, len(missing), err)
+		}
 	}
 }

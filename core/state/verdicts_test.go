@@ -98,3 +98,15 @@ func TestEveryCheckedFailureHasAVerdict(t *testing.T) {
 		want(t, "the automation's verdict", r.View().Job(id).Failed().Verdict.String(), "an outage")
 	}
 }
+
+func TestResultFromBeforeARebuildGetsNoVerdict(t *testing.T) {
+	for level, state := range map[uint32]core.JobState{feature.RebuildRecords: core.JobFailed, feature.RebuildRecords - 1: core.JobCompleting} {
+		r := withNodes(atLevel(level, newReplica(t)))
+		r.activateJudge()
+		id, final := r.runAs(on(2)), crashed
+		final.Final = true
+		r.tell(id, final)
+		wantState(r, id, state)
+		checkInvariants(t, r.View())
+	}
+}

@@ -40,7 +40,7 @@ func (v *View) PresumedLost(report core.JobReport) *core.Job {
 	if !lifecycle.IsOwnResult(report) || !v.Has(feature.Results) {
 		return nil
 	}
-	return lifecycle.PresumedLost(v.state.Tables, report)
+	return lifecycle.PresumedLost(v.state.Tables, v.Level(), report)
 }
 
 // IsOwnResult reports whether a script ran and ended without an order from the controllers or a shutdown.

@@ -2262,6 +2262,7 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 	}
 	v.Survivors = m.Survivors
 	v.Suspended = toNanoseconds(m.SuspendedNanoseconds)
+	v.Final = m.Final
 	afterDecodeJobReport(v, m)
 	return nil
 }
@@ -4780,6 +4781,7 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 	}
 	m.Survivors = v.Survivors
 	m.SuspendedNanoseconds = fromNanoseconds(v.Suspended)
+	m.Final = v.Final
 	afterEncodeJobReport(m, v)
 }
 

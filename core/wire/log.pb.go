@@ -3892,6 +3892,7 @@ type JobReport struct {
 	Failure              *Failure               `protobuf:"bytes,16,opt,name=failure,proto3" json:"failure,omitempty"`
 	Survivors            bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"`                                                   // the drain is for processes that survived SIGKILL, and ends with them
 	SuspendedNanoseconds int64                  `protobuf:"varint,18,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // of a late result after a rebuild: the total of its suspensions; 0: as recorded
+	Final                bool                   `protobuf:"varint,19,opt,name=final,proto3" json:"final,omitempty"`                                                           // the result is from before a rebuild, and no node's fault since the save changes it
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -4057,6 +4058,13 @@ func (x *JobReport) GetSuspendedNanoseconds() int64 {
 		return x.SuspendedNanoseconds
 	}
 	return 0
+}
+
+func (x *JobReport) GetFinal() bool {
+	if x != nil {
+		return x.Final
+	}
+	return false
 }
 
 type RecordSteps struct {
@@ -7848,7 +7856,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\x97\x05\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xad\x05\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -7872,7 +7880,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\bcounters\x18\x0f \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12+\n" +
 	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1c\n" +
 	"\tsurvivors\x18\x11 \x01(\bR\tsurvivors\x123\n" +
-	"\x15suspended_nanoseconds\x18\x12 \x01(\x03R\x14suspendedNanoseconds\"^\n" +
+	"\x15suspended_nanoseconds\x18\x12 \x01(\x03R\x14suspendedNanoseconds\x12\x14\n" +
+	"\x05final\x18\x13 \x01(\bR\x05final\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +

@@ -322,7 +322,7 @@ func TestRebuildRerunsJobsThatHaveFailedWithALostNode(t *testing.T) {
 			eventually(t, hangTimeout, "the new controller is ready", controller.ready)
 			c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
 
-			for id, want := range map[core.JobID]string{saved: "NODE_FAIL|n2", later: "NODE_FAIL|", own: "FAILED|"} {
+			for id, want := range map[core.JobID]string{saved: "NODE_FAIL|n2", later: "NODE_FAIL|n2", own: "FAILED|"} {
 				c.awaitOutput(want, "sacct", "-XDnP", "-j", id.String(), "--format=State,FailedNode")
 			}
 			queued := strings.Fields(c.rowel("squeue", "-h", "--sort=i", "--format=%i"))

@@ -24,7 +24,7 @@ func IsOwnResult(report core.JobReport) bool {
 }
 
 // PresumedLost returns the NODE_FAIL record that a script's own result would replace, or nil.
-func PresumedLost(t db.Tables, report core.JobReport) *core.Job {
+func PresumedLost(t db.Tables, level uint32, report core.JobReport) *core.Job {
 	lost := t.Jobs.ByID.Get(report.Job)
 	if lost == nil || lost.Attempt < report.Attempt {
 		return nil
@@ -35,10 +35,19 @@ func PresumedLost(t db.Tables, report core.JobReport) *core.Job {
 	switch {
 	case lost == nil || !db.MayHaveResult(lost):
 		return nil
-	case len(lost.Placements) > 1 && report.State != core.JobCompleted: // the loss of its other nodes may be the cause
+	case report.State == core.JobCompleted, isFinalResult(report, level):
+	case len(lost.Placements) > 1: // the loss of its other nodes may be the cause
+		return nil
+	case level >= feature.ReportedLosses && hasLostComponent(lost):
 		return nil
 	}
 	return lost
+}
+
+// hasLostComponent reports whether the leader of a heterogeneous job has failed with another component's node.
+func hasLostComponent(leader *core.Job) bool {
+	failure := leader.Failed()
+	return leader.HetLeader() == leader.ID && failure.Cause != "" && failure.Node != leader.BatchHost()
 }
 
 // AwaitsResult reports whether a late result, its own or its leader's, would keep an attempt's job from running again.
@@ -55,20 +64,26 @@ func (j *Jobs) takeLateResult(report core.JobReport) (corrected []core.JobID) {
 		return nil
 	}
 	j.Flush()
-	lost := PresumedLost(j.Tables, report)
+	lost := PresumedLost(j.Tables, j.Level, report)
 	if lost == nil || j.Has(feature.Ends) && lost.Spec.On().HetOffset > 0 && lost != j.Job(lost.ID) { // it follows its leader
 		return nil
 	}
 	if !j.ReplaceEnd(lost, j.withResult(*lost, report)) {
 		return nil
 	}
-	corrected = append(corrected, lost.ID)
-	if leader := j.Job(lost.ID); j.Has(feature.Ends) && leader.HetLeader() == leader.ID {
-		j.NoteComponent(leader)
-		for _, job := range j.Components(leader)[1:] {
-			if j.followLateResult(job, leader) {
-				corrected = append(corrected, job.ID)
-			}
+	return append([]core.JobID{lost.ID}, j.correctComponents(j.Job(lost.ID))...)
+}
+
+// correctComponents gives the result of a job that has ended to those of its other components that were presumed lost, and
+// returns those that have ended with that.
+func (j *Jobs) correctComponents(leader *core.Job) (corrected []core.JobID) {
+	if !j.Has(feature.Ends) || leader.HetLeader() != leader.ID {
+		return nil
+	}
+	j.NoteComponent(leader)
+	for _, job := range j.Components(leader)[1:] {
+		if j.followLateResult(job, leader) {
+			corrected = append(corrected, job.ID)
 		}
 	}
 	return corrected

@@ -17,7 +17,7 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 	}
 	var reported core.Reported
 	var corrected []*core.Job
-	holders := j.endHolders()
+	allHolders := j.endHolders()
 	for _, report := range c.Reports {
 		job := j.Job(report.Job)
 		if job == nil || !job.State.Allocated() || job.Attempt != report.Attempt { // about an older attempt, or told already
@@ -28,6 +28,10 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 		}
 		if job.EndHeld() { // told already
 			continue
+		}
+		holders := allHolders
+		if isFinalResult(report, j.Level) {
+			job, holders = j.forgetLostNodes(job), withoutVerdicts(holders)
 		}
 		if isUntold(job, report) {
 			j.tellOfFailedTask(job, holders)
@@ -52,6 +56,11 @@ func (j *Jobs) ReportJobs(c core.ReportJobs) (core.Reported, error) {
 		}
 		j.EndAttempt(j.EditJob(report.Job), endingOf(report))
 		reported.Ended = append(reported.Ended, report.Job)
+		if isFinalResult(report, j.Level) && j.Job(report.Job).State.Terminal() {
+			for _, id := range j.correctComponents(j.Job(report.Job)) {
+				corrected, reported.Ended = append(corrected, j.Job(id)), append(reported.Ended, id)
+			}
+		}
 	}
 	j.Dependencies.ReopenAll(corrected)
 	return reported, nil

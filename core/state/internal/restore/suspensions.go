@@ -7,6 +7,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
 // noteSavedSuspensions sets core.Pause.UntilSave, since an attempt may end as of the save after further suspensions.
@@ -27,7 +28,8 @@ func (e *entry) noteSavedSuspensions(savedAt time.Time) {
 // correctSuspension takes in what a node recalls of a saved attempt. If that is suspended, it resumes once its CPUs are free.
 func (e *entry) correctSuspension(s core.RecalledSuspension) {
 	e.Step()
-	if job := e.Job(s.Job); job == nil || job.Attempt != s.Attempt || !db.HasProcesses(job) {
+	saved := e.Job(s.Job)
+	if saved == nil || saved.Attempt != s.Attempt || !(db.HasProcesses(saved) || lifecycle.StoppedByNodeFailure(saved)) {
 		return
 	}
 	job := e.EditJob(s.Job)
@@ -48,7 +50,7 @@ func (e *entry) takeSuspensions(job, ended *core.Job) {
 func (e *entry) setSuspendedTime(job *core.Job, total time.Duration) {
 	before, pause := job.Ran(e.At), job.Paused()
 	pause.Earlier = min(max(total, 0), e.At.Sub(job.StartedAt))
-	if job.State == core.JobSuspended {
+	if !pause.Since.IsZero() {
 		pause.Since = e.At
 	}
 	job.SetPause(pause)

@@ -1,0 +1,171 @@
+package dispatch_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/wire"
+)
+
+// rebuildWithShape saves job 4 while it runs on n1 and n2, which has a boot ID.
+func rebuildWithShape(lost *room, isHeterogeneous, requeues bool) rebuilt {
+	return rebuildAfter(lost, func() {
+		lost.waiveNodeFailures()
+		second := registration("n2", "before")
+		second.BootID = "first/spool"
+		lost.apply(second)
+		if isHeterogeneous {
+			lost.startOnBoth(func(spec *core.JobSpec) { spec.Requeue = requeues })
+		} else {
+			id := lost.submitWith(func(s *core.Submission) { s.Spec.Nodes, s.Spec.Tasks, s.Spec.Requeue = 2, 2, requeues }, 1)
+			lost.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: id, Nodes: []string{"n1", "n2"}}}}})
+		}
+		lost.skipped = time.Hour // for the new log
+	})
+}
+
+// savedResult returns that of job 4, which has ended half an hour after the save and was suspended for eight minutes.
+func (r rebuilt) savedResult(state core.JobState) *wire.Recalled {
+	resumed := &wire.SuspendJob{Job: uint64(savedLeader), Attempt: 1, EarlierNanoseconds: int64(8 * time.Minute)}
+	answer := r.cancelledAfter(savedLeader, 30*time.Minute, resumed)
+	if state != core.JobCancelled {
+		report, _ := wire.ToReport(answer.GetResults()[0].GetReport())
+		report.State = state
+		answer.Results[0].Report, answer.Results[0].Cancellation = wire.FromReport(report), nil
+	}
+	return answer
+}
+
+// recordsOfSaved describes all attempts of job 4 and its component, and what is left of them in the queue.
+func (r rebuilt) recordsOfSaved() string {
+	var all []string
+	for _, job := range slices.AppendSeq(slices.Collect(r.View().AttemptsEndedSince(0)), slices.Values([]*core.Job{r.job(4), r.View().Job(5)})) {
+		if job != nil && job.ID >= savedLeader {
+			billed := job.BilledTime(job.StartedAt).Round(time.Minute)
+			all = append(all, fmt.Sprintf("%d %s %s %s", job.ID, job.State, billed, job.Failed().Node))
+		}
+	}
+	slices.Sort(all)
+	return strings.Join(all, "; ")
+}
+
+func (r rebuilt) markDown(names ...string) {
+	for _, name := range names {
+		r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: name, Down: true}}})
+	}
+}
+
+func (r rebuilt) returnRebooted() { r.returnAfter(0, "second/spool", &wire.Recalled{})() }
+
+func TestLossOfANodeChangesNoResultFromBeforeTheOutage(t *testing.T) {
+	losses := map[string]func(rebuilt){
+		"the second node has rebooted":    rebuilt.returnRebooted,
+		"the second node is down":         func(r rebuilt) { r.markDown("n2") },
+		"both are down, the second first": func(r rebuilt) { r.markDown("n2", "n1") },
+		"both are down":                   func(r rebuilt) { r.markDown("n1", "n2") },
+	}
+	for name, lose := range losses {
+		for _, state := range []core.JobState{core.JobCompleted, core.JobFailed, core.JobTimeout, core.JobCancelled} {
+			if state == core.JobCancelled && strings.HasPrefix(name, "both") { // it is cancelled again instead
+				continue
+			}
+			for shape := range 4 {
+				isHeterogeneous, requeues := shape&1 != 0, shape&2 != 0
+				inRoom(t, func(t *testing.T, lost *room) {
+					r := rebuildWithShape(lost, isHeterogeneous, requeues)
+					defer r.stop()
+					answer := r.savedResult(state)
+					lose(r)
+					r.recall("n1", answer, 1)
+					if isHeterogeneous && r.job(savedWorker).State == core.JobCompleting {
+						t.Fatal("the component waits for its node")
+					}
+					want := fmt.Sprintf("4 %s 22m0s ", state)
+					if isHeterogeneous {
+						want += fmt.Sprintf("; 5 %s 22m0s ", state)
+					}
+					if got := r.recordsOfSaved(); got != want {
+						t.Errorf("%s; heterogeneous: %t, requeues: %t: got %q, want %q", name, isHeterogeneous, requeues, got, want)
+					}
+				})
+			}
+		}
+	}
+}
+
+// The agent repeats an unacknowledged result in each recall, and reports it after the welcome.
+func TestFailureWithALostNodeStaysANodeFailure(t *testing.T) {
+	for _, isHeterogeneous := range []bool{false, true} {
+		for _, hasRebooted := range []bool{false, true} {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuildWithShape(lost, isHeterogeneous, true)
+				defer func() { r.stop() }()
+				answer := r.savedResult(core.JobFailed)
+				if hasRebooted {
+					r.returnRebooted()
+					r.stop()
+					r.lead() // which has not seen that node return
+					synctest.Wait()
+				}
+				r.recall("n1", answer, 1, savedLeader)
+				r.recall("n1", answer, 1, savedLeader)
+				report, _ := wire.ToReport(answer.GetResults()[0].GetReport())
+				r.apply(core.ReportJobs{Reports: []core.JobReport{report}})
+				if got := r.recordsOfSaved(); !strings.HasPrefix(got, "4 NODE_FAIL 0s n2; 4 PENDING") {
+					t.Errorf("heterogeneous: %t, rebooted: %t: got %s", isHeterogeneous, hasRebooted, got)
+				}
+			})
+		}
+	}
+}
+
+func TestNodeWithANewSpoolHasLostItsJobs(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildWithWideJob(lost)
+		defer r.stop()
+		hello := helloOf("n2")
+		hello.Cluster = nil
+		r.greet(hello, nil)
+		r.recall("n1", r.wideResult(startedOnce, core.JobReport{State: core.JobFailed}), 1, startedFirst, startedOnce)
+		if got := r.failures(); got != "3 NODE_FAIL node=n2 cause=down waived=true" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
+func TestAgentCannotCallAResultFinal(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1 := r.connect("n1", "a")
+		r.node("n2")
+		id := r.start("n1", "n2")
+		n1.launched()
+		r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n2", Down: true}}})
+		n1.reportAt(time.Now(), core.JobReport{Job: id, State: core.JobFailed, Final: true})
+		if got := r.failures(); got != "1 NODE_FAIL node=n2 cause=down waived=false" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
+func TestNodeFailureThatTheLostClusterHasSeenStands(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		failed := core.JobReport{Job: savedLeader, Attempt: 1, State: core.JobFailed, Ran: time.Second}
+		r := rebuildAfter(lost, func() {
+			lost.start("n1", "n2")
+			lost.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n2", Down: true}}})
+			lost.apply(core.ReportJobs{Reports: []core.JobReport{failed}})
+			lost.submit(1)
+			lost.skipped = time.Hour // for the new log
+		})
+		defer r.stop()
+		r.recall("n1", &wire.Recalled{Results: []*wire.KeptResult{{Report: wire.FromReport(failed)}}}, 1)
+		if got := r.failures(); got != "4 NODE_FAIL node=n2 cause=down waived=false" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
