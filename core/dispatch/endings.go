@@ -39,6 +39,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 	for _, message := range messages {
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
 			report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
+			report.Final = false
 			s.queueExit(view, report)
 		}
 	}

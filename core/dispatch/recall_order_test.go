@@ -169,3 +169,19 @@ func TestNodeFailureThatTheLostClusterHasSeenStands(t *testing.T) {
 		}
 	})
 }
+
+func TestAgentCannotCallAnExitFinal(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1 := r.connect("n1", "a")
+		r.node("n2")
+		id := r.start("n1", "n2")
+		n1.launched()
+		r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true}}})
+		exit := wire.FromReport(core.JobReport{Job: id, Attempt: 1, State: core.JobFailed, Ran: time.Second, Final: true})
+		n1.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: &wire.JobReports{Exits: []*wire.JobReport{exit}}}})
+		time.Sleep(time.Second)
+		if got := r.failures(); got != "1 NODE_FAIL node=n1 cause=down waived=false" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
