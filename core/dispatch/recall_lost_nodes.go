@@ -9,6 +9,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -59,9 +60,12 @@ func (n *returnedNodes) mayGrow(downAfter time.Duration) bool {
 	return time.Since(n.since) < min(maxReturnTime, downAfter/3)
 }
 
-// noteNewSpool counts a node as returned that has nothing to recall.
+// noteNewSpool counts a node as returned that has nothing to recall. It may have joined this cluster before the restore.
 func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
-	if t.view().Rebuild().ClusterID != "" && hello.GetRecalls() && hello.GetCluster() == nil {
+	view := t.view()
+	saved := view.Node(hello.GetNode().GetName())
+	isNew := saved == nil || (view.Rebuild().Unheard(saved) && !sameSpool(saved, hello.GetNode()))
+	if isNew && view.Rebuild().ClusterID != "" && !t.isOfLostCluster(hello.GetCluster()) {
 		t.returned.set(hello.GetNode().GetName(), returnedNode{hasNewSpool: true})
 	}
 }
@@ -83,6 +87,14 @@ func (r *recollection) noteReturn(results []*wire.KeptResult) {
 // isUnacknowledged reports whether no controller has taken a result, so that the attempt has ended in the outage.
 func (r *recollection) isUnacknowledged(report core.JobReport) bool {
 	return isListed(r.hello.GetRunning(), uint64(report.Job), report.Attempt)
+}
+
+// mayBeCutShort reports whether an attempt that began after the save has ended too late for its result to count. Each node
+// kills its part when it registers, so the script may have seen only that a step has failed.
+func mayBeCutShort(view *state.View, job *core.Job, report core.JobReport) bool {
+	hasOtherNodes := len(job.Placements) > 1 || job.HetLeader() != 0
+	restoredAt := view.Rebuild().At
+	return hasOtherNodes && !restoredAt.IsZero() && report.EndedAt.After(restoredAt)
 }
 
 // isFinal reports whether the result of a saved attempt stands, whichever nodes are lost. A failure does if it has preceded

@@ -124,18 +124,24 @@ func TestFailureWithALostNodeStaysANodeFailure(t *testing.T) {
 	}
 }
 
+// A node without its spool joins the new cluster even before the restore.
 func TestNodeWithANewSpoolHasLostItsJobs(t *testing.T) {
-	inRoom(t, func(t *testing.T, lost *room) {
-		r := rebuildWithWideJob(lost)
-		defer r.stop()
-		hello := helloOf("n2")
-		hello.Cluster = nil
-		r.greet(hello, nil)
-		r.recall("n1", r.wideResult(startedOnce, core.JobReport{State: core.JobFailed}), 1, startedFirst, startedOnce)
-		if got := r.failures(); got != "3 NODE_FAIL node=n2 cause=down waived=true" {
-			t.Errorf("got %s", got)
-		}
-	})
+	for _, binding := range []*wire.ClusterBinding{nil, {Id: "own"}} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithWideJob(lost)
+			defer r.stop()
+			time.Sleep(returnTime) // in which its earlier agent might have reconnected
+			hello := helloOf("n2")
+			hello.Cluster, hello.Node.BootId = binding, "second/other spool"
+			if _, isWelcomed := r.greet(hello, nil); !isWelcomed {
+				t.Fatal(r.refusal)
+			}
+			r.recall("n1", r.wideResult(startedOnce, core.JobReport{State: core.JobFailed}), 1, startedFirst, startedOnce)
+			if got := r.failures(); got != "3 NODE_FAIL node=n2 cause=down waived=true" {
+				t.Errorf("bound to %v: got %s", binding, got)
+			}
+		})
+	}
 }
 
 func TestAgentCannotCallAResultFinal(t *testing.T) {
@@ -184,4 +190,61 @@ func TestAgentCannotCallAnExitFinal(t *testing.T) {
 			t.Errorf("got %s", got)
 		}
 	})
+}
+
+func TestFailureByASignalStandsIfItsNodeReturnsLate(t *testing.T) {
+	for _, isAcknowledged := range []bool{true, false} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithShape(lost, false, true)
+			defer r.stop()
+			answer, runs := r.savedResult(core.JobFailed), []core.JobID{1}
+			answer.Results[0].Report.ExitCode = 143
+			want := "4 FAILED 22m0s "
+			if !isAcknowledged { // the loss of power may have sent it
+				runs, want = append(runs, savedLeader), "4 NODE_FAIL 0s n1; 4 PENDING 0s "
+			}
+			r.markDown("n1", "n2")
+			r.recall("n1", answer, runs...)
+			if got := r.recordsOfSaved(); got != want {
+				t.Errorf("acknowledged: %t: got %q, want %q", isAcknowledged, got, want)
+			}
+		})
+	}
+}
+
+// Another node that registers first kills its tasks, and the script may then exit with any status.
+func TestWideAttemptThatOutlastsTheRestoreHasNoResult(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes      []string
+		endsAfter  time.Duration // the restore
+		isRecalled bool          // otherwise it is reported after the welcome
+		want       core.JobState
+	}{
+		"recalled":                     {nodes: []string{"n1", "n2"}, endsAfter: time.Second, isRecalled: true, want: core.JobPending},
+		"reported":                     {nodes: []string{"n1", "n2"}, endsAfter: time.Second, want: core.JobPending},
+		"recalled, from the outage":    {nodes: []string{"n1", "n2"}, endsAfter: -time.Second, isRecalled: true, want: core.JobCompleted},
+		"recalled, with only one node": {nodes: []string{"n1"}, endsAfter: time.Second, isRecalled: true, want: core.JobCompleted},
+		"reported, with only one node": {nodes: []string{"n1"}, endsAfter: time.Second, want: core.JobCompleted},
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithWideJob(lost)
+			defer r.stop()
+			launch := r.launch(startedLater, test.nodes...)
+			report := core.JobReport{
+				Job: startedLater, Attempt: 1, State: core.JobCompleted, Ran: time.Minute, EndedAt: r.View().Rebuild().At.Add(test.endsAfter),
+			}
+			answer := &wire.Recalled{Unfinished: []*wire.Job{launch}}
+			if test.isRecalled {
+				answer = r.result(launch, report)
+			}
+			r.recall("n1", answer, 1, startedFirst, startedLater)
+			n1, hello := r.open("n1"), helloOf("n1", 1, startedFirst, startedLater)
+			hello.Cluster.Id = "own"
+			n1.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
+			n1.reportAt(time.Now(), report)
+			if got := r.job(startedLater).State; got != test.want {
+				t.Errorf("%s: the job is %s", name, got)
+			}
+		})
+	}
 }

@@ -102,7 +102,7 @@ func (s *session) blameReboot(report core.JobReport) core.JobReport {
 // hasLateResult reports whether a report replaces the presumed loss of a job whose script ran on the session's node.
 func (s *session) hasLateResult(view *state.View, report core.JobReport) bool {
 	lost := view.PresumedLost(report)
-	if lost == nil || lost.BatchHost() != s.node {
+	if lost == nil || lost.BatchHost() != s.node || (lost.EndedByRebuild() && mayBeCutShort(view, lost, report)) {
 		return false
 	}
 	if job := view.Job(report.Job); job.Attempt > report.Attempt {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/restore"
@@ -37,7 +36,7 @@ func (v *View) RecordOf(index uint64, event *core.AutomationEvent) *core.Job {
 // PresumedLost returns the NODE_FAIL record that a report would replace, or nil. Only the record's first node knows
 // the result.
 func (v *View) PresumedLost(report core.JobReport) *core.Job {
-	if !lifecycle.IsOwnResult(report) || !v.Has(feature.Results) {
+	if !lifecycle.MayBeLateResult(report, v.Level()) {
 		return nil
 	}
 	return lifecycle.PresumedLost(v.state.Tables, v.Level(), report)

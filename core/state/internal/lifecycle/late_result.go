@@ -23,6 +23,13 @@ func IsOwnResult(report core.JobReport) bool {
 	return false
 }
 
+// MayBeLateResult reports whether a report is of a kind that replaces a presumed loss. No shutdown has sent the signal of a
+// final one.
+func MayBeLateResult(report core.JobReport, level uint32) bool {
+	isOwn := IsOwnResult(report) || (isFinalResult(report, level) && report.KilledAsByShutdown())
+	return isOwn && level >= feature.Results
+}
+
 // PresumedLost returns the NODE_FAIL record that a script's own result would replace, or nil.
 func PresumedLost(t db.Tables, level uint32, report core.JobReport) *core.Job {
 	lost := t.Jobs.ByID.Get(report.Job)
@@ -60,7 +67,7 @@ func (j *Jobs) AwaitsResult(ended *core.Job) bool {
 // takeLateResult replaces a presumed NODE_FAIL by the report, and returns the jobs whose own records have changed.
 // If the job has started again or was cancelled since, only the record of the attempt changes.
 func (j *Jobs) takeLateResult(report core.JobReport) (corrected []core.JobID) {
-	if !j.Has(feature.Results) || !IsOwnResult(report) {
+	if !MayBeLateResult(report, j.Level) {
 		return nil
 	}
 	j.Flush()
