@@ -75,7 +75,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
-	if r.hasScript(launch) && r.isUnacknowledged(report) && result.GetCancellation() == nil && mayBeCutShort(r.view, launch, report) {
+	if r.hasEndedUnseen(launch, report, result) && mayBeCutShort(r.view, launch, report) {
 		r.addWithoutResult(launch, result.GetComponents(), core.JobReport{})
 		return
 	}

@@ -89,6 +89,11 @@ func (r *recollection) isUnacknowledged(report core.JobReport) bool {
 	return isListed(r.hello.GetRunning(), uint64(report.Job), report.Attempt)
 }
 
+// hasEndedUnseen reports whether the script of a job, which may be nil, has ended here with no controller's order or knowledge.
+func (r *recollection) hasEndedUnseen(job *core.Job, report core.JobReport, result *wire.KeptResult) bool {
+	return r.hasScript(job) && result.GetCancellation() == nil && r.isUnacknowledged(report)
+}
+
 // mayBeCutShort reports whether an attempt that began after the save has ended too late for its result to count. Each node
 // kills its part when it registers, so the script may have seen only that a step has failed.
 func mayBeCutShort(view *state.View, job *core.Job, report core.JobReport) bool {
@@ -118,8 +123,8 @@ func (r *recollection) isFinal(report core.JobReport, order *wire.Terminate) boo
 func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, result *wire.KeptResult) (_ core.JobReport, isKnown bool) {
 	hasFailed := isOwnResult(report) && report.State != core.JobCompleted
 	isUnconfirmed := report.Failure != nil && report.Failure.Cause == core.CauseUnconfirmedShutdown
-	isOfOutage := result.GetCancellation() == nil && r.isUnacknowledged(report)
-	if !r.hasScript(job) || !(hasFailed || isUnconfirmed) || !isOfOutage || !r.view.Has(feature.RebuildRecords) {
+	mayBeForNode := (hasFailed || isUnconfirmed) && r.hasEndedUnseen(job, report, result)
+	if !mayBeForNode || !r.view.Has(feature.RebuildRecords) {
 		return report, true
 	}
 	lost, absent := r.findLostNode(r.componentsThatNeedNodes(job, result))

@@ -29,7 +29,8 @@ func (e *entry) noteSavedSuspensions(savedAt time.Time) {
 func (e *entry) correctSuspension(s core.RecalledSuspension) {
 	e.Step()
 	saved := e.Job(s.Job)
-	if saved == nil || saved.Attempt != s.Attempt || !(db.HasProcesses(saved) || lifecycle.StoppedByNodeFailure(saved)) {
+	lacksResult := saved != nil && (db.HasProcesses(saved) || lifecycle.StoppedByNodeFailure(saved))
+	if !lacksResult || saved.Attempt != s.Attempt {
 		return
 	}
 	job := e.EditJob(s.Job)
