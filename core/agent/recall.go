@@ -78,8 +78,9 @@ func (a *Agent) keepChanges(j *job) {
 }
 
 // keepCancellation notes why a job is stopped, for a cluster that is rebuilt from a backup in which it may still run.
-func (a *Agent) keepCancellation(j *job, order *wire.Terminate) {
-	a.logSpoolFailure(j.attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
+func (a *Agent) keepCancellation(order *wire.Terminate) {
+	attempt := spool.Attempt{Job: core.JobID(order.GetJob()), Number: order.GetAttempt()}
+	a.logSpoolFailure(attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
 }
 
 // keepComponentEnd notes the end of a component, if its leader runs here.

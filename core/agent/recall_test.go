@@ -21,6 +21,20 @@ func TestCancellationIsRecalledWithItsResult(t *testing.T) {
 	})
 }
 
+func TestCancellationThatFollowsTheExitIsRecalled(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	s.launch(testJob(t, 1), script("true"))
+	s.report()
+	within(t, "the job has left", func() bool { return n.agent.running(1, 1) == nil })
+	order := &wire.Terminate{Job: 1, Attempt: 1, CancelledBy: "ann"}
+	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
+	within(t, "the cancellation is kept", func() bool {
+		results := n.agent.recalled().GetRecalled().GetResults()
+		return len(results) == 1 && results[0].GetCancellation().GetCancelledBy() == "ann"
+	})
+}
+
 func TestOrderToStopForAnotherNodeIsRecalled(t *testing.T) {
 	t.Parallel()
 	n, s := connected(t)

@@ -132,8 +132,9 @@ func (a *Agent) terminate(order *wire.Terminate) {
 		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause(), order.GetExit())
 	}
 	isPreempted := order.GetCause() == wire.KillCause_KILL_CAUSE_PREEMPTION
-	if j != nil && (order.GetCancelledBy() != "" || order.GetFailure() != nil || isPreempted) {
-		go a.keepCancellation(j, order)
+	isForOthers := j != nil && (order.GetFailure() != nil || isPreempted)
+	if isForOthers || order.GetCancelledBy() != "" { // a cancellation also decides the result of a script that has just exited
+		go a.keepCancellation(order)
 	}
 	if order.GetConfirm() {
 		go a.confirmEnd(j, &wire.RunningJob{Job: order.GetJob(), Attempt: order.GetAttempt()})

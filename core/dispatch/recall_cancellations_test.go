@@ -68,3 +68,21 @@ func TestCancelledComponentKeepsItsRequeuedJobFromStarting(t *testing.T) {
 		}
 	})
 }
+
+// The other nodes kill their tasks at once, so a script can exit before its own node has the order.
+func TestCancellationOutranksTheScriptsExit(t *testing.T) {
+	for _, id := range []core.JobID{startedFirst, startedLater} {
+		for _, state := range []core.JobState{core.JobCompleted, core.JobFailed} {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuildWithWideJob(lost)
+				defer r.stop()
+				answer := r.wideResult(id, core.JobReport{State: state})
+				answer.Results[0].Cancellation = &wire.Terminate{CancelledBy: "ann"}
+				r.recall("n1", answer, 1)
+				if got := r.job(id).State; got != core.JobCancelled {
+					t.Errorf("job %d, whose script was %s, is %s", id, state, got)
+				}
+			})
+		}
+	}
+}

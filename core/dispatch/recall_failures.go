@@ -16,6 +16,9 @@ func isOwnResult(report core.JobReport) bool {
 // interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
 // given it, or would have. order has stopped the script, and may be nil.
 func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
+	if order.GetCancelledBy() != "" && isOwnResult(report) { // it has exited before the order has reached it
+		report.State = core.JobCancelled
+	}
 	if !r.hasScript(job) || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
 		return withFailedNode(report, "", "")
 	}

@@ -62,10 +62,9 @@ func (n *returnedNodes) mayGrow(downAfter time.Duration) bool {
 
 // noteNewSpool counts a node as returned that has nothing to recall. It may have joined this cluster before the restore.
 func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
-	view := t.view()
-	saved := view.Node(hello.GetNode().GetName())
-	isNew := saved == nil || (view.Rebuild().Unheard(saved) && !sameSpool(saved, hello.GetNode()))
-	if isNew && view.Rebuild().ClusterID != "" && !t.isOfLostCluster(hello.GetCluster()) {
+	bound := hello.GetCluster()
+	isNew := hello.GetRecalls() && bound.GetRestores() == 0 && !t.isOfLostCluster(bound) // a welcome since the restore counts it
+	if isNew && t.view().Rebuild().ClusterID != "" {
 		t.returned.set(hello.GetNode().GetName(), returnedNode{hasNewSpool: true})
 	}
 }

@@ -133,6 +133,9 @@ func TestNodeWithANewSpoolHasLostItsJobs(t *testing.T) {
 			time.Sleep(returnTime) // in which its earlier agent might have reconnected
 			hello := helloOf("n2")
 			hello.Cluster, hello.Node.BootId = binding, "second/other spool"
+			if binding != nil { // the restore has kept that registration
+				r.apply(wire.ToRegisterNode(hello.GetNode()))
+			}
 			if _, isWelcomed := r.greet(hello, nil); !isWelcomed {
 				t.Fatal(r.refusal)
 			}

@@ -289,7 +289,8 @@ func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
 func TestRebuildRerunsJobsThatHaveFailedWithALostNode(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	for name, returns := range map[string]bool{"it stays off": false, "it returns without its tasks": true} {
+	const staysOff, losesTasks, losesSpool = "it stays off", "it returns without its tasks", "it returns without its spool"
+	for _, name := range []string{staysOff, losesTasks, losesSpool} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, 1, "health { down_after = \"18s\" }\n")
@@ -316,10 +317,15 @@ func TestRebuildRerunsJobsThatHaveFailedWithALostNode(t *testing.T) {
 			removeAll(t, filepath.Join(c.dir, "lost"))
 			lendMachineCode(t, controller.data)
 			controller.start()
-			if returns {
-				second.start()
-			}
 			eventually(t, hangTimeout, "the new controller is ready", controller.ready)
+			switch name {
+			case losesTasks:
+				second.start()
+			case losesSpool:
+				removeAll(t, filepath.Join(c.dir, "n2"))
+				second.start()
+				c.awaitOutput("n2", "sinfo", "-hN", "--format=%N")
+			}
 			c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
 
 			for id, want := range map[core.JobID]string{saved: "NODE_FAIL|n2", later: "NODE_FAIL|n2", own: "FAILED|"} {
