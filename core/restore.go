@@ -1,6 +1,7 @@
 package core
 
 import (
+	"iter"
 	"strings"
 	"time"
 )
@@ -46,6 +47,43 @@ type Rebuild struct {
 	// These are set from feature level 9.
 	Earlier string    // see RestoreState
 	At      time.Time // of the restore
+	FirstAt time.Time // of the first known restore of a snapshot of the lost cluster, here or in another cluster
+
+	// Previous is the lost cluster's own Rebuild, or nil. A node may have been away ever since that one. It is read-only.
+	Previous *Rebuild
+}
+
+// All yields r and the previous rebuilds, newest first. It yields nothing for a cluster that was not rebuilt.
+func (r Rebuild) All() iter.Seq[Rebuild] {
+	return func(yield func(Rebuild) bool) {
+		for next := &r; next != nil && next.ClusterID != ""; next = next.Previous {
+			if !yield(*next) {
+				return
+			}
+		}
+	}
+}
+
+// FromSaveAt returns the one of All whose snapshot was saved at a time.
+func (r Rebuild) FromSaveAt(savedAt time.Time) (_ Rebuild, found bool) {
+	for rebuild := range r.All() {
+		if rebuild.SavedAt.Equal(savedAt) {
+			return rebuild, true
+		}
+	}
+	return Rebuild{}, false
+}
+
+// LastSavedAt returns the time of the last save before which a node, which may be nil, is known to have worked for a
+// cluster. That is SavedAt, unless the node has been away since a previous rebuild.
+func (r Rebuild) LastSavedAt(node *Node) time.Time {
+	savedAt := r.SavedAt
+	for rebuild := range r.All() {
+		if rebuild.Unheard(node) {
+			savedAt = rebuild.SavedAt
+		}
+	}
+	return savedAt
 }
 
 // Predecessors returns the IDs of the clusters that the rebuilt one replaces, oldest first.
@@ -66,7 +104,9 @@ func (r Rebuild) Unheard(node *Node) bool {
 type RecoverJobs struct {
 	Records []byte // in the form of RestoreState.HistoryBytes
 
-	Suspensions []RecalledSuspension // feature level 9
+	// These are set from feature level 9.
+	Suspensions []RecalledSuspension
+	RebuiltAt   time.Time // lowers Rebuild.FirstAt: the node has followed another rebuild of that cluster
 }
 
 // RecalledSuspension corrects a saved attempt that was suspended or resumed after the save. The attempt is then resumed.

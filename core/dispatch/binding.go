@@ -33,9 +33,13 @@ func (d *Dispatch) binding() *wire.ClusterBinding {
 		return nil
 	}
 	view := d.view()
-	return &wire.ClusterBinding{
+	binding := &wire.ClusterBinding{
 		Id: d.config.Cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level(), Replaces: d.config.Cluster.RecoveredFrom(),
 	}
+	if at := view.Rebuild().FirstAt; !at.IsZero() {
+		binding.RebuiltUnixNano = at.UnixNano()
+	}
+	return binding
 }
 
 // isOfSuccessor reports whether an agent says that its cluster has replaced this one. That may be a drill, or a lie.
@@ -85,15 +89,20 @@ func descendsFrom(bound *wire.ClusterBinding, id string) bool {
 	return id != "" && slices.Contains(bound.GetReplaces(), id)
 }
 
-// isOfLostCluster reports whether an accepted node may have run jobs that a rebuilt cluster's backup lacks. It belongs to the
-// saved cluster, or to one that has replaced that and is lost too.
-func (d *Dispatch) isOfLostCluster(bound *wire.ClusterBinding) bool {
-	cluster, saved := d.config.Cluster, d.view().Rebuild().ClusterID
-	if cluster == nil || saved == "" || bound.GetId() == "" {
-		return false
+// missedRebuild returns the rebuild whose backup may lack the jobs of an accepted node. The node belongs to the cluster that
+// was saved in it, or to one that has replaced that and is lost too.
+func (d *Dispatch) missedRebuild(bound *wire.ClusterBinding) (_ core.Rebuild, found bool) {
+	cluster, latest := d.config.Cluster, d.view().Rebuild()
+	if cluster == nil || latest.ClusterID == "" || bound.GetId() == "" {
+		return core.Rebuild{}, false
 	}
 	isOwn := bound.GetId() == cluster.ClusterID() || slices.Contains(cluster.RecoveredFrom(), bound.GetId())
-	return bound.GetId() == saved || !isOwn
+	for rebuild := range latest.All() {
+		if bound.GetId() == rebuild.ClusterID || (!isOwn && descendsFrom(bound, rebuild.ClusterID)) {
+			return rebuild, true
+		}
+	}
+	return latest, !isOwn
 }
 
 // sameSpool reports whether a known node, which may be nil, registered from the same spool.

@@ -19,16 +19,24 @@ import (
 // node belongs to the lost cluster until it is welcomed.
 func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func() (*wire.AgentMessage, error)) error {
 	t := s.term
-	t.noteNewSpool(hello)
-	if !t.isOfLostCluster(hello.GetCluster()) || t.view().Rebuild().Rerun || !hello.GetRecalls() || t.config.Records == nil {
+	rebuild, isOfLostCluster := t.missedRebuild(hello.GetCluster())
+	if !isOfLostCluster {
+		t.noteNewSpool(hello)
 		return nil
+	}
+	wantsResults := !rebuild.Rerun && !t.view().Rebuild().Rerun
+	if !wantsResults || !hello.GetRecalls() || t.config.Records == nil {
+		return nil
+	}
+	if err := t.storeEarlierRestore(ctx, hello.GetCluster()); err != nil {
+		return err
 	}
 	s.outbox.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Recall{Recall: &wire.Recall{}}})
 	answer, err := next()
 	if err != nil {
 		return err
 	}
-	r := s.recollect(hello)
+	r := s.recollect(hello, rebuild)
 	r.noteReturn(answer.GetRecalled().GetResults())
 	for _, result := range answer.GetRecalled().GetResults() {
 		r.addResult(result)
@@ -49,8 +57,9 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 // recollection sorts what one node recalls.
 type recollection struct {
 	*session
-	view  *state.View
-	hello *wire.AgentHello
+	view    *state.View
+	hello   *wire.AgentHello
+	rebuild core.Rebuild // the one that the node has missed
 
 	reports []core.JobReport // of the attempts that the state knows on this node
 	records []*core.Job      // of those that began after the save
@@ -58,11 +67,11 @@ type recollection struct {
 	suspensions   []core.RecalledSuspension
 	cancellations []core.Command
 
-	undecided []*wire.KeptResult // failures that the loss of another node may have caused
+	undecided []*wire.KeptResult // results that depend on what another node has to say
 }
 
-func (s *session) recollect(hello *wire.AgentHello) *recollection {
-	return &recollection{session: s, view: s.term.view(), hello: hello}
+func (s *session) recollect(hello *wire.AgentHello, rebuild core.Rebuild) *recollection {
+	return &recollection{session: s, view: s.term.view(), hello: hello, rebuild: rebuild}
 }
 
 // addResult takes in an attempt that has ended on the node. An end that a controller has ordered counts only if the job was
@@ -75,12 +84,13 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
-	if r.hasEndedUnseen(launch, report, result) && mayBeCutShort(r.view, launch, report) {
+	isCutShort, knowsRestores := r.wasCutShort(launch, report, result)
+	if isCutShort {
 		r.addWithoutResult(launch, result.GetComponents(), core.JobReport{})
 		return
 	}
-	report, isKnown := r.blameLostNode(cmp.Or(launch, saved), report, result)
-	if !isKnown {
+	report, knowsLosses := r.blameLostNode(cmp.Or(launch, saved), report, result)
+	if !knowsRestores || !knowsLosses {
 		r.undecided = append(r.undecided, result)
 		return
 	}
@@ -185,7 +195,7 @@ func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.Ru
 		}
 	}
 	for _, run := range running {
-		id, afterSave := core.JobID(run.GetJob()), r.view.Rebuild().SavedAt.Add(time.Millisecond)
+		id, afterSave := core.JobID(run.GetJob()), r.rebuild.SavedAt.Add(time.Millisecond)
 		record := state.StartedOnce(r.view.Job(id), run.GetAttempt(), afterSave, []string{r.node})
 		if record != nil && !r.hasRecord(id) {
 			r.add(record)
@@ -226,7 +236,7 @@ func (r *recollection) hasRecord(id core.JobID) bool {
 // laterLaunch returns the record of an attempt that began on this node after the save, or nil.
 func (r *recollection) laterLaunch(kept *wire.Job) *core.Job {
 	launch, err := wire.ToJob(kept)
-	if err != nil || !launch.StartedAt.After(r.view.Rebuild().SavedAt) || !slices.Contains(launch.NodeNames(), r.node) {
+	if err != nil || !launch.StartedAt.After(r.rebuild.SavedAt) || !slices.Contains(launch.NodeNames(), r.node) {
 		return nil
 	}
 	return launch

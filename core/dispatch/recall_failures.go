@@ -46,7 +46,7 @@ func (r *recollection) addLoss(report core.JobReport) {
 	}
 	report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
 	report.Final = false
-	report.EndedAt, report.Ran = r.view.Rebuild().SavedAt, 0
+	report.EndedAt, report.Ran = r.rebuild.SavedAt, 0
 	r.reports = append(r.reports, report)
 }
 

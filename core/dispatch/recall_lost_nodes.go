@@ -9,7 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
-	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -62,8 +61,7 @@ func (n *returnedNodes) mayGrow(downAfter time.Duration) bool {
 
 // noteNewSpool counts a node as returned that has nothing to recall. It may have joined this cluster before the restore.
 func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
-	bound := hello.GetCluster()
-	isNew := hello.GetRecalls() && bound.GetRestores() == 0 && !t.isOfLostCluster(bound) // a welcome since the restore counts it
+	isNew := hello.GetRecalls() && hello.GetCluster().GetRestores() == 0 // a welcome since the restore counts it
 	if isNew && t.view().Rebuild().ClusterID != "" {
 		t.returned.set(hello.GetNode().GetName(), returnedNode{hasNewSpool: true})
 	}
@@ -71,7 +69,7 @@ func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
 
 func (r *recollection) noteReturn(results []*wire.KeptResult) {
 	var returned returnedNode
-	if saved := r.view.Node(r.node); r.view.Rebuild().Unheard(saved) {
+	if saved := r.view.Node(r.node); r.rebuild.Unheard(saved) {
 		returned.hasRebooted = saved.BootID != r.hello.GetNode().GetBootId()
 	}
 	for _, result := range results {
@@ -93,14 +91,6 @@ func (r *recollection) hasEndedUnseen(job *core.Job, report core.JobReport, resu
 	return r.hasScript(job) && result.GetCancellation() == nil && r.isUnacknowledged(report)
 }
 
-// mayBeCutShort reports whether an attempt that began after the save has ended too late for its result to count. Each node
-// kills its part when it registers, so the script may have seen only that a step has failed.
-func mayBeCutShort(view *state.View, job *core.Job, report core.JobReport) bool {
-	hasOtherNodes := len(job.Placements) > 1 || job.HetLeader() != 0
-	restoredAt := view.Rebuild().At
-	return hasOtherNodes && !restoredAt.IsZero() && report.EndedAt.After(restoredAt)
-}
-
 // isFinal reports whether the result of a saved attempt stands, whichever nodes are lost. A failure does if it has preceded
 // the outage. order has stopped the script, and may be nil.
 func (r *recollection) isFinal(report core.JobReport, order *wire.Terminate) bool {
@@ -113,7 +103,7 @@ func (r *recollection) isFinal(report core.JobReport, order *wire.Terminate) boo
 	}
 	report.Final = true
 	lost := r.view.PresumedLost(report)
-	isOfRebuild := lost != nil && lost.EndedAt.Equal(r.view.Rebuild().SavedAt) // else the lost cluster has seen the failure
+	isOfRebuild := lost != nil && lost.EndedAt.Equal(r.rebuild.SavedAt) // else the lost cluster has seen the failure
 	return isOfRebuild && order == nil && !hasHeardOfShutdown(report)
 }
 
@@ -126,7 +116,9 @@ func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, resul
 	if !mayBeForNode || !r.view.Has(feature.RebuildRecords) {
 		return report, true
 	}
-	lost, absent := r.findLostNode(r.componentsThatNeedNodes(job, result))
+	components := r.componentsThatNeedNodes(job, result)
+	absent := r.findAbsentNode(components) // first, because it may return meanwhile
+	lost := r.findLostNode(components)
 	switch {
 	case lost != "":
 	case absent == "":
@@ -152,25 +144,34 @@ func (r *recollection) componentsThatNeedNodes(job *core.Job, result *wire.KeptR
 	})
 }
 
-// findLostNode returns a node that has lost its part of a job, or else one that has not returned.
-func (r *recollection) findLostNode(components []*core.Job) (lost, absent string) {
-	rebuild := r.view.Rebuild()
+// findLostNode returns another node that has lost its part of a job, or "".
+func (r *recollection) findLostNode(components []*core.Job) string {
 	for _, component := range components {
-		isSaved := !component.StartedAt.After(rebuild.SavedAt)
+		isSaved := !component.StartedAt.After(r.rebuild.SavedAt)
 		for _, name := range component.NodeNames() {
-			returned, hasReturned := r.term.returned.get(name)
-			node := r.view.Node(name)
-			isRegistered := node != nil && node.RegisteredAt.After(rebuild.SavedAt) // perhaps with another leader
-			switch {
-			case name == r.node:
-			case returned.hasNewSpool, returned.hasRebooted && isSaved, returned.lost[attempt{job: component.ID, number: component.Attempt}]:
-				return name, ""
-			case !hasReturned && !isRegistered && absent == "":
-				absent = name
+			returned, _ := r.term.returned.get(name)
+			hasLostAll := returned.hasNewSpool || (returned.hasRebooted && isSaved)
+			if name != r.node && (hasLostAll || returned.lost[attempt{job: component.ID, number: component.Attempt}]) {
+				return name
 			}
 		}
 	}
-	return "", absent
+	return ""
+}
+
+// findAbsentNode returns another node of a job that has not returned, or "".
+func (r *recollection) findAbsentNode(components []*core.Job) string {
+	for _, component := range components {
+		for _, name := range component.NodeNames() {
+			_, hasReturned := r.term.returned.get(name)
+			node := r.view.Node(name)
+			isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader
+			if name != r.node && !hasReturned && !isRegistered {
+				return name
+			}
+		}
+	}
+	return ""
 }
 
 // withoutUndecided leaves out the attempts whose results wait for other nodes.
@@ -194,7 +195,7 @@ func (r *recollection) storeUndecided(ctx context.Context) error {
 			return ctx.Err()
 		case <-time.After(returnPoll):
 		}
-		next := r.recollect(r.hello)
+		next := r.recollect(r.hello, r.rebuild)
 		for _, result := range waiting {
 			next.addResult(result)
 		}

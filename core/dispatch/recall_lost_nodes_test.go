@@ -41,7 +41,7 @@ func (r rebuilt) wideResult(id core.JobID, report core.JobReport) *wire.Recalled
 func (r rebuilt) returnAfter(delay time.Duration, bootID string, answer *wire.Recalled, runs ...core.JobID) (wait func()) {
 	hello, done := helloOf("n2", runs...), make(chan struct{})
 	hello.Node.BootId = bootID
-	own := rebuilt{&outside{room: r.room}}
+	own := rebuilt{&outside{room: r.room, cluster: r.cluster}}
 	time.AfterFunc(delay, func() {
 		defer close(done)
 		own.greet(hello, answer)
@@ -101,7 +101,10 @@ func TestFailureInTheOutageIsThatOfALostNode(t *testing.T) {
 		"failed before the outage": {
 			job: startedLater, state: core.JobFailed, isAcknowledged: true, returnsAfter: never, want: "2 FAILED node= cause= waived=false",
 		},
-		"succeeded": {job: startedLater, state: core.JobCompleted, returnsAfter: never, want: "2 COMPLETED node= cause= waived=false"},
+		"succeeded": {job: startedFirst, state: core.JobCompleted, returnsAfter: never, want: "4 COMPLETED node= cause= waived=false"},
+		"later, and succeeded": {
+			job: startedOnce, state: core.JobCompleted, returnsAfter: never, want: "3 COMPLETED node= cause= waived=false", wantWait: returnTime,
+		},
 	} {
 		inRoom(t, func(t *testing.T, lost *room) {
 			r := rebuildWithWideJob(lost)

@@ -21,6 +21,8 @@ import (
 // outside stands in for the history, which has no record, and for the log.
 type outside struct {
 	*room
+	cluster    dispatch.Cluster
+	backup     []byte
 	unreadable error
 	refusal    error // that has ended the last session
 	refuse     func(core.Command) error
@@ -67,23 +69,33 @@ func rebuildAfter(r *room, change func(), edits ...func(*core.RestoreState)) reb
 	change()
 	saved := r.save()
 	time.Sleep(time.Hour)
+	return restoreElsewhere(r, saved, recoveredCluster{}, edits...)
+}
 
-	next := newRoom(r.t)
+// restoreElsewhere starts a new cluster from the snapshot of a lost one.
+func restoreElsewhere(lost *room, saved []byte, cluster dispatch.Cluster, edits ...func(*core.RestoreState)) rebuilt {
+	next := newRoom(lost.t)
 	next.stop()
-	next.skipped = r.skipped
-	next.apply(core.BeginUpload{Upload: "u", SHA256: "ab", Packed: uint64(len(saved)), Snapshot: true})
-	next.apply(core.UploadPiece{Upload: "u", Data: saved})
-	restore := core.RestoreState{Upload: "u", Foreign: true, ClusterID: "lost"}
-	for _, edit := range edits {
-		edit(&restore)
-	}
-	next.apply(restore)
-	o := &outside{room: next}
-	config := dispatch.Config{Cluster: recoveredCluster{}, Records: o}
+	next.skipped = lost.skipped
+	o := &outside{room: next, cluster: cluster, backup: saved}
+	o.restore(edits...)
+	config := dispatch.Config{Cluster: cluster, Records: o}
 	next.Dispatch = dispatch.New(config, next.View, o, &next.heart, hclog.New(&hclog.LoggerOptions{Output: &o.log}))
 	next.lead()
 	synctest.Wait()
 	return rebuilt{o}
+}
+
+// restore applies the backup, which is that of the last cluster that this one replaces.
+func (o *outside) restore(edits ...func(*core.RestoreState)) {
+	o.apply(core.BeginUpload{Upload: "u", SHA256: "ab", Packed: uint64(len(o.backup)), Snapshot: true})
+	o.apply(core.UploadPiece{Upload: "u", Data: o.backup})
+	replaced := o.cluster.RecoveredFrom()
+	restore := core.RestoreState{Upload: "u", Foreign: true, ClusterID: replaced[len(replaced)-1]}
+	for _, edit := range edits {
+		edit(&restore)
+	}
+	o.apply(restore)
 }
 
 // launch returns that of a saved job's first attempt, a minute after the save.
@@ -107,6 +119,18 @@ func helloOf(node string, runs ...core.JobID) *wire.AgentHello {
 	}
 }
 
+// binding returns that of a node which the cluster has welcomed.
+func (r rebuilt) binding() *wire.ClusterBinding {
+	view := r.View()
+	binding := &wire.ClusterBinding{
+		Id: r.cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level(), Replaces: r.cluster.RecoveredFrom(),
+	}
+	if at := view.Rebuild().FirstAt; !at.IsZero() {
+		binding.RebuiltUnixNano = at.UnixNano()
+	}
+	return binding
+}
+
 // greet reports whether a node is asked to recall, and whether it is then welcomed.
 func (r rebuilt) greet(hello *wire.AgentHello, answer *wire.Recalled) (isAsked, isWelcomed bool) {
 	a := r.open(hello.GetNode().GetName())
@@ -120,9 +144,7 @@ func (r rebuilt) greet(hello *wire.AgentHello, answer *wire.Recalled) (isAsked, 
 				isAsked = true
 				a.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Recalled{Recalled: answer}, SentAt: wire.FromTime(time.Now())})
 			} else if m.GetWelcome() != nil {
-				isWelcomed = proto.Equal(m.GetWelcome().GetCluster(), &wire.ClusterBinding{
-					Id: "own", Restores: r.View().Restores(), FeatureLevel: r.View().Level(), Replaces: []string{"lost"},
-				})
+				isWelcomed = proto.Equal(m.GetWelcome().GetCluster(), r.binding())
 				a.Abort()
 			}
 		}

@@ -73,7 +73,7 @@ func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt)
 		s.spool.lostAt = s.term.outage
 	}
 	if view.Rebuild().Unheard(node) {
-		s.spool.lostAt = view.Rebuild().SavedAt
+		s.spool.lostAt = view.Rebuild().LastSavedAt(node)
 	}
 	for _, run := range hello.GetRunning() {
 		a := attempt{core.JobID(run.GetJob()), run.GetAttempt()}

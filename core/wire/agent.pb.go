@@ -565,13 +565,14 @@ func (x *AgentHello) GetAnswersTrials() bool {
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
 type ClusterBinding struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                          // empty: the node registered before cluster IDs were exchanged
-	Restores      uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                             // how often the cluster's state was restored from a snapshot
-	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster
-	Replaces      []string               `protobuf:"bytes,4,rep,name=replaces,proto3" json:"replaces,omitempty"`                              // the IDs of the clusters that it has replaced
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                                     // empty: the node registered before cluster IDs were exchanged
+	Restores        uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                                        // how often the cluster's state was restored from a snapshot
+	FeatureLevel    uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`            // of the cluster
+	Replaces        []string               `protobuf:"bytes,4,rep,name=replaces,proto3" json:"replaces,omitempty"`                                         // the IDs of the clusters that it has replaced
+	RebuiltUnixNano int64                  `protobuf:"varint,5,opt,name=rebuilt_unix_nano,json=rebuiltUnixNano,proto3" json:"rebuilt_unix_nano,omitempty"` // when a snapshot of the last of those was first restored; 0: unknown or never
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ClusterBinding) Reset() {
@@ -630,6 +631,13 @@ func (x *ClusterBinding) GetReplaces() []string {
 		return x.Replaces
 	}
 	return nil
+}
+
+func (x *ClusterBinding) GetRebuiltUnixNano() int64 {
+	if x != nil {
+		return x.RebuiltUnixNano
+	}
+	return 0
 }
 
 type RunningJob struct {
@@ -3247,12 +3255,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
 	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\x12B\n" +
 	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\x12&\n" +
-	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"}\n" +
+	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"\xa9\x01\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
 	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\x12\x1a\n" +
-	"\breplaces\x18\x04 \x03(\tR\breplaces\"8\n" +
+	"\breplaces\x18\x04 \x03(\tR\breplaces\x12*\n" +
+	"\x11rebuilt_unix_nano\x18\x05 \x01(\x03R\x0frebuiltUnixNano\"8\n" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +

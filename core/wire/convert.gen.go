@@ -339,15 +339,6 @@ func FromPromise(v core.Promise) (m *Promise) {
 	return m
 }
 
-// FromRebuild returns the protobuf form of v.
-func FromRebuild(v core.Rebuild) (m *Rebuild) {
-	if v != (core.Rebuild{}) {
-		m = new(Rebuild)
-		encodeRebuild(m, &v)
-	}
-	return m
-}
-
 // FromReceipt returns the protobuf form of v.
 func FromReceipt(v *core.Receipt) (m *StoredReceipt) {
 	if v != nil {
@@ -838,16 +829,6 @@ func ToPluginStatuses(m []*PluginStanding) (v []core.PluginStatus) {
 func ToPromise(m *Promise) (v core.Promise, err error) {
 	if err = decodePromise(&v, m); err != nil {
 		return *new(core.Promise), err
-	}
-	return v, nil
-}
-
-// ToRebuild is the inverse of [FromRebuild].
-func ToRebuild(m *Rebuild) (v core.Rebuild, err error) {
-	if m != nil {
-		if err = decodeRebuild(&v, m); err != nil {
-			return *new(core.Rebuild), err
-		}
 	}
 	return v, nil
 }
@@ -2926,6 +2907,9 @@ func decodeRebuild(v *core.Rebuild, m *Rebuild) (err error) {
 	if v.At, err = ToTime(m.At); err != nil {
 		return err
 	}
+	if v.FirstAt, err = ToTime(m.FirstAt); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -3005,7 +2989,7 @@ func decodeRecordSteps(v *core.RecordSteps, m *RecordSteps) (err error) {
 	return nil
 }
 
-func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) {
+func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) (err error) {
 	if m == nil {
 		m = new(RecoverJobs)
 	}
@@ -3016,6 +3000,10 @@ func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) {
 	for i := range m.Suspensions {
 		decodeRecalledSuspension(&v.Suspensions[i], m.Suspensions[i])
 	}
+	if v.RebuiltAt, err = ToTime(m.RebuiltAt); err != nil {
+		return err
+	}
+	return nil
 }
 
 func decodeRecovery(v *core.Recovery, m *Recovery) (err error) {
@@ -5279,6 +5267,7 @@ func encodeRebuild(m *Rebuild, v *core.Rebuild) {
 	m.WaitUntil = FromTime(v.WaitUntil)
 	m.Earlier = v.Earlier
 	m.At = FromTime(v.At)
+	m.FirstAt = FromTime(v.FirstAt)
 }
 
 func encodeRecalledSuspension(m *RecalledSuspension, v *core.RecalledSuspension) {
@@ -5347,6 +5336,7 @@ func encodeRecoverJobs(m *RecoverJobs, v *core.RecoverJobs) {
 		m.Suspensions[i] = new(RecalledSuspension)
 		encodeRecalledSuspension(m.Suspensions[i], &v.Suspensions[i])
 	}
+	m.RebuiltAt = FromTime(v.RebuiltAt)
 }
 
 func encodeRecovery(m *Recovery, v *core.Recovery) {
@@ -6499,7 +6489,9 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		command = v
 	case *Command_RecoverJobs:
 		var v core.RecoverJobs
-		decodeRecoverJobs(&v, m.RecoverJobs)
+		if err = decodeRecoverJobs(&v, m.RecoverJobs); err != nil {
+			return nil, err
+		}
 		command = v
 	case *Command_RedeemToken:
 		var v core.RedeemToken

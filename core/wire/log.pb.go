@@ -5283,6 +5283,7 @@ type RecoverJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // length-delimited Jobs in DEFLATE
 	Suspensions   []*RecalledSuspension  `protobuf:"bytes,2,rep,name=suspensions,proto3" json:"suspensions,omitempty"`
+	RebuiltAt     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=rebuilt_at,json=rebuiltAt,proto3" json:"rebuilt_at,omitempty"` // not set: the node knows of no earlier restore
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5327,6 +5328,13 @@ func (x *RecoverJobs) GetRecords() []byte {
 func (x *RecoverJobs) GetSuspensions() []*RecalledSuspension {
 	if x != nil {
 		return x.Suspensions
+	}
+	return nil
+}
+
+func (x *RecoverJobs) GetRebuiltAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RebuiltAt
 	}
 	return nil
 }
@@ -5454,6 +5462,8 @@ type Rebuild struct {
 	WaitUntil     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=wait_until,json=waitUntil,proto3" json:"wait_until,omitempty"` // not set: all nodes have reported their results, or are down
 	Earlier       string                 `protobuf:"bytes,5,opt,name=earlier,proto3" json:"earlier,omitempty"`                      // the IDs of the clusters that the lost one had replaced, separated by spaces
 	At            *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=at,proto3" json:"at,omitempty"`                                // of the restore
+	FirstAt       *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=first_at,json=firstAt,proto3" json:"first_at,omitempty"`       // of the first restore of a snapshot of that cluster
+	Previous      *Rebuild               `protobuf:"bytes,8,opt,name=previous,proto3" json:"previous,omitempty"`                    // that of the lost cluster itself; not set: it was not rebuilt
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5526,6 +5536,20 @@ func (x *Rebuild) GetEarlier() string {
 func (x *Rebuild) GetAt() *timestamppb.Timestamp {
 	if x != nil {
 		return x.At
+	}
+	return nil
+}
+
+func (x *Rebuild) GetFirstAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FirstAt
+	}
+	return nil
+}
+
+func (x *Rebuild) GetPrevious() *Rebuild {
+	if x != nil {
+		return x.Previous
 	}
 	return nil
 }
@@ -7983,17 +8007,19 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05rerun\x18\a \x01(\bR\x05rerun\x12\x18\n" +
-	"\aearlier\x18\b \x01(\tR\aearlier\"g\n" +
+	"\aearlier\x18\b \x01(\tR\aearlier\"\xa2\x01\n" +
 	"\vRecoverJobs\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\fR\arecords\x12>\n" +
-	"\vsuspensions\x18\x02 \x03(\v2\x1c.rowel.v1.RecalledSuspensionR\vsuspensions\"m\n" +
+	"\vsuspensions\x18\x02 \x03(\v2\x1c.rowel.v1.RecalledSuspensionR\vsuspensions\x129\n" +
+	"\n" +
+	"rebuilt_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\trebuiltAt\"m\n" +
 	"\x12RecalledSuspension\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12+\n" +
 	"\x11total_nanoseconds\x18\x03 \x01(\x03R\x10totalNanoseconds\";\n" +
 	"\rFormerAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06parent\x18\x02 \x01(\tR\x06parent\"\xf6\x01\n" +
+	"\x06parent\x18\x02 \x01(\tR\x06parent\"\xdc\x02\n" +
 	"\aRebuild\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x125\n" +
@@ -8002,7 +8028,9 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"wait_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\twaitUntil\x12\x18\n" +
 	"\aearlier\x18\x05 \x01(\tR\aearlier\x12*\n" +
-	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\"\xdb\x01\n" +
+	"\x02at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x125\n" +
+	"\bfirst_at\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\afirstAt\x12-\n" +
+	"\bprevious\x18\b \x01(\v2\x11.rowel.v1.RebuildR\bprevious\"\xdb\x01\n" +
 	"\fRecordBackup\x12\x12\n" +
 	"\x04host\x18\x01 \x01(\tR\x04host\x121\n" +
 	"\x14interval_nanoseconds\x18\x02 \x01(\x03R\x13intervalNanoseconds\x12\x18\n" +
@@ -8479,66 +8507,69 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	113, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
 	125, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
 	62,  // 144: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
-	113, // 145: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 146: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	113, // 147: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
-	113, // 148: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 149: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	113, // 150: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	113, // 151: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	70,  // 152: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	125, // 153: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	71,  // 154: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	75,  // 155: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	126, // 156: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	127, // 157: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	127, // 158: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	76,  // 159: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	78,  // 160: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	128, // 161: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	129, // 162: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	130, // 163: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	131, // 164: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	132, // 165: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	106, // 166: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	104, // 167: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 168: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	133, // 169: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	134, // 170: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	135, // 171: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	74,  // 172: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	72,  // 173: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	108, // 174: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	73,  // 175: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	136, // 176: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	137, // 177: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	138, // 178: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	139, // 179: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	81,  // 180: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	140, // 181: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	141, // 182: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	138, // 183: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 184: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	140, // 185: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 186: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	79,  // 187: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 188: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	64,  // 189: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	66,  // 190: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 191: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	142, // 192: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	63,  // 193: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
-	107, // 194: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	143, // 195: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	110, // 196: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	77,  // 197: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	144, // 198: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	145, // 199: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	200, // [200:200] is the sub-list for method output_type
-	200, // [200:200] is the sub-list for method input_type
-	200, // [200:200] is the sub-list for extension type_name
-	200, // [200:200] is the sub-list for extension extendee
-	0,   // [0:200] is the sub-list for field type_name
+	113, // 145: rowel.v1.RecoverJobs.rebuilt_at:type_name -> google.protobuf.Timestamp
+	113, // 146: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 147: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	113, // 148: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	113, // 149: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
+	64,  // 150: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
+	113, // 151: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 152: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	113, // 153: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	113, // 154: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	70,  // 155: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	125, // 156: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	71,  // 157: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	75,  // 158: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	126, // 159: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	127, // 160: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	127, // 161: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	76,  // 162: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	78,  // 163: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	128, // 164: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	129, // 165: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	130, // 166: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	131, // 167: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	132, // 168: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	106, // 169: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	104, // 170: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 171: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	133, // 172: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	134, // 173: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	135, // 174: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	74,  // 175: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	72,  // 176: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	108, // 177: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	73,  // 178: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	136, // 179: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	137, // 180: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	138, // 181: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	139, // 182: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	81,  // 183: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	140, // 184: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	141, // 185: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	138, // 186: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 187: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	140, // 188: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 189: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	79,  // 190: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 191: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	64,  // 192: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	66,  // 193: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 194: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	142, // 195: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	63,  // 196: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
+	107, // 197: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	143, // 198: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	110, // 199: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	77,  // 200: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	144, // 201: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	145, // 202: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	203, // [203:203] is the sub-list for method output_type
+	203, // [203:203] is the sub-list for method input_type
+	203, // [203:203] is the sub-list for extension type_name
+	203, // [203:203] is the sub-list for extension extendee
+	0,   // [0:203] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

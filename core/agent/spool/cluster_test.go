@@ -11,7 +11,8 @@ import (
 )
 
 func TestSpoolKeepsItsWholeBinding(t *testing.T) {
-	s, want := At(t.TempDir()), &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 9, Replaces: []string{"first", "second"}}
+	s := At(t.TempDir())
+	want := &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 9, Replaces: []string{"first", "second"}, RebuiltUnixNano: 7}
 	if err := s.SetCluster(want); err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,6 @@ var exported = []export{
 	{"JobChanges", "JobChanges", "*core.JobChanges", "core.JobChanges"},
 	{"JobTable", "JobTable", "*core.JobTable", "core.JobTable"},
 	{"ImportLease", "ImportLease", "core.ImportLease", "core.ImportLease"},
-	{"Rebuild", "Rebuild", "core.Rebuild", "core.Rebuild"},
 	{"BackupStatus", "BackupStatus", "core.BackupStatus", "core.BackupStatus"},
 	{"SharedSettings", "SharedSettings", "core.SharedSettings", "core.SharedSettings"},
 	{"JobRefs", "JobRef", "[]core.JobRef", "[]core.JobRef"},

@@ -58,11 +58,11 @@ var (
 	// omittedIfZero are the messages that are nil for a zero struct.
 	omittedIfZero = []string{
 		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "NodeNotes", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
-		"Counters", "TaskCount", "TaskFailure", "Rebuild", "BackupStatus", "ImportLease", "ExternalRequest",
+		"Counters", "TaskCount", "TaskFailure", "BackupStatus", "ImportLease", "ExternalRequest",
 	}
 
 	// wrapped are the messages whose public functions are hand-written, and call the generated encodeNAME and decodeNAME.
-	wrapped = []string{"CheckReport", "Job", "JobFilter", "JobSpec", "Measurements"}
+	wrapped = []string{"CheckReport", "Job", "JobFilter", "JobSpec", "Measurements", "Rebuild"}
 
 	// byHand are the fields that hand-written code converts, or that are never sent.
 	byHand = []string{
@@ -72,7 +72,7 @@ var (
 		"NodeUsage.Usage", "core.NodeUsage.Usage", "core.NodeUsage.SystemTime", "core.NodeUsage.GPU",
 		"CheckReport.Age", "core.CheckReport.At", "CheckReport.Took", "core.CheckReport.Took", "Measurements.Age", "core.Measurements.At",
 		"SubmitJobs.RepeatedVariables", "core.Action.Submit", "core.Action.Update", "core.Feed.Content", "core.Submission.Options",
-		"core.Allowance.Budget", "core.ExpectedStart.Shares",
+		"core.Allowance.Budget", "core.ExpectedStart.Shares", "Rebuild.Previous", "core.Rebuild.Previous",
 		"core.PluginStatus.Total", "core.PluginStatus.Memory", "ReportShadowResponse.Findings",
 	}
 )

@@ -93,7 +93,10 @@ func (v *State) Digest() core.Digest {
 		b = fmt.Appendf(b, "%q %d %t %d", r.ClusterID, UnixNano(r.SavedAt), r.Rerun, UnixNano(r.WaitUntil))
 	}
 	if r := v.Rebuild; !r.At.IsZero() {
-		b = fmt.Appendf(b, "%q %d", r.Earlier, UnixNano(r.At))
+		b = fmt.Appendf(b, "%q", r.Earlier)
+		for each := range r.All() {
+			b = fmt.Appendf(b, "%q %d %t %d %d", each.ClusterID, UnixNano(each.SavedAt), each.Rerun, UnixNano(each.At), UnixNano(each.FirstAt))
+		}
 	}
 	if s := v.Backup; s.Lacks != "" {
 		b = fmt.Appendf(b, "%d %q %q", UnixNano(s.LackedAt), quoting.Stable(s.LackedOn), quoting.Stable(s.Lacks))

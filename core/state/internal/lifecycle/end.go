@@ -68,10 +68,10 @@ func Replaced(by core.JobState) Ending {
 func (j *Jobs) EndAttempt(job *core.Job, end Ending) {
 	succeeded := false
 	if j.lostWithCluster(job, end) {
-		end.EndedAt = j.Rebuild.SavedAt
+		end.EndedAt = j.LastSavedAt(job)
 	}
 	if j.lostInOutage(job, end) || j.followsLossInOutage(job) {
-		end.EndedAt, end.Ran = j.Rebuild.SavedAt, 0
+		end.EndedAt, end.Ran = j.LastSavedAt(job), 0
 	}
 	switch end.source {
 	case byReport:

@@ -114,8 +114,9 @@ func (j *Jobs) followLateResult(job, leader *core.Job) bool {
 	result := *lost
 	result.ModifyIndex = j.Index
 	if lost.State == core.JobNodeFail || lost.State == core.JobRequeued { // else it ended alone
-		if lost.EndedAt.Equal(j.Rebuild.SavedAt) && j.Has(feature.RebuildRecords) { // it had its nodes at least until the rebuild
-			j.correctEnd(&result, core.JobReport{EndedAt: db.Earlier(leader.EndedAt, j.Rebuild.At), Suspended: leader.Paused().Earlier})
+		if rebuild, found := j.Rebuild.FromSaveAt(lost.EndedAt); found && j.Has(feature.RebuildRecords) {
+			heldUntil := db.Earlier(leader.EndedAt, rebuild.At) // it had its nodes at least until the rebuild
+			j.correctEnd(&result, core.JobReport{EndedAt: heldUntil, Suspended: leader.Paused().Earlier})
 		}
 		end := Decided(leader.State, leader.Reason, leader.CodedMessage())
 		end.ExitCode, end.Signal = leader.ExitCode, leader.Signal

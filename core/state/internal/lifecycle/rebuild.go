@@ -21,6 +21,11 @@ const (
 	reconnectTime = 20 * time.Second
 )
 
+// LastSavedAt returns until when a saved attempt is known to have run.
+func (j *Jobs) LastSavedAt(job *core.Job) time.Time {
+	return j.Rebuild.LastSavedAt(j.Node(job.BatchHost()))
+}
+
 // lostWithCluster reports whether an end is a node failure that nothing dates, on a node that this cluster has never heard.
 func (j *Jobs) lostWithCluster(job *core.Job, end Ending) bool {
 	undated := end.source == byInference || (end.source == byReport && end.State == core.JobNodeFail && end.Ran == 0)
@@ -48,7 +53,11 @@ func (j *Jobs) followsLossInOutage(job *core.Job) bool {
 	if leader.State == core.JobPending {
 		leader = j.Tables.FindAttempt(leader.ID, leader.Attempt)
 	}
-	return leader != nil && leader.State == core.JobNodeFail && leader.EndedAt.Equal(j.Rebuild.SavedAt)
+	if leader == nil || leader.State != core.JobNodeFail {
+		return false
+	}
+	_, isAsOfSave := j.Rebuild.FromSaveAt(leader.EndedAt)
+	return isAsOfSave
 }
 
 // AwaitNodes delays the pending jobs of a rebuilt cluster, unless no node is to be waited for.

@@ -138,7 +138,7 @@ func (e *entry) catchUp(since *sinceSave) {
 	}
 	e.Dependencies.ReopenAll(corrected)
 	if since.recovers {
-		since.recovered = e.recoverAll(since.endedAttempts())
+		since.recovered = e.recoverAll(since.endedAttempts(), e.Rebuild.SavedAt)
 	}
 }
 

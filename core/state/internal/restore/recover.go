@@ -21,21 +21,33 @@ import (
 
 // Recover takes in the records of a node.
 func Recover(present *machine.Entry, c core.RecoverJobs) error {
-	if present.Rebuild.ClusterID != "" {
+	e := &entry{present}
+	if e.Rebuild.ClusterID != "" {
+		e.noteEarlierRestore(c.RebuiltAt)
 		for _, suspension := range c.Suspensions {
-			(&entry{present}).correctSuspension(suspension)
+			e.correctSuspension(suspension)
 		}
 	}
 	byID, err := readHistory(bytes.NewReader(c.Records), uint64(len(c.Records)))
-	if err != nil || present.Rebuild.ClusterID == "" {
+	if err != nil || e.Rebuild.ClusterID == "" {
 		return err
 	}
 	var records []*core.Job
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
 		records = append(records, byID[id]...)
 	}
-	(&entry{present}).recoverAll(records)
+	var firstSave time.Time // the leader has left out what precedes the one that applies to the node
+	for rebuild := range e.Rebuild.All() {
+		firstSave = rebuild.SavedAt
+	}
+	e.recoverAll(records, firstSave)
 	return nil
+}
+
+func (e *entry) noteEarlierRestore(at time.Time) {
+	if at.After(e.Rebuild.SavedAt) && at.Before(e.Rebuild.FirstAt) {
+		e.Rebuild.FirstAt = at
+	}
 }
 
 // endedAttempts returns one record of each attempt that has ended: the newest, unless only an older one was reported.
@@ -66,8 +78,9 @@ func sameAttempt(a, b *core.Job) bool {
 	return a.Attempt == b.Attempt && a.SubmittedAt.Equal(b.SubmittedAt) && a.StartedAt.IsZero() == b.StartedAt.IsZero()
 }
 
-// recoverAll sorts the records, and returns how many of them were new to the state.
-func (e *entry) recoverAll(records []*core.Job) (taken uint64) {
+// recoverAll sorts the records, and returns how many of them were new to the state. That knows of each attempt that
+// began until savedAt.
+func (e *entry) recoverAll(records []*core.Job, savedAt time.Time) (taken uint64) {
 	last := func(isLast bool) int {
 		if isLast {
 			return 1
@@ -86,7 +99,7 @@ func (e *entry) recoverAll(records []*core.Job) (taken uint64) {
 	for _, record := range records {
 		e.Step()
 		e.Flush()
-		if e.recover(*record) {
+		if e.recover(*record, savedAt) {
 			taken++
 		}
 	}
@@ -95,10 +108,10 @@ func (e *entry) recoverAll(records []*core.Job) (taken uint64) {
 }
 
 // recover takes in one record, and reports false if the state has it already.
-func (e *entry) recover(record core.Job) bool {
+func (e *entry) recover(record core.Job, savedAt time.Time) bool {
 	own := e.jobOf(&record)
 	runs := own != nil && own.State.Allocated() && own.Attempt == record.Attempt && !record.StartedAt.IsZero()
-	later := cmp.Or(record.StartedAt, record.EndedAt).After(e.Rebuild.SavedAt)
+	later := cmp.Or(record.StartedAt, record.EndedAt).After(savedAt)
 	known := own != nil && own.State.Terminal() && own.StartedAt.Equal(record.StartedAt) && own.EndedAt.Equal(record.EndedAt)
 	if known || (!runs && !later) {
 		return false
@@ -133,7 +146,7 @@ func (e *entry) recover(record core.Job) bool {
 		e.endAs(job, &record)
 		return true
 	case job.State.Allocated(): // that attempt's end is lost, or still to come
-		e.requeue(job, restoredRequeue(e.Rebuild.SavedAt, core.JobNodeFail))
+		e.requeue(job, restoredRequeue(e.Jobs.LastSavedAt(job), core.JobNodeFail))
 		e.Flush()
 		job = e.EditJob(job.ID)
 	}

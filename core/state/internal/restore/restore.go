@@ -68,7 +68,7 @@ func (e *entry) restoreFrom(upload io.Reader, c core.RestoreState) (*entry, core
 	savedTables, presentTables := db.JobTables.List(next.Txn, nil), db.JobTables.List(e.Txn, nil)
 	since := sinceSave{now: e, history: past, savedAt: saved.At, foreign: c.Foreign}
 	since.known = e.Has(feature.RestoredResults) && !c.Foreign && saved.Index < e.Index
-	next.Backup, next.Rebuild = e.Backup, rebuildAfter(e, c, saved.At)
+	next.Backup, next.Rebuild = e.Backup, rebuildAfter(e, c, saved)
 	next.Mail = core.RecordMail{} // the saved jobs have had their mail
 	next.Settings = e.Settings    // they name programs that run as root, and any admin can restore
 	since.recovers = c.Foreign && c.ClusterID != "" && !c.Rerun
@@ -179,20 +179,30 @@ func (e *entry) skipUsedAttempts(since *sinceSave) {
 }
 
 // rebuildAfter returns what is known of a lost cluster after a restore.
-func rebuildAfter(now *entry, c core.RestoreState, savedAt time.Time) core.Rebuild {
-	if c.Foreign {
-		if c.ClusterID == "" {
-			return core.Rebuild{}
-		}
-		rebuild := core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(savedAt, now.At), Rerun: c.Rerun}
-		if now.Has(feature.RebuildRecords) {
-			rebuild.Earlier, rebuild.At = c.Earlier, now.At
-		}
+func rebuildAfter(now *entry, c core.RestoreState, saved *db.State) core.Rebuild {
+	if !c.Foreign {
+		earlier := now.Rebuild
+		earlier.WaitUntil = time.Time{}
+		return earlier
+	}
+	if c.ClusterID == "" {
+		return core.Rebuild{}
+	}
+	rebuild := core.Rebuild{ClusterID: c.ClusterID, SavedAt: db.Earlier(saved.At, now.At), Rerun: c.Rerun}
+	if !now.Has(feature.RebuildRecords) {
 		return rebuild
 	}
-	earlier := now.Rebuild
-	earlier.WaitUntil = time.Time{}
-	return earlier
+	rebuild.Earlier, rebuild.At, rebuild.FirstAt = c.Earlier, now.At, now.At
+	for earlier := range now.Rebuild.All() {
+		if earlier.ClusterID == c.ClusterID && !earlier.FirstAt.IsZero() {
+			rebuild.FirstAt = earlier.FirstAt
+		}
+	}
+	if previous := saved.Rebuild; previous.ClusterID != "" {
+		previous.WaitUntil, previous.Earlier = time.Time{}, ""
+		rebuild.Previous = &previous
+	}
+	return rebuild
 }
 
 // keepNodes takes over what the nodes are: they are machines, and no saved state says
