@@ -47,7 +47,7 @@ type Rebuild struct {
 	// These are set from feature level 9.
 	Earlier string    // see RestoreState
 	At      time.Time // of the restore
-	FirstAt time.Time // of the first known restore of a snapshot of the lost cluster, here or in another cluster
+	FirstAt time.Time // of the first restore of a snapshot of the lost cluster
 
 	// Previous is the lost cluster's own Rebuild, or nil. A node may have been away ever since that one. It is read-only.
 	Previous *Rebuild
@@ -104,9 +104,7 @@ func (r Rebuild) Unheard(node *Node) bool {
 type RecoverJobs struct {
 	Records []byte // in the form of RestoreState.HistoryBytes
 
-	// These are set from feature level 9.
-	Suspensions []RecalledSuspension
-	RebuiltAt   time.Time // lowers Rebuild.FirstAt: the node has followed another rebuild of that cluster
+	Suspensions []RecalledSuspension // feature level 9
 }
 
 // RecalledSuspension corrects a saved attempt that was suspended or resumed after the save. The attempt is then resumed.

@@ -33,13 +33,9 @@ func (d *Dispatch) binding() *wire.ClusterBinding {
 		return nil
 	}
 	view := d.view()
-	binding := &wire.ClusterBinding{
+	return &wire.ClusterBinding{
 		Id: d.config.Cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level(), Replaces: d.config.Cluster.RecoveredFrom(),
 	}
-	if at := view.Rebuild().FirstAt; !at.IsZero() {
-		binding.RebuiltUnixNano = at.UnixNano()
-	}
-	return binding
 }
 
 // isOfSuccessor reports whether an agent says that its cluster has replaced this one. That may be a drill, or a lie.

@@ -40,7 +40,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 		if report, err := wire.ToReport(message); err == nil && report.State.Terminal() {
 			report.EndedAt, report.Failure = s.clock.convert(report.EndedAt), s.toFailure(report.Failure)
 			report.Final = false
-			s.queueExit(view, report)
+			s.queueExit(view, judgeInterruption(view, report))
 		}
 	}
 }

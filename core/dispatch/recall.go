@@ -28,9 +28,6 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	if !wantsResults || !hello.GetRecalls() || t.config.Records == nil {
 		return nil
 	}
-	if err := t.storeEarlierRestore(ctx, hello.GetCluster()); err != nil {
-		return err
-	}
 	s.outbox.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Recall{Recall: &wire.Recall{}}})
 	answer, err := next()
 	if err != nil {
@@ -42,6 +39,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 		r.addResult(result)
 	}
 	if r.view.Has(feature.RebuildRecords) {
+		r.addStopping(answer.GetRecalled().GetCancellations())
 		r.addUnfinished(answer.GetRecalled(), r.withoutUndecided(hello.GetRunning()))
 		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
@@ -67,7 +65,7 @@ type recollection struct {
 	suspensions   []core.RecalledSuspension
 	cancellations []core.Command
 
-	undecided []*wire.KeptResult // results that depend on what another node has to say
+	undecided []*wire.KeptResult // failures that the loss of another node may have caused
 }
 
 func (s *session) recollect(hello *wire.AgentHello, rebuild core.Rebuild) *recollection {
@@ -84,13 +82,18 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
-	isCutShort, knowsRestores := r.wasCutShort(launch, report, result)
-	if isCutShort {
+	wasInterrupted := isInterrupted(report) && r.view.Has(feature.RebuildRecords)
+	report.Interrupted = false
+	isTooLate := r.hasEndedUnseen(launch, report, result) && mayBeCutShort(r.view, launch, report)
+	if isTooLate || (wasInterrupted && launch != nil) {
 		r.addWithoutResult(launch, result.GetComponents(), core.JobReport{})
 		return
 	}
-	report, knowsLosses := r.blameLostNode(cmp.Or(launch, saved), report, result)
-	if !knowsRestores || !knowsLosses {
+	if wasInterrupted {
+		report = asLostWithTasks(report)
+	}
+	report, isKnown := r.blameLostNode(cmp.Or(launch, saved), report, result)
+	if !isKnown {
 		r.undecided = append(r.undecided, result)
 		return
 	}

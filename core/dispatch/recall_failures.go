@@ -16,7 +16,8 @@ func isOwnResult(report core.JobReport) bool {
 // interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
 // given it, or would have. order has stopped the script, and may be nil.
 func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
-	if order.GetCancelledBy() != "" && isOwnResult(report) { // it has exited before the order has reached it
+	isOvertaken := order.GetCancelledBy() != "" || (order != nil && isInterrupted(report))
+	if isOvertaken && isOwnResult(report) { // it has exited before the order has reached it
 		report.State = core.JobCancelled
 	}
 	if !r.hasScript(job) || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
@@ -48,6 +49,21 @@ func (r *recollection) addLoss(report core.JobReport) {
 	report.Final = false
 	report.EndedAt, report.Ran = r.rebuild.SavedAt, 0
 	r.reports = append(r.reports, report)
+}
+
+// addStopping ends the saved attempts whose scripts have not yet obeyed an order of the lost cluster. Their reports will say
+// only CANCELLED, which is right if a user has given that order.
+func (r *recollection) addStopping(orders []*wire.Terminate) {
+	for _, order := range orders {
+		job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
+		if !r.hasScript(job) {
+			continue
+		}
+		report := r.interpretKept(job, core.JobReport{Job: job.ID, Attempt: job.Attempt, State: core.JobCancelled}, order)
+		if report.State != core.JobCancelled {
+			r.addLoss(report)
+		}
+	}
 }
 
 // noteFailure gives the record of a launch the failure that its result names, if any.

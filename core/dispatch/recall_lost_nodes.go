@@ -116,9 +116,7 @@ func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, resul
 	if !mayBeForNode || !r.view.Has(feature.RebuildRecords) {
 		return report, true
 	}
-	components := r.componentsThatNeedNodes(job, result)
-	absent := r.findAbsentNode(components) // first, because it may return meanwhile
-	lost := r.findLostNode(components)
+	lost, absent := r.findLostNode(r.componentsThatNeedNodes(job, result))
 	switch {
 	case lost != "":
 	case absent == "":
@@ -144,34 +142,24 @@ func (r *recollection) componentsThatNeedNodes(job *core.Job, result *wire.KeptR
 	})
 }
 
-// findLostNode returns another node that has lost its part of a job, or "".
-func (r *recollection) findLostNode(components []*core.Job) string {
+// findLostNode returns a node that has lost its part of a job, or else one that has not returned.
+func (r *recollection) findLostNode(components []*core.Job) (lost, absent string) {
 	for _, component := range components {
 		isSaved := !component.StartedAt.After(r.rebuild.SavedAt)
 		for _, name := range component.NodeNames() {
-			returned, _ := r.term.returned.get(name)
-			hasLostAll := returned.hasNewSpool || (returned.hasRebooted && isSaved)
-			if name != r.node && (hasLostAll || returned.lost[attempt{job: component.ID, number: component.Attempt}]) {
-				return name
-			}
-		}
-	}
-	return ""
-}
-
-// findAbsentNode returns another node of a job that has not returned, or "".
-func (r *recollection) findAbsentNode(components []*core.Job) string {
-	for _, component := range components {
-		for _, name := range component.NodeNames() {
-			_, hasReturned := r.term.returned.get(name)
+			returned, hasReturned := r.term.returned.get(name)
 			node := r.view.Node(name)
 			isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader
-			if name != r.node && !hasReturned && !isRegistered {
-				return name
+			switch {
+			case name == r.node:
+			case returned.hasNewSpool, returned.hasRebooted && isSaved, returned.lost[attempt{job: component.ID, number: component.Attempt}]:
+				return name, ""
+			case !hasReturned && !isRegistered && absent == "":
+				absent = name
 			}
 		}
 	}
-	return ""
+	return "", absent
 }
 
 // withoutUndecided leaves out the attempts whose results wait for other nodes.

@@ -101,10 +101,7 @@ func TestFailureInTheOutageIsThatOfALostNode(t *testing.T) {
 		"failed before the outage": {
 			job: startedLater, state: core.JobFailed, isAcknowledged: true, returnsAfter: never, want: "2 FAILED node= cause= waived=false",
 		},
-		"succeeded": {job: startedFirst, state: core.JobCompleted, returnsAfter: never, want: "4 COMPLETED node= cause= waived=false"},
-		"later, and succeeded": {
-			job: startedOnce, state: core.JobCompleted, returnsAfter: never, want: "3 COMPLETED node= cause= waived=false", wantWait: returnTime,
-		},
+		"succeeded": {job: startedLater, state: core.JobCompleted, returnsAfter: never, want: "2 COMPLETED node= cause= waived=false"},
 	} {
 		inRoom(t, func(t *testing.T, lost *room) {
 			r := rebuildWithWideJob(lost)

@@ -122,13 +122,9 @@ func helloOf(node string, runs ...core.JobID) *wire.AgentHello {
 // binding returns that of a node which the cluster has welcomed.
 func (r rebuilt) binding() *wire.ClusterBinding {
 	view := r.View()
-	binding := &wire.ClusterBinding{
+	return &wire.ClusterBinding{
 		Id: r.cluster.ClusterID(), Restores: view.Restores(), FeatureLevel: view.Level(), Replaces: r.cluster.RecoveredFrom(),
 	}
-	if at := view.Rebuild().FirstAt; !at.IsZero() {
-		binding.RebuiltUnixNano = at.UnixNano()
-	}
-	return binding
 }
 
 // greet reports whether a node is asked to recall, and whether it is then welcomed.

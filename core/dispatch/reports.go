@@ -265,7 +265,7 @@ func (s *session) takeReports(messages []*wire.JobReport) error {
 		if err != nil {
 			return core.Errorf(core.Invalid, "node %s reports on job %d: %w", s.node, message.GetJob(), err)
 		}
-		report = s.interpret(view, report)
+		report = judgeInterruption(view, s.interpret(view, report))
 		report.Completing = false
 		kinds := s.kindsOf(view, report)
 		if len(kinds) > 0 && kinds[0] == jobEnd && s.holdForOtherNodes(view, report) {

@@ -565,14 +565,13 @@ func (x *AgentHello) GetAnswersTrials() bool {
 
 // The cluster that a node belongs to. The agent stores it from each Welcome and repeats it in each hello.
 type ClusterBinding struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                                     // empty: the node registered before cluster IDs were exchanged
-	Restores        uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                                        // how often the cluster's state was restored from a snapshot
-	FeatureLevel    uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`            // of the cluster
-	Replaces        []string               `protobuf:"bytes,4,rep,name=replaces,proto3" json:"replaces,omitempty"`                                         // the IDs of the clusters that it has replaced
-	RebuiltUnixNano int64                  `protobuf:"varint,5,opt,name=rebuilt_unix_nano,json=rebuiltUnixNano,proto3" json:"rebuilt_unix_nano,omitempty"` // when a snapshot of the last of those was first restored; 0: unknown or never
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                                          // empty: the node registered before cluster IDs were exchanged
+	Restores      uint32                 `protobuf:"varint,2,opt,name=restores,proto3" json:"restores,omitempty"`                             // how often the cluster's state was restored from a snapshot
+	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // of the cluster
+	Replaces      []string               `protobuf:"bytes,4,rep,name=replaces,proto3" json:"replaces,omitempty"`                              // the IDs of the clusters that it has replaced
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClusterBinding) Reset() {
@@ -631,13 +630,6 @@ func (x *ClusterBinding) GetReplaces() []string {
 		return x.Replaces
 	}
 	return nil
-}
-
-func (x *ClusterBinding) GetRebuiltUnixNano() int64 {
-	if x != nil {
-		return x.RebuiltUnixNano
-	}
-	return 0
 }
 
 type RunningJob struct {
@@ -3053,6 +3045,7 @@ type Recalled struct {
 	TimeLimits    []*SetTimeLimit        `protobuf:"bytes,3,rep,name=time_limits,json=timeLimits,proto3" json:"time_limits,omitempty"` // the last change for each attempt that still runs
 	Suspensions   []*SuspendJob          `protobuf:"bytes,4,rep,name=suspensions,proto3" json:"suspensions,omitempty"`                 // the last order for each attempt without a result
 	Components    []*Job                 `protobuf:"bytes,5,rep,name=components,proto3" json:"components,omitempty"`                   // KeptResult.components of the attempts without a result
+	Cancellations []*Terminate           `protobuf:"bytes,6,rep,name=cancellations,proto3" json:"cancellations,omitempty"`             // the orders that are stopping attempts without a result
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3118,6 +3111,13 @@ func (x *Recalled) GetSuspensions() []*SuspendJob {
 func (x *Recalled) GetComponents() []*Job {
 	if x != nil {
 		return x.Components
+	}
+	return nil
+}
+
+func (x *Recalled) GetCancellations() []*Terminate {
+	if x != nil {
+		return x.Cancellations
 	}
 	return nil
 }
@@ -3255,13 +3255,12 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\tobstacles\x18\x8e\x01 \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12%\n" +
 	"\x0elooks_up_users\x18\x8f\x01 \x01(\bR\flooksUpUsers\x12B\n" +
 	"\x0fshared_settings\x18\x90\x01 \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\x12&\n" +
-	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"\xa9\x01\n" +
+	"\x0eanswers_trials\x18\x91\x01 \x01(\bR\ranswersTrials\"}\n" +
 	"\x0eClusterBinding\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\brestores\x18\x02 \x01(\rR\brestores\x12#\n" +
 	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\x12\x1a\n" +
-	"\breplaces\x18\x04 \x03(\tR\breplaces\x12*\n" +
-	"\x11rebuilt_unix_nano\x18\x05 \x01(\x03R\x0frebuiltUnixNano\"8\n" +
+	"\breplaces\x18\x04 \x03(\tR\breplaces\"8\n" +
 	"\n" +
 	"RunningJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
@@ -3459,7 +3458,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04done\x18\x04 \x01(\bR\x04done\x12\x14\n" +
 	"\x05error\x18\x05 \x01(\tR\x05error\x12)\n" +
 	"\x10age_milliseconds\x18\x06 \x01(\x03R\x0fageMilliseconds\"\b\n" +
-	"\x06Recall\"\x89\x02\n" +
+	"\x06Recall\"\xc4\x02\n" +
 	"\bRecalled\x12.\n" +
 	"\aresults\x18\x01 \x03(\v2\x14.rowel.v1.KeptResultR\aresults\x12-\n" +
 	"\n" +
@@ -3470,7 +3469,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vsuspensions\x18\x04 \x03(\v2\x14.rowel.v1.SuspendJobR\vsuspensions\x12-\n" +
 	"\n" +
 	"components\x18\x05 \x03(\v2\r.rowel.v1.JobR\n" +
-	"components\"\xec\x02\n" +
+	"components\x129\n" +
+	"\rcancellations\x18\x06 \x03(\v2\x13.rowel.v1.TerminateR\rcancellations\"\xec\x02\n" +
 	"\n" +
 	"KeptResult\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
@@ -3671,20 +3671,21 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	26, // 85: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
 	28, // 86: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
 	53, // 87: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
-	53, // 88: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48, // 89: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26, // 90: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25, // 91: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28, // 92: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53, // 93: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15, // 94: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,  // 95: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 96: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	96, // [96:97] is the sub-list for method output_type
-	95, // [95:96] is the sub-list for method input_type
-	95, // [95:95] is the sub-list for extension type_name
-	95, // [95:95] is the sub-list for extension extendee
-	0,  // [0:95] is the sub-list for field type_name
+	25, // 88: rowel.v1.Recalled.cancellations:type_name -> rowel.v1.Terminate
+	53, // 89: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48, // 90: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26, // 91: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25, // 92: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28, // 93: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53, // 94: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15, // 95: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,  // 96: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14, // 97: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	97, // [97:98] is the sub-list for method output_type
+	96, // [96:97] is the sub-list for method input_type
+	96, // [96:96] is the sub-list for extension type_name
+	96, // [96:96] is the sub-list for extension extendee
+	0,  // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

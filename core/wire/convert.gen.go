@@ -2244,6 +2244,7 @@ func decodeJobReport(v *core.JobReport, m *JobReport) (err error) {
 	v.Survivors = m.Survivors
 	v.Suspended = toNanoseconds(m.SuspendedNanoseconds)
 	v.Final = m.Final
+	v.Interrupted = m.Interrupted
 	afterDecodeJobReport(v, m)
 	return nil
 }
@@ -2989,7 +2990,7 @@ func decodeRecordSteps(v *core.RecordSteps, m *RecordSteps) (err error) {
 	return nil
 }
 
-func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) (err error) {
+func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) {
 	if m == nil {
 		m = new(RecoverJobs)
 	}
@@ -3000,10 +3001,6 @@ func decodeRecoverJobs(v *core.RecoverJobs, m *RecoverJobs) (err error) {
 	for i := range m.Suspensions {
 		decodeRecalledSuspension(&v.Suspensions[i], m.Suspensions[i])
 	}
-	if v.RebuiltAt, err = ToTime(m.RebuiltAt); err != nil {
-		return err
-	}
-	return nil
 }
 
 func decodeRecovery(v *core.Recovery, m *Recovery) (err error) {
@@ -4770,6 +4767,7 @@ func encodeJobReport(m *JobReport, v *core.JobReport) {
 	m.Survivors = v.Survivors
 	m.SuspendedNanoseconds = fromNanoseconds(v.Suspended)
 	m.Final = v.Final
+	m.Interrupted = v.Interrupted
 	afterEncodeJobReport(m, v)
 }
 
@@ -5336,7 +5334,6 @@ func encodeRecoverJobs(m *RecoverJobs, v *core.RecoverJobs) {
 		m.Suspensions[i] = new(RecalledSuspension)
 		encodeRecalledSuspension(m.Suspensions[i], &v.Suspensions[i])
 	}
-	m.RebuiltAt = FromTime(v.RebuiltAt)
 }
 
 func encodeRecovery(m *Recovery, v *core.Recovery) {
@@ -6489,9 +6486,7 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 		command = v
 	case *Command_RecoverJobs:
 		var v core.RecoverJobs
-		if err = decodeRecoverJobs(&v, m.RecoverJobs); err != nil {
-			return nil, err
-		}
+		decodeRecoverJobs(&v, m.RecoverJobs)
 		command = v
 	case *Command_RedeemToken:
 		var v core.RedeemToken

@@ -3893,6 +3893,7 @@ type JobReport struct {
 	Survivors            bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"`                                                   // the drain is for processes that survived SIGKILL, and ends with them
 	SuspendedNanoseconds int64                  `protobuf:"varint,18,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // of a late result after a rebuild: the total of its suspensions; 0: as recorded
 	Final                bool                   `protobuf:"varint,19,opt,name=final,proto3" json:"final,omitempty"`                                                           // the result is from before a rebuild, and no node's fault since the save changes it
+	Interrupted          bool                   `protobuf:"varint,20,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                               // only from an agent: a step has lost its tasks on another node
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -4063,6 +4064,13 @@ func (x *JobReport) GetSuspendedNanoseconds() int64 {
 func (x *JobReport) GetFinal() bool {
 	if x != nil {
 		return x.Final
+	}
+	return false
+}
+
+func (x *JobReport) GetInterrupted() bool {
+	if x != nil {
+		return x.Interrupted
 	}
 	return false
 }
@@ -5283,7 +5291,6 @@ type RecoverJobs struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Records       []byte                 `protobuf:"bytes,1,opt,name=records,proto3" json:"records,omitempty"` // length-delimited Jobs in DEFLATE
 	Suspensions   []*RecalledSuspension  `protobuf:"bytes,2,rep,name=suspensions,proto3" json:"suspensions,omitempty"`
-	RebuiltAt     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=rebuilt_at,json=rebuiltAt,proto3" json:"rebuilt_at,omitempty"` // not set: the node knows of no earlier restore
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5328,13 +5335,6 @@ func (x *RecoverJobs) GetRecords() []byte {
 func (x *RecoverJobs) GetSuspensions() []*RecalledSuspension {
 	if x != nil {
 		return x.Suspensions
-	}
-	return nil
-}
-
-func (x *RecoverJobs) GetRebuiltAt() *timestamppb.Timestamp {
-	if x != nil {
-		return x.RebuiltAt
 	}
 	return nil
 }
@@ -7880,7 +7880,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05coded\x18\x04 \x01(\v2\x16.rowel.v1.CodedMessageR\x05coded\";\n" +
 	"\n" +
 	"ReportJobs\x12-\n" +
-	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xad\x05\n" +
+	"\areports\x18\x01 \x03(\v2\x13.rowel.v1.JobReportR\areports\"\xcf\x05\n" +
 	"\tJobReport\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12(\n" +
@@ -7905,7 +7905,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\afailure\x18\x10 \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x1c\n" +
 	"\tsurvivors\x18\x11 \x01(\bR\tsurvivors\x123\n" +
 	"\x15suspended_nanoseconds\x18\x12 \x01(\x03R\x14suspendedNanoseconds\x12\x14\n" +
-	"\x05final\x18\x13 \x01(\bR\x05final\"^\n" +
+	"\x05final\x18\x13 \x01(\bR\x05final\x12 \n" +
+	"\vinterrupted\x18\x14 \x01(\bR\vinterrupted\"^\n" +
 	"\vRecordSteps\x12*\n" +
 	"\x05steps\x18\x01 \x03(\v2\x14.rowel.v1.StepRecordR\x05steps\x12#\n" +
 	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"g\n" +
@@ -8007,12 +8008,10 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05rerun\x18\a \x01(\bR\x05rerun\x12\x18\n" +
-	"\aearlier\x18\b \x01(\tR\aearlier\"\xa2\x01\n" +
+	"\aearlier\x18\b \x01(\tR\aearlier\"g\n" +
 	"\vRecoverJobs\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\fR\arecords\x12>\n" +
-	"\vsuspensions\x18\x02 \x03(\v2\x1c.rowel.v1.RecalledSuspensionR\vsuspensions\x129\n" +
-	"\n" +
-	"rebuilt_at\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\trebuiltAt\"m\n" +
+	"\vsuspensions\x18\x02 \x03(\v2\x1c.rowel.v1.RecalledSuspensionR\vsuspensions\"m\n" +
 	"\x12RecalledSuspension\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12+\n" +
@@ -8507,69 +8506,68 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	113, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
 	125, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
 	62,  // 144: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
-	113, // 145: rowel.v1.RecoverJobs.rebuilt_at:type_name -> google.protobuf.Timestamp
-	113, // 146: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 147: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	113, // 148: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
-	113, // 149: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
-	64,  // 150: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
-	113, // 151: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 152: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	113, // 153: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	113, // 154: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	70,  // 155: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	125, // 156: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	71,  // 157: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	75,  // 158: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	126, // 159: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	127, // 160: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	127, // 161: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	76,  // 162: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	78,  // 163: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	128, // 164: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	129, // 165: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	130, // 166: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	131, // 167: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	132, // 168: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	106, // 169: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	104, // 170: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 171: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	133, // 172: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	134, // 173: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	135, // 174: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	74,  // 175: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	72,  // 176: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	108, // 177: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	73,  // 178: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	136, // 179: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	137, // 180: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	138, // 181: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	139, // 182: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	81,  // 183: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	140, // 184: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	141, // 185: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	138, // 186: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 187: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	140, // 188: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 189: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	79,  // 190: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 191: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	64,  // 192: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	66,  // 193: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 194: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	142, // 195: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	63,  // 196: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
-	107, // 197: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	143, // 198: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	110, // 199: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	77,  // 200: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	144, // 201: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	145, // 202: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	203, // [203:203] is the sub-list for method output_type
-	203, // [203:203] is the sub-list for method input_type
-	203, // [203:203] is the sub-list for extension type_name
-	203, // [203:203] is the sub-list for extension extendee
-	0,   // [0:203] is the sub-list for field type_name
+	113, // 145: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 146: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	113, // 147: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	113, // 148: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
+	64,  // 149: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
+	113, // 150: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	113, // 151: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	113, // 152: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	113, // 153: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	70,  // 154: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	125, // 155: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	71,  // 156: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	75,  // 157: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	126, // 158: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	127, // 159: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	127, // 160: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	76,  // 161: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	78,  // 162: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	128, // 163: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	129, // 164: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	130, // 165: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	131, // 166: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	132, // 167: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	106, // 168: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	104, // 169: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 170: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	133, // 171: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	134, // 172: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	135, // 173: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	74,  // 174: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	72,  // 175: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	108, // 176: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	73,  // 177: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	136, // 178: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	137, // 179: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	138, // 180: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	139, // 181: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	81,  // 182: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	140, // 183: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	141, // 184: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	138, // 185: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 186: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	140, // 187: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 188: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	79,  // 189: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 190: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	64,  // 191: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	66,  // 192: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 193: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	142, // 194: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	63,  // 195: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
+	107, // 196: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	143, // 197: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	110, // 198: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	77,  // 199: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	144, // 200: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	145, // 201: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	202, // [202:202] is the sub-list for method output_type
+	202, // [202:202] is the sub-list for method input_type
+	202, // [202:202] is the sub-list for extension type_name
+	202, // [202:202] is the sub-list for extension extendee
+	0,   // [0:202] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }

@@ -1482,7 +1482,7 @@ type TaskEnd struct {
 	Usage          *StepUsage             `protobuf:"bytes,6,opt,name=usage,proto3" json:"usage,omitempty"`                                             // of all tasks of the node; set when the last has exited
 	Errno          int32                  `protobuf:"varint,7,opt,name=errno,proto3" json:"errno,omitempty"`                                            // with problem: of exec, if that failed
 	OutOfMemory    bool                   `protobuf:"varint,8,opt,name=out_of_memory,json=outOfMemory,proto3" json:"out_of_memory,omitempty"`           // the kernel killed it, or a child whose failure it passed on, at the job's memory limit
-	Terminated     bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                                  // of a heterogeneous step: it was told to end, by the caller or because its job ends
+	Terminated     bool                   `protobuf:"varint,9,opt,name=terminated,proto3" json:"terminated,omitempty"`                                  // of a managed step: it was told to end, by the caller or because its job ends
 	FailedUnixNano int64                  `protobuf:"varint,10,opt,name=failed_unix_nano,json=failedUnixNano,proto3" json:"failed_unix_nano,omitempty"` // when it exited, by its node's clock, if it has failed before it was told to end
 	NodeFailed     bool                   `protobuf:"varint,11,opt,name=node_failed,json=nodeFailed,proto3" json:"node_failed,omitempty"`               // it was told to end because its node shuts down
 	unknownFields  protoimpl.UnknownFields

@@ -1095,16 +1095,17 @@ func (x *StepProgress) GetFailedNode() string {
 
 // How a step ended, or that its caller no longer waits for resources.
 type StepResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         JobState               `protobuf:"varint,1,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
-	ExitCode      int32                  `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
-	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"`
-	Usage         *StepUsage             `protobuf:"bytes,4,opt,name=usage,proto3" json:"usage,omitempty"`
-	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
-	Job           uint64                 `protobuf:"varint,6,opt,name=job,proto3" json:"job,omitempty"`              // set in components
-	Components    []*StepResult          `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"` // of a step across components: how it ended in each
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	State           JobState               `protobuf:"varint,1,opt,name=state,proto3,enum=rowel.v1.JobState" json:"state,omitempty"`
+	ExitCode        int32                  `protobuf:"varint,2,opt,name=exit_code,json=exitCode,proto3" json:"exit_code,omitempty"`
+	Signal          int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"`
+	Usage           *StepUsage             `protobuf:"bytes,4,opt,name=usage,proto3" json:"usage,omitempty"`
+	Message         string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Job             uint64                 `protobuf:"varint,6,opt,name=job,proto3" json:"job,omitempty"`                                               // set in components
+	Components      []*StepResult          `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"`                                  // of a step across components: how it ended in each
+	InterruptedNode string                 `protobuf:"bytes,8,opt,name=interrupted_node,json=interruptedNode,proto3" json:"interrupted_node,omitempty"` // the first whose tasks were lost, or were ended without the caller's order; empty: none
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StepResult) Reset() {
@@ -1184,6 +1185,13 @@ func (x *StepResult) GetComponents() []*StepResult {
 		return x.Components
 	}
 	return nil
+}
+
+func (x *StepResult) GetInterruptedNode() string {
+	if x != nil {
+		return x.InterruptedNode
+	}
+	return ""
 }
 
 var File_core_wire_step_manager_proto protoreflect.FileDescriptor
@@ -1294,7 +1302,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\flater_output\x18\a \x01(\x04R\vlaterOutput\x12!\n" +
 	"\flater_errors\x18\b \x01(\x04R\vlaterErrors\x12\x1f\n" +
 	"\vfailed_node\x18\t \x01(\tR\n" +
-	"failedNode\"\xf8\x01\n" +
+	"failedNode\"\xa3\x02\n" +
 	"\n" +
 	"StepResult\x12(\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x12.rowel.v1.JobStateR\x05state\x12\x1b\n" +
@@ -1305,7 +1313,8 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x03job\x18\x06 \x01(\x04R\x03job\x124\n" +
 	"\n" +
 	"components\x18\a \x03(\v2\x14.rowel.v1.StepResultR\n" +
-	"components*\x90\x01\n" +
+	"components\x12)\n" +
+	"\x10interrupted_node\x18\b \x01(\tR\x0finterruptedNode*\x90\x01\n" +
 	"\fDistribution\x12\x1c\n" +
 	"\x18DISTRIBUTION_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13DISTRIBUTION_CYCLIC\x10\x01\x12\x16\n" +

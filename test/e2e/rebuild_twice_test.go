@@ -21,8 +21,8 @@ func (c *cluster) loseController() {
 func TestNodeThatIsAwayDuringTwoRestoresBringsTheRightResults(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	const isRepeated, sameBackup, laterBackup = "the restore is repeated", "the same backup", "a later backup"
-	for _, name := range []string{isRepeated, sameBackup, laterBackup} {
+	const isRepeated, laterBackup = "the restore is repeated", "a later backup"
+	for _, name := range []string{isRepeated, laterBackup} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := newCluster(t, 1, "")
@@ -49,11 +49,7 @@ func TestNodeThatIsAwayDuringTwoRestoresBringsTheRightResults(t *testing.T) {
 			writeFile(t, c.dir, "killed", "", 0o644) // its script ignores that, and exits 0
 			c.awaitFile("over", "over", 1)
 
-			switch name {
-			case sameBackup:
-				c.loseController()
-				restore() // the nodes follow only the repetition
-			case laterBackup:
+			if name == laterBackup {
 				backup = filepath.Join(c.dir, "later.backup")
 				c.rowel("backup", "save", backup)
 				c.loseController()

@@ -20,8 +20,7 @@ type clusterFile struct {
 	Restores     uint32 `json:"restores,omitempty"`
 	FeatureLevel uint32 `json:"feature_level,omitempty"`
 
-	Replaces        []string `json:"replaces,omitempty"`
-	RebuiltUnixNano int64    `json:"rebuilt_unix_nano,omitempty"`
+	Replaces []string `json:"replaces,omitempty"`
 }
 
 func (s *Spool) clusterPath() string { return filepath.Join(s.dir, "cluster") }
@@ -47,10 +46,7 @@ func (s *Spool) Cluster() (*wire.ClusterBinding, error) {
 	if !registered && s.isEmpty("jobs") && s.isEmpty("output") {
 		return nil, nil
 	}
-	return &wire.ClusterBinding{
-		Id: stored.ID, Restores: stored.Restores, FeatureLevel: stored.FeatureLevel,
-		Replaces: stored.Replaces, RebuiltUnixNano: stored.RebuiltUnixNano,
-	}, nil
+	return &wire.ClusterBinding{Id: stored.ID, Restores: stored.Restores, FeatureLevel: stored.FeatureLevel, Replaces: stored.Replaces}, nil
 }
 
 func (s *Spool) isEmpty(name string) bool {
@@ -69,10 +65,7 @@ func (s *Spool) MarkUnregistered() error {
 
 // SetCluster atomically records the cluster that the spool belongs to.
 func (s *Spool) SetCluster(b *wire.ClusterBinding) error {
-	data, err := json.Marshal(clusterFile{
-		ID: b.GetId(), Restores: b.GetRestores(), FeatureLevel: b.GetFeatureLevel(),
-		Replaces: b.GetReplaces(), RebuiltUnixNano: b.GetRebuiltUnixNano(),
-	})
+	data, err := json.Marshal(clusterFile{ID: b.GetId(), Restores: b.GetRestores(), FeatureLevel: b.GetFeatureLevel(), Replaces: b.GetReplaces()})
 	if err == nil {
 		err = s.WithRoom(func() error {
 			return renameio.WriteFile(s.clusterPath(), append(data, '\n'), 0o600, renameio.WithTempDir(s.dir))

@@ -11,8 +11,7 @@ import (
 )
 
 func TestSpoolKeepsItsWholeBinding(t *testing.T) {
-	s := At(t.TempDir())
-	want := &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 9, Replaces: []string{"first", "second"}, RebuiltUnixNano: 7}
+	s, want := At(t.TempDir()), &wire.ClusterBinding{Id: "ab", Restores: 2, FeatureLevel: 9, Replaces: []string{"first", "second"}}
 	if err := s.SetCluster(want); err != nil {
 		t.Fatal(err)
 	}

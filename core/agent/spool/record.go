@@ -57,6 +57,7 @@ type recordEnd struct {
 	Drain     string `json:"drain,omitempty"`
 	Survivors bool   `json:"survivors,omitempty"`
 
+	Interrupted bool          `json:"interrupted,omitempty"`
 	FaultyNode  string        `json:"faulty_node,omitempty"`
 	UnknownUser bool          `json:"unknown_user,omitempty"`
 	EndedAt     time.Time     `json:"ended_at,omitzero"`
@@ -148,7 +149,7 @@ func endLine(r core.JobReport) recordLine {
 		CPUTime: r.Usage.CPUTime.Milliseconds(), MaxRSS: r.Usage.MaxRSS, Unstarted: r.Unstarted, Drain: r.Drain,
 		Survivors: r.Survivors, FaultyNode: r.FaultyNode, UnknownUser: r.UnknownUser, EndedAt: r.EndedAt.UTC(), Ran: r.Ran,
 		System: r.SystemTime.Milliseconds(), Read: r.Counters.ReadBytes, Written: r.Counters.WrittenBytes,
-		Failure: recordOfFailure(r.Failure),
+		Failure: recordOfFailure(r.Failure), Interrupted: r.Interrupted,
 	}}
 }
 
@@ -161,6 +162,6 @@ func (e *recordEnd) report(attempt Attempt) *core.JobReport {
 		Counters:   core.Counters{ReadBytes: e.Read, WrittenBytes: e.Written},
 		Unstarted:  e.Unstarted, Drain: e.Drain, Survivors: e.Survivors,
 		FaultyNode: e.FaultyNode, UnknownUser: e.UnknownUser, EndedAt: e.EndedAt, Ran: e.Ran,
-		Failure: e.Failure.failure(),
+		Failure: e.Failure.failure(), Interrupted: e.Interrupted,
 	}
 }

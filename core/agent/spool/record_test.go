@@ -11,7 +11,7 @@ import (
 
 func TestDecodeRecordKeepsWholeLines(t *testing.T) {
 	attempt := Attempt{Job: 3, Number: 1}
-	end := core.JobReport{Job: 3, Attempt: 1, State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, ExitCode: 2, Message: "m", Unstarted: true, Drain: "d", Survivors: true, Usage: core.Usage{CPUTime: 1500 * time.Millisecond, MaxRSS: 7}}
+	end := core.JobReport{Job: 3, Attempt: 1, State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, ExitCode: 2, Message: "m", Unstarted: true, Drain: "d", Survivors: true, Interrupted: true, Usage: core.Usage{CPUTime: 1500 * time.Millisecond, MaxRSS: 7}}
 	var data []byte
 	for _, line := range []recordLine{
 		{Begun: &recordBegun{Job: 3, Attempt: 1}}, {Process: &Process{PID: 5, Start: 6, Boot: "b"}}, endLine(end),

@@ -147,7 +147,7 @@ func (s *Spool) KeptResults() ([]*wire.KeptResult, error) {
 	return all.GetResults(), err
 }
 
-// Recall returns KeptResults, and the launches, time limits and suspensions of the attempts without a result. After an
+// Recall returns KeptResults, and the launches and the last orders of the attempts without a result. After an
 // error it returns what it has read.
 func (s *Spool) Recall() (*wire.Recalled, error) {
 	s.results.Lock()
@@ -169,6 +169,9 @@ func (s *Spool) Recall() (*wire.Recalled, error) {
 		}
 		if known.GetSuspension() != nil {
 			all.Suspensions = append(all.Suspensions, known.GetSuspension())
+		}
+		if known.GetCancellation() != nil {
+			all.Cancellations = append(all.Cancellations, known.GetCancellation())
 		}
 	}
 	return all, err

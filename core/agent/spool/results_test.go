@@ -159,3 +159,17 @@ func TestCancellationOutranksOtherOrdersToStop(t *testing.T) {
 		t.Errorf("got %v", results)
 	}
 }
+
+func TestOrderToStopIsRecalledBeforeTheResult(t *testing.T) {
+	s := At(t.TempDir())
+	for job := range uint64(3) {
+		_ = s.KeepLaunch(&wire.Job{Id: job + 1, Attempt: 1})
+	}
+	_ = s.KeepCancellation(&wire.Terminate{Job: 1, Attempt: 1})
+	_ = s.KeepCancellation(&wire.Terminate{Job: 2, Attempt: 1})
+	_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobCancelled})
+	all, err := s.Recall()
+	if orders := all.GetCancellations(); err != nil || len(orders) != 1 || orders[0].GetJob() != 2 {
+		t.Errorf("got %v, %v", orders, err)
+	}
+}

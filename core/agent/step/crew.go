@@ -183,7 +183,7 @@ func (c *crew) await(t *task) {
 		end.OutOfMemory = t.hadOOMKill()
 	}
 	c.endIfOverOwnLimit()
-	end.Terminated = c.order.GetStep().GetJob() != 0 && chans.Closed(c.terminated)
+	end.Terminated = c.order.GetStep() != nil && chans.Closed(c.terminated)
 	if c.mpi != nil {
 		end.InMpi = c.mpi.Exited(t.rank)
 	}

@@ -200,6 +200,9 @@ func (r *run) giveUp(m *member, why string) {
 	m.link.Close()
 	r.inbox.add(func() {
 		if !chans.Closed(m.over) {
+			r.mu.Lock()
+			r.noteInterruption(m)
+			r.mu.Unlock()
 			chans.Offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
 		}
 	})

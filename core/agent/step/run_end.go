@@ -25,6 +25,8 @@ type ending struct {
 	afterTerm *time.Timer // of the SIGKILL that follows a forwarded SIGTERM
 	failedAt  time.Time   // of the first task that has failed by itself; zero: none has
 
+	interruptedNode string // as in wire.StepResult
+
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
 	state     wire.JobState // if it does not follow from the exit code
@@ -57,6 +59,9 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 		r.print("srun: error: %s is shutting down", from.node)
 		r.manager.progress(&wire.StepProgress{FailedNode: from.node})
 	}
+	if end.GetTerminated() {
+		r.noteInterruption(from)
+	}
 	from.worst = worse(from.worst, end)
 	r.noteFailure(from, end)
 	r.noteFirstFailure(from, end)
@@ -84,6 +89,13 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	}
 	if stepOver {
 		chans.Offer(r.done, nil)
+	}
+}
+
+// noteInterruption notes a node whose tasks have ended without an order of this srun; the caller holds mu.
+func (r *run) noteInterruption(on *member) {
+	if !r.cancelled && r.interruptedNode == "" {
+		r.interruptedNode = on.node
 	}
 }
 
@@ -296,6 +308,7 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 		r.reportFailures()
 	}
 	result, exitCode = r.resultOf(r.members, err)
+	result.InterruptedNode = r.interruptedNode
 	for _, members := range r.components() {
 		component, _ := r.resultOf(members, err)
 		component.Job = members[0].job

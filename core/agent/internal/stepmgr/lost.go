@@ -18,6 +18,7 @@ func (m *Manager) SetLostNodes(lost []*wire.LostNode) {
 	m.lost, m.failures = map[string]string{}, nil
 	for _, l := range lost {
 		m.lost[l.GetNode()] = l.GetReason()
+		delete(m.interrupted, l.GetNode())
 		if !l.GetHealthy() {
 			m.failures = append(m.failures, l.GetReason())
 		}

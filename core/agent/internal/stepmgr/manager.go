@@ -59,15 +59,16 @@ type Manager struct {
 	config     Config
 	components []Component
 
-	mu          sync.Mutex         // guards all below
-	pools       []*layout.Pool     // of each component; nil until the first request
-	callers     map[string]*step   // by name; finished steps stay for a while, to confirm repeated messages
-	viewers     map[string]*viewer // by name
-	waiting     []*step            // in order of arrival
-	running     []*step            // in order of ID
-	lost        map[string]string  // why the job has to do without a node, by node
-	failures    []string           // those of the reasons that are node failures
-	failed      *step              // that has the job's first failure; nil: none has
+	mu          sync.Mutex           // guards all below
+	pools       []*layout.Pool       // of each component; nil until the first request
+	callers     map[string]*step     // by name; finished steps stay for a while, to confirm repeated messages
+	viewers     map[string]*viewer   // by name
+	waiting     []*step              // in order of arrival
+	running     []*step              // in order of ID
+	lost        map[string]string    // why the job has to do without a node, by node
+	failures    []string             // those of the reasons that are node failures
+	interrupted map[string]time.Time // when a step has lost its tasks, by node; see Interrupted
+	failed      *step                // that has the job's first failure; nil: none has
 	failedAt    time.Time
 	hadShell    bool // the ID "interactive" is taken
 	nextID      uint32
@@ -293,6 +294,7 @@ func (m *Manager) finish(s *step, result *wire.StepResult) {
 	m.running = slices.DeleteFunc(m.running, is)
 	layout.Release(s.parts)
 	m.noteNodeFailure(result)
+	m.noteInterruption(s, result)
 	for _, record := range s.end(result) {
 		m.noteSuccess(record)
 		m.config.Record(record)

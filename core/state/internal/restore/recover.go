@@ -23,7 +23,6 @@ import (
 func Recover(present *machine.Entry, c core.RecoverJobs) error {
 	e := &entry{present}
 	if e.Rebuild.ClusterID != "" {
-		e.noteEarlierRestore(c.RebuiltAt)
 		for _, suspension := range c.Suspensions {
 			e.correctSuspension(suspension)
 		}
@@ -42,12 +41,6 @@ func Recover(present *machine.Entry, c core.RecoverJobs) error {
 	}
 	e.recoverAll(records, firstSave)
 	return nil
-}
-
-func (e *entry) noteEarlierRestore(at time.Time) {
-	if at.After(e.Rebuild.SavedAt) && at.Before(e.Rebuild.FirstAt) {
-		e.Rebuild.FirstAt = at
-	}
 }
 
 // endedAttempts returns one record of each attempt that has ended: the newest, unless only an older one was reported.

@@ -8,11 +8,11 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// secondCluster replaces the rebuilt cluster, or the one that this has replaced.
-type secondCluster struct{ replaces []string }
+// secondCluster replaces the rebuilt cluster.
+type secondCluster struct{}
 
-func (secondCluster) ClusterID() string         { return "second" }
-func (c secondCluster) RecoveredFrom() []string { return c.replaces }
+func (secondCluster) ClusterID() string       { return "second" }
+func (secondCluster) RecoveredFrom() []string { return []string{"lost", "own"} }
 
 const secondOutage = time.Hour
 
@@ -22,60 +22,31 @@ func (r rebuilt) repeatRestore() rebuilt {
 	return r
 }
 
-func (r rebuilt) rebuildFromSameBackup() rebuilt {
-	r.stop()
-	r.skipped += secondOutage
-	return restoreElsewhere(r.room, r.backup, secondCluster{replaces: []string{"lost"}})
-}
-
 func (r rebuilt) rebuildFromOwnBackup(edits ...func(*core.RestoreState)) rebuilt {
 	r.stop()
 	saved := r.save()
 	r.skipped += secondOutage
-	return restoreElsewhere(r.room, saved, secondCluster{replaces: []string{"lost", "own"}}, edits...)
-}
-
-// returnBound lets n2 return in the background, from a cluster that it has followed.
-func (r rebuilt) returnBound(delay time.Duration, binding *wire.ClusterBinding) (wait func()) {
-	hello, done := helloOf("n2"), make(chan struct{})
-	hello.Cluster, hello.Node.BootId = binding, "first/spool"
-	own := rebuilt{&outside{room: r.room, cluster: r.cluster}}
-	time.AfterFunc(delay, func() {
-		defer close(done)
-		if _, isWelcomed := own.greet(hello, &wire.Recalled{}); !isWelcomed {
-			r.t.Errorf("n2 is not welcomed: %v", own.refusal)
-		}
-	})
-	return func() { <-done }
+	return restoreElsewhere(r.room, saved, secondCluster{}, edits...)
 }
 
 func TestWideAttemptThatOutlastsAnEarlierRestoreHasNoResult(t *testing.T) {
 	for name, again := range map[string]func(rebuilt) rebuilt{
-		"the restore is repeated":   rebuilt.repeatRestore,
-		"the same backup elsewhere": rebuilt.rebuildFromSameBackup,
-		"a later backup elsewhere":  func(r rebuilt) rebuilt { return r.rebuildFromOwnBackup() },
+		"the restore is repeated":  rebuilt.repeatRestore,
+		"a later backup elsewhere": func(r rebuilt) rebuilt { return r.rebuildFromOwnBackup() },
 	} {
 		for endsAfter, want := range map[time.Duration]core.JobState{-time.Second: core.JobCompleted, time.Second: core.JobPending} {
-			for _, secondNodeDelay := range []time.Duration{0, 5 * time.Second} {
-				inRoom(t, func(t *testing.T, lost *room) {
-					r := rebuildWithWideJob(lost)
-					defer func() { r.stop() }()
-					answer := r.result(r.launch(startedLater, "n1", "n2"), core.JobReport{
-						State: core.JobCompleted, Ran: time.Minute, EndedAt: r.View().Rebuild().At.Add(endsAfter),
-					})
-					r.returnAfter(0, "first/spool", &wire.Recalled{})()
-					followed := r.binding()
-
-					r = again(r)
-					wait := r.returnBound(secondNodeDelay, followed)
-					time.Sleep(time.Second)
-					r.recall("n1", answer, 1, startedFirst, startedLater)
-					wait()
-					if got := r.job(startedLater).State; got != want {
-						t.Errorf("%s; it ends %v after the first, and n2 needs %v: the job is %s", name, endsAfter, secondNodeDelay, got)
-					}
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuildWithWideJob(lost)
+				defer func() { r.stop() }()
+				answer := r.result(r.launch(startedLater, "n1", "n2"), core.JobReport{
+					State: core.JobCompleted, Ran: time.Minute, EndedAt: r.View().Rebuild().At.Add(endsAfter),
 				})
-			}
+				r = again(r)
+				r.recall("n1", answer, 1, startedFirst, startedLater)
+				if got := r.job(startedLater).State; got != want {
+					t.Errorf("%s; it ends %v after the first: the job is %s", name, endsAfter, got)
+				}
+			})
 		}
 	}
 }
@@ -84,40 +55,16 @@ func TestWideAttemptOfTheFirstRebuildKeepsItsResultInTheSecond(t *testing.T) {
 	inRoom(t, func(t *testing.T, lost *room) {
 		r := rebuildWithWideJob(lost)
 		defer func() { r.stop() }()
-		launch, followed := r.launch(startedLater, "n1", "n2"), r.binding()
-		startedAt := r.View().Rebuild().At.Add(time.Minute)
-		launch.StartedAt = wire.FromTime(startedAt)
-		answer := r.result(launch, core.JobReport{State: core.JobCompleted, Ran: time.Minute, EndedAt: startedAt.Add(time.Minute)})
-
-		r = r.rebuildFromSameBackup()
-		r.returnBound(0, followed)()
 		hello := helloOf("n1", 1, startedFirst, startedLater)
-		hello.Cluster = followed
-		r.greet(hello, answer)
+		hello.Cluster = r.binding()
+		r = r.rebuildFromOwnBackup()
+		launch := r.launch(startedLater, "n1", "n2")
+		endedAt := launch.GetStartedAt().AsTime().Add(time.Minute)
+		r.greet(hello, r.result(launch, core.JobReport{State: core.JobCompleted, Ran: time.Minute, EndedAt: endedAt}))
 		if got := r.job(startedLater).State; got != core.JobCompleted {
 			t.Errorf("the job is %s: %v", got, r.refusal)
 		}
 	})
-}
-
-func TestOnlyARestoreOfTheSavedClusterCountsAsEarlier(t *testing.T) {
-	for name, edit := range map[string]func(rebuilt, *wire.ClusterBinding){
-		"of another cluster": func(_ rebuilt, b *wire.ClusterBinding) { b.Replaces = []string{"other"} },
-		"before the save":    func(r rebuilt, b *wire.ClusterBinding) { b.RebuiltUnixNano = r.View().Rebuild().SavedAt.UnixNano() },
-		"in the future":      func(_ rebuilt, b *wire.ClusterBinding) { b.RebuiltUnixNano += int64(2 * secondOutage) },
-	} {
-		inRoom(t, func(t *testing.T, lost *room) {
-			r := rebuildWithWideJob(lost)
-			defer func() { r.stop() }()
-			followed := r.binding()
-			r = r.rebuildFromSameBackup()
-			edit(r, followed)
-			r.returnBound(0, followed)()
-			if rebuild := r.View().Rebuild(); !rebuild.FirstAt.Equal(rebuild.At) {
-				t.Errorf("%s: the first restore is at %v, and the last at %v", name, rebuild.FirstAt, rebuild.At)
-			}
-		})
-	}
 }
 
 // Each result must be what it is if the node returns to the first rebuild.
